@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 #[non_exhaustive]
 #[schema(examples(json!({
     "client_id": "sensor-7", "username": "sensor-7", "online": true, "since": "2027-01-01T00:00:00Z",
-    "node": "1234567890", "protocol": "5", "subscriptions": 2, "queued_messages": 0,
+    "node": "1234567890", "address": "192.0.2.7", "protocol": "5", "subscriptions": 2, "queued_messages": 0,
     "session_expiry_seconds": 3600, "expires_at": null,
 })))]
 pub struct ClientStatus {
@@ -25,6 +25,8 @@ pub struct ClientStatus {
     pub since: Option<OffsetDateTime>,
     /// The node that it is connected to: a number of 64 bits, as text. Null if it is offline.
     pub node: Option<String>,
+    /// Its IP address. Behind a proxy: what the proxy says. Null if it is offline.
+    pub address: Option<String>,
     /// The version of MQTT that it speaks: `3.1`, `3.1.1` or `5`. Null if it is offline.
     pub protocol: Option<String>,
     /// How many subscriptions it has.
@@ -48,6 +50,7 @@ impl ClientStatus {
             online: false,
             since: None,
             node: None,
+            address: None,
             protocol: None,
             subscriptions: 0,
             queued_messages: 0,

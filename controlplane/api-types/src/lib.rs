@@ -11,7 +11,7 @@
 //! - [`connect_attempts`]: devices that could not connect.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
 //! - [`operations`]: work that goes on after its request was answered.
-//! - [`platform`]: nodes and the head of the configuration.
+//! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
 //! - [`whoami`], [`health`]: about the caller, about the process.
 //! - [`headers`]: the names of headers and parameters that the API gives a meaning to.
 //! - [`named`]: names of schemas that the API document fills in.
@@ -33,6 +33,7 @@
 
 pub mod api_keys;
 pub mod clients;
+pub mod cluster;
 pub mod connect_attempts;
 pub mod credentials;
 pub mod headers;
@@ -55,6 +56,10 @@ pub mod whoami;
 
 pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
+pub use cluster::{
+    Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,
+    RangeLeaderPut,
+};
 pub use connect_attempts::ConnectAttempt;
 pub use credentials::{
     Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,

@@ -1,4 +1,4 @@
-//! Asks the nodes about a tenant's devices.
+//! Asks the nodes about a tenant's devices, and about their cluster.
 
 use std::time::{Duration, Instant};
 
@@ -32,7 +32,17 @@ impl App {
         node: NodeId,
         (client_id, act): (String, ClientAct),
     ) -> Result<Answer, ApiError> {
-        let ask = Ask::Client { client_id, act };
+        self.ask_one(Some(tenant), node, Ask::Client { client_id, act })
+            .await
+    }
+
+    /// Has one node do something, and waits until it is done.
+    pub(crate) async fn ask_one(
+        &self,
+        tenant: Option<TenantId>,
+        node: NodeId,
+        ask: Ask,
+    ) -> Result<Answer, ApiError> {
         let id = QuestionId::from_bytes(random_bytes()?);
         let question = Question { id, tenant, ask };
         let answers = self.questions.ask(question, &[node], ORDER_LIMIT).await?;
@@ -49,7 +59,7 @@ impl App {
     /// Asks all live nodes. `read` takes the answers that belong to the question. Fails if there is none.
     pub(crate) async fn ask<T>(
         &self,
-        tenant: TenantId,
+        tenant: Option<TenantId>,
         ask: Ask,
         read: impl Fn(Answer) -> Option<T>,
     ) -> Result<Told<T>, ApiError> {

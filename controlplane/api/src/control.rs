@@ -45,13 +45,15 @@ pub struct Control {
     router: Router,
 }
 
-/// Runs a control plane until `shutdown`: migrates the database, then serves.
+/// Runs a control plane until `shutdown`: migrates the database, calls `on_ready`, then serves.
 pub async fn run(
     options: ControlOptions,
+    on_ready: fn(),
     shutdown: impl Future<Output = ()> + Send,
 ) -> anyhow::Result<()> {
     let control = Control::start(options).await?;
     tracing::info!(address = %control.local_addr()?, "the control plane serves");
+    on_ready();
     control.serve(shutdown).await;
     tracing::info!("stopped");
     Ok(())

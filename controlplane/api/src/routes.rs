@@ -6,6 +6,7 @@
 pub(crate) mod api_keys;
 pub(crate) mod client_subscriptions;
 pub(crate) mod clients;
+pub(crate) mod cluster;
 pub(crate) mod connect_attempts;
 pub(crate) mod credential_imports;
 pub(crate) mod credentials;
@@ -48,6 +49,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         quotas::resource(),
         operations::resource(),
         platform::resource(),
+        cluster::resource(),
         unknown_tenants::resource(),
         meta::resource(),
     ]

@@ -95,6 +95,7 @@ mod tests {
         Presence::Here {
             since_ms,
             protocol: "5".to_owned(),
+            address: [192, 0, 2, 7].into(),
         }
     }
 

@@ -158,7 +158,7 @@ impl OpenQuestions {
         Ok(())
     }
 
-    fn count_of(&self, tenant: TenantId) -> usize {
+    fn count_of(&self, tenant: Option<TenantId>) -> usize {
         let questions = self.open.values().map(|open| &open.question);
         questions
             .filter(|question| question.tenant == tenant)
@@ -224,7 +224,7 @@ mod tests {
     fn question(id: u8, tenant: u8) -> Question {
         Question {
             id: QuestionId::from_bytes([id; 16]),
-            tenant: TenantId::from_bytes([tenant; 16]),
+            tenant: Some(TenantId::from_bytes([tenant; 16])),
             ask: Ask::Client {
                 client_id: "c".to_owned(),
                 act: ClientAct::Describe,

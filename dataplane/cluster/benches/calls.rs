@@ -48,7 +48,7 @@ fn options(node: NodeId, key: &Arc<ClusterKey>) -> LinkOptions {
         node,
         cluster: ClusterId::from_bytes([1; 16]),
         life: Life::new(Incarnation(1), 1),
-        key: Arc::clone(key),
+        keys: Arc::clone(key).into(),
     }
 }
 

@@ -2,13 +2,15 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use tessera_tenancy::NodeId;
 
 use crate::files::replace;
 use crate::join::Admission;
 use crate::key::{ClusterKey, KeyError};
-use crate::members::{MembersError, MembersFile, Order, Standing};
+use crate::keys::ClusterKeys;
+use crate::members::{Member, MembersError, MembersFile, Order, Standing};
 
 /// Why these files cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -52,21 +54,29 @@ impl MemberFolder {
         &self.members
     }
 
+    /// The members, as they were stored last.
+    pub fn stored_members(&self) -> Result<Vec<(NodeId, Member)>, MembersError> {
+        MembersFile::new(self.members.clone()).read()
+    }
+
     /// Where the members are reached that have not been removed.
     pub fn addresses(&self) -> Result<Vec<String>, MembersError> {
-        let members = MembersFile::new(self.members.clone()).read()?;
+        let members = self.stored_members()?;
         let members = members.into_iter().map(|(_, member)| member);
         let present = members.filter(|member| member.standing != Standing::Removed);
         Ok(present.map(|member| member.record.address).collect())
     }
 
-    /// Removes all members except `own` for ever. Returns them, also those that were removed earlier. The
+    /// Removes the lost members for ever. Returns them, also those that were removed earlier. The
     /// node must be stopped.
-    pub fn remove_others(&self, own: NodeId) -> Result<Vec<NodeId>, MembersError> {
+    pub fn remove_lost(
+        &self,
+        is_lost: impl Fn(NodeId) -> bool,
+    ) -> Result<Vec<NodeId>, MembersError> {
         let file = MembersFile::new(self.members.clone());
         let mut members = file.read()?;
         let mut removed = Vec::new();
-        for (node, member) in members.iter_mut().filter(|(node, _)| *node != own) {
+        for (node, member) in members.iter_mut().filter(|(node, _)| is_lost(*node)) {
             member.standing = member.standing.after(Order::Remove);
             removed.push(*node);
         }
@@ -76,11 +86,11 @@ impl MemberFolder {
         Ok(removed)
     }
 
-    /// The key of the cluster. `None`: the node has always been alone.
-    pub fn key(&self) -> Result<Option<ClusterKey>, FolderError> {
+    /// The keys of the cluster. `None`: the node has always been alone.
+    pub fn keys(&self) -> Result<Option<ClusterKeys>, FolderError> {
         match std::fs::read_to_string(&self.key) {
             Ok(text) => {
-                let key = ClusterKey::from_pem(&text);
+                let key = ClusterKeys::from_pem(&text);
                 key.map(Some).map_err(|source| self.key_error(source))
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -88,14 +98,15 @@ impl MemberFolder {
         }
     }
 
-    /// The key of the cluster. A node that has none makes one: it becomes the first member.
-    pub fn key_or_new(&self) -> Result<ClusterKey, FolderError> {
-        if let Some(key) = self.key()? {
-            return Ok(key);
+    /// The keys of the cluster. A node that has none makes one: it becomes the first member.
+    pub fn keys_or_new(&self) -> Result<ClusterKeys, FolderError> {
+        if let Some(keys) = self.keys()? {
+            return Ok(keys);
         }
         let key = ClusterKey::generate().map_err(|source| self.key_error(source))?;
-        self.write_key(&key)?;
-        Ok(key)
+        let keys = Arc::new(key).into();
+        self.write_keys(&keys)?;
+        Ok(keys)
     }
 
     /// Stores what a member has told this node. If the process ends half way, the node joins again.
@@ -105,7 +116,7 @@ impl MemberFolder {
         }
         let members = replace(&self.members, &admission.members);
         members.map_err(|error| io_error(&self.members, error))?;
-        self.write_key(&admission.key)
+        self.write_keys(&admission.keys)
     }
 
     /// Removes what a node has left that began to join and never became a member.
@@ -121,8 +132,9 @@ impl MemberFolder {
         Ok(())
     }
 
-    fn write_key(&self, key: &ClusterKey) -> Result<(), FolderError> {
-        let written = replace(&self.key, key.to_pem().as_bytes());
+    /// Replaces the keys.
+    pub fn write_keys(&self, keys: &ClusterKeys) -> Result<(), FolderError> {
+        let written = replace(&self.key, keys.to_pem().as_bytes());
         written.map_err(|error| io_error(&self.key, error))
     }
 
@@ -147,14 +159,14 @@ mod tests {
     fn a_node_makes_one_key_and_only_it_can_read_it() {
         let data_dir = tempfile::tempdir().unwrap();
         let folder = MemberFolder::new(data_dir.path());
-        assert!(folder.key().unwrap().is_none());
-        let key = folder.key_or_new().unwrap();
-        assert_eq!(folder.key_or_new().unwrap().to_pem(), key.to_pem());
+        assert!(folder.keys().unwrap().is_none());
+        let key = folder.keys_or_new().unwrap();
+        assert_eq!(folder.keys_or_new().unwrap().to_pem(), key.to_pem());
         let file = data_dir.path().join("cluster.key");
         let mode = std::fs::metadata(&file).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         std::fs::write(&file, "no key").unwrap();
-        let error = folder.key_or_new().unwrap_err().to_string();
+        let error = folder.keys_or_new().unwrap_err().to_string();
         assert!(error.contains("cluster.key"), "{error}");
     }
 }

@@ -8,7 +8,8 @@ use tessera_tenancy::ClusterId;
 
 use crate::guest::{Answer, Guest, Request, is_other_cluster};
 use crate::join_token::JoinToken;
-use crate::key::{ClusterKey, KeyError};
+use crate::key::KeyError;
+use crate::keys::ClusterKeys;
 use crate::tls::TlsError;
 
 /// Pause before all members are asked again.
@@ -19,7 +20,7 @@ const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
 pub struct Admission {
     /// The cluster.
     pub cluster: ClusterId,
-    pub(crate) key: ClusterKey,
+    pub(crate) keys: ClusterKeys,
     /// An encoded list of members.
     pub(crate) members: Vec<u8>,
 }
@@ -65,7 +66,7 @@ fn admission(address: &str, answer: io::Result<Answer>) -> Result<Option<Admissi
             members,
         }) => Ok(Some(Admission {
             cluster,
-            key: ClusterKey::from_pem(&key)?,
+            keys: ClusterKeys::from_pem(&key)?,
             members,
         })),
         Ok(Answer::Refused) => Err(JoinError::Refused(address.to_owned())),

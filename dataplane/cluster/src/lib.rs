@@ -15,6 +15,8 @@
 //! - `outgoing`, `incoming`: the same, shared between tasks. `pump`: moves frames.
 //! - `wire`: frames and their bytes.
 //! - [`ClusterKey`], `tls`: who may connect. [`Life`]: why a node with a restored disk may not.
+//! - [`ClusterKeys`]: how the key is replaced.
+//! - [`Link::open_stream`]: a connection of its own for the bytes of one device.
 //! - [`join`], [`JoinToken`]: how a new node becomes a member. [`MemberFolder`]: what a member has on
 //!   its disk.
 //! - [`operate`]: how an operator asks a member. `guest`: the protocol for this and for joining.
@@ -45,6 +47,7 @@ mod incoming;
 mod join;
 mod join_token;
 mod key;
+mod keys;
 mod life;
 mod limits;
 mod link;
@@ -62,8 +65,9 @@ pub use folder::{FolderError, MemberFolder};
 pub use join::{Admission, JoinError, join};
 pub use join_token::{JoinToken, NoJoinToken};
 pub use key::{ClusterKey, KeyError};
+pub use keys::{ClusterKeys, KeyStep};
 pub use life::Life;
-pub use link::{Link, LinkOptions};
+pub use link::{ArrivedStream, Link, LinkOptions};
 pub use members::{Member, MemberStatus, MembersError, Membership, Order, Record, Standing};
 pub use operate::{OperateError, operate};
 pub use services::Handler;

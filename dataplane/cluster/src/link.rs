@@ -2,6 +2,7 @@
 
 mod dial;
 mod listen;
+mod streams;
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -17,16 +18,17 @@ use tessera_shard::{Lane, Transport, TransportError};
 use tessera_tenancy::{ClusterId, NodeId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+pub use self::streams::ArrivedStream;
 use crate::calls::{CallError, Request};
 use crate::guest;
 use crate::incoming::IncomingLane;
 use crate::join_token::JoinToken;
-use crate::key::ClusterKey;
+use crate::keys::ClusterKeys;
 use crate::life::{KnownLives, Life};
 use crate::limits::{CHECK_EVERY, LaneLimits};
 use crate::outgoing::{Begun, OutgoingLane};
@@ -37,6 +39,9 @@ use crate::wire::{Hello, HelloError, PROTOCOLS, Service};
 
 /// How often a node signs a new certificate for itself.
 const RENEW_CERTIFICATE_EVERY: Duration = Duration::from_hours(7 * 24);
+
+/// How long connections stay after their key was dropped. The answer to that very order still has to leave.
+const OLD_KEY_GRACE: Duration = Duration::from_secs(5);
 
 /// How long an order of an operator may take.
 const OPERATE_MAX: Duration = Duration::from_secs(8);
@@ -50,8 +55,8 @@ pub struct LinkOptions {
     pub cluster: ClusterId,
     /// This run of the process.
     pub life: Life,
-    /// The key that all members have.
-    pub key: Arc<ClusterKey>,
+    /// The keys that all members have.
+    pub keys: ClusterKeys,
 }
 
 /// Calls other nodes, and answers their calls. Cheap to clone.
@@ -60,7 +65,11 @@ pub struct Link(Arc<Shared>);
 
 #[derive(Debug)]
 pub(crate) struct Shared {
-    options: LinkOptions,
+    node: NodeId,
+    cluster: ClusterId,
+    life: Life,
+    /// Who gets the streams that other nodes open.
+    streams: OnceLock<mpsc::Sender<ArrivedStream>>,
     pub(crate) tls: ArcSwap<TlsConfigs>,
     pub(crate) services: Arc<Services>,
     /// Where this node listens. Its calls leave from the same address, so that firewalls can tell members by it.
@@ -85,9 +94,12 @@ impl Link {
     /// Starts on the current runtime. Give it one on which nothing runs for long: heartbeats wait for
     /// it.
     pub fn start(options: LinkOptions) -> Result<Self, TlsError> {
-        let tls = TlsConfigs::new(&options.key, options.node)?;
+        let tls = TlsConfigs::new(options.keys, options.node)?;
         let shared = Arc::new(Shared {
-            options,
+            node: options.node,
+            cluster: options.cluster,
+            life: options.life,
+            streams: OnceLock::new(),
             tls: ArcSwap::from_pointee(tls),
             services: Arc::default(),
             source: OnceLock::new(),
@@ -129,6 +141,28 @@ impl Link {
         self.0.addresses.write().insert(node, address.into());
     }
 
+    /// The keys that this node accepts.
+    pub fn keys(&self) -> ClusterKeys {
+        self.0.tls.load().keys.clone()
+    }
+
+    /// Uses these keys from now on. If there are fewer than before, all callers have to show again who they are.
+    pub fn set_keys(&self, keys: ClusterKeys) -> Result<(), TlsError> {
+        let count = keys.accepted().count();
+        let former = self
+            .0
+            .tls
+            .swap(Arc::new(TlsConfigs::new(keys, self.0.node)?));
+        if count < former.keys.accepted().count() {
+            let lanes: Vec<_> = self.0.incoming.lock().values().cloned().collect();
+            self.spawn(async move {
+                tokio::time::sleep(OLD_KEY_GRACE).await;
+                lanes.iter().for_each(|lane| lane.cut_off(CutOff::OldKey));
+            });
+        }
+        Ok(())
+    }
+
     /// Becomes `true` when others know a later run of this node, or have removed it from the cluster.
     pub(crate) fn outdated(&self) -> watch::Receiver<bool> {
         self.0.outdated.subscribe()
@@ -155,12 +189,13 @@ impl Link {
         self.0.members.store(Some(Arc::new(members)));
     }
 
-    pub(crate) fn node(&self) -> NodeId {
-        self.0.options.node
+    /// The id of this node.
+    pub fn node(&self) -> NodeId {
+        self.0.node
     }
 
     pub(crate) fn life(&self) -> Life {
-        self.0.options.life
+        self.0.life
     }
 
     pub(crate) fn runtime(&self) -> &Handle {
@@ -187,7 +222,8 @@ impl Link {
         lanes.for_each(|(_, lane)| lane.cut_off(CutOff::Removed));
     }
 
-    pub(crate) fn call(
+    /// Calls a service of another node.
+    pub fn call(
         &self,
         to: NodeId,
         lane: Lane,
@@ -285,25 +321,28 @@ impl Shared {
     pub(crate) fn hello(&self, to: NodeId, lane: Lane) -> Hello {
         Hello {
             protocols: PROTOCOLS,
-            cluster: self.options.cluster,
-            node: self.options.node,
-            life: self.options.life,
+            cluster: self.cluster,
+            node: self.node,
+            life: self.life,
             known_life: self.lives.get(to),
             lane,
         }
     }
 
     pub(crate) fn admits(&self, token: &JoinToken) -> bool {
-        token.admits(&self.options.key)
+        self.tls.load().keys.accepted().any(|key| token.admits(key))
     }
 
     /// Answers a guest with a valid token.
     pub(crate) async fn answer_guest(&self, request: guest::Request) -> guest::Answer {
+        let keys = self.tls.load().keys.clone();
         match request {
+            // The node would miss the next steps towards the new key.
+            guest::Request::Join if keys.is_changing() => guest::Answer::NotReady,
             guest::Request::Join => match &*self.members.load() {
                 Some(members) => guest::Answer::Admitted {
-                    cluster: self.options.cluster,
-                    key: self.options.key.to_pem(),
+                    cluster: self.cluster,
+                    key: keys.to_pem(),
                     members: members.to_vec(),
                 },
                 None => guest::Answer::NotReady,
@@ -312,7 +351,7 @@ impl Shared {
                 let (done, answer) = oneshot::channel();
                 // Nobody waits if the guest has gone.
                 let done = move |answer| drop(done.send(answer));
-                let (from, within) = (self.options.node, OPERATE_MAX);
+                let (from, within) = (self.node, OPERATE_MAX);
                 self.services
                     .answer(Service::Operators, from, request.into(), within, done);
                 let answer = answer.await.ok().flatten();
@@ -333,8 +372,8 @@ impl Shared {
     }
 
     fn check(&self, theirs: &Hello) -> Result<(), HelloError> {
-        theirs.common_protocol(self.options.cluster)?;
-        if !self.options.life.continues(theirs.known_life) {
+        theirs.common_protocol(self.cluster)?;
+        if !self.life.continues(theirs.known_life) {
             self.outdated.send_replace(true);
             return Err(HelloError::OutdatedHere);
         }
@@ -371,8 +410,10 @@ async fn check_deadlines(shared: Arc<Shared>) {
 async fn renew_certificate(shared: Arc<Shared>) {
     loop {
         tokio::time::sleep(RENEW_CERTIFICATE_EVERY).await;
-        match TlsConfigs::new(&shared.options.key, shared.options.node) {
-            Ok(tls) => shared.tls.store(Arc::new(tls)),
+        let former = shared.tls.load_full();
+        match TlsConfigs::new(former.keys.clone(), shared.node) {
+            // If the keys have changed meanwhile, the certificate is new already.
+            Ok(tls) => drop(shared.tls.compare_and_swap(&former, Arc::new(tls))),
             Err(error) => tracing::error!(%error, "this node's certificate was not renewed"),
         }
     }

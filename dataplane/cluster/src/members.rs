@@ -81,13 +81,20 @@ struct State {
 impl Membership {
     /// Starts with the members in `file`, and with this node, which others reach at `address`. Without a
     /// file it is the only member. Blocks shortly.
-    pub fn start(link: &Link, file: PathBuf, address: &str) -> Result<Self, MembersError> {
+    pub fn start(
+        link: &Link,
+        file: PathBuf,
+        address: &str,
+        facts: Vec<u8>,
+    ) -> Result<Self, MembersError> {
         let file = MembersFile::new(file);
         let stored = file.read()?;
         let (node, life) = (link.node(), link.life());
         let record = Record {
             life,
+            changes: 0,
             address: address.to_owned(),
+            facts,
         };
         let mut list = MemberList::new(node, record);
         if list.merge(stored).is_outdated {
@@ -129,13 +136,21 @@ impl Membership {
     /// Changes a member's standing, everywhere. `false`: there is no such member.
     pub fn order(&self, node: NodeId, order: Order) -> bool {
         let changed = self.0.state.lock().list.order(node, order);
-        let Some(member) = changed else {
-            return false;
-        };
+        changed.map(|member| self.spread(node, member)).is_some()
+    }
+
+    /// Changes [`Record::facts`] of this node, everywhere.
+    pub fn set_facts(&self, facts: Vec<u8>) {
+        let changed = self.0.state.lock().list.set_facts(facts);
+        if let Some(own) = changed {
+            self.spread(self.0.link.node(), own);
+        }
+    }
+
+    fn spread(&self, node: NodeId, member: Member) {
         let changed = vec![(node, member)];
         self.0.tell_all(&changed);
         self.0.take_over(changed);
-        true
     }
 }
 
@@ -312,10 +327,10 @@ impl Inner {
         }
     }
 
-    /// Compares the list with that of another member. If none can be reached, looks for one.
+    /// Compares the list with that of another member. If that one counts as down, greets it.
     fn compare_with_one(self: &Arc<Self>) {
         let own = self.link.node();
-        let (other, is_alone, versions) = {
+        let (other, is_down, versions) = {
             let State {
                 list,
                 detector,
@@ -329,9 +344,13 @@ impl Inner {
             let Some((other, _)) = others.choose(random) else {
                 return;
             };
-            (*other, detector.reachable().is_empty(), list.versions())
+            (
+                *other,
+                !detector.reachable().contains(other),
+                list.versions(),
+            )
         };
-        if is_alone {
+        if is_down {
             self.detect(|detector, _now| detector.announce(other));
         }
         let inner = Arc::clone(self);

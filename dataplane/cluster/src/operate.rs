@@ -40,7 +40,9 @@ pub async fn operate(
             Ok(Answer::Refused) => return Err(JoinError::Refused(address.clone()).into()),
             Ok(Answer::NotReady | Answer::Admitted { .. }) => io::Error::other("it starts"),
             Err(source) if is_other_cluster(&source) => {
-                return Err(JoinError::OtherCluster(address.clone()).into());
+                // It may be the only one that uses a new key already.
+                error = JoinError::OtherCluster(address.clone()).into();
+                continue;
             }
             Err(source) => source,
         };

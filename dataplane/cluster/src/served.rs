@@ -38,6 +38,8 @@ pub(crate) enum CutOff {
     Replaced,
     #[error("it was removed from the cluster")]
     Removed,
+    #[error("it may have shown a key that the cluster does not accept any more")]
+    OldKey,
 }
 
 /// The calls that a node has received on one connection.

@@ -13,6 +13,7 @@ use tokio_rustls::rustls::server::{VerifierBuilderError, WebPkiClientVerifier};
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, ServerConfig, version};
 
 use crate::key::{ClusterKey, KeyError, node_name};
+use crate::keys::ClusterKeys;
 
 /// Why a node has no certificate.
 #[derive(Debug, thiserror::Error)]
@@ -31,6 +32,7 @@ pub enum TlsError {
 /// What a node shows, and whom it believes.
 #[derive(Debug)]
 pub(crate) struct TlsConfigs {
+    pub(crate) keys: ClusterKeys,
     /// To call others.
     pub(crate) client: Arc<ClientConfig>,
     /// To be called.
@@ -39,13 +41,14 @@ pub(crate) struct TlsConfigs {
 
 impl TlsConfigs {
     /// With a new certificate.
-    pub(crate) fn new(key: &ClusterKey, node: NodeId) -> Result<Self, TlsError> {
+    pub(crate) fn new(keys: ClusterKeys, node: NodeId) -> Result<Self, TlsError> {
         let provider = Arc::new(aws_lc_rs::default_provider());
-        let roots = vec![key.anchor().clone()];
+        let roots = keys.accepted().map(|key| key.anchor().clone()).collect();
         let roots = Arc::new(RootCertStore { roots });
         Ok(Self {
-            client: Arc::new(client_config(key, node, &roots, &provider)?),
-            server: Arc::new(server_config(key, node, roots, provider)?),
+            client: Arc::new(client_config(keys.used(), node, &roots, &provider)?),
+            server: Arc::new(server_config(keys.used(), node, roots, provider)?),
+            keys,
         })
     }
 }

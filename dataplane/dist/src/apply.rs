@@ -19,6 +19,7 @@ use crate::keys::{
     route_key, route_value, session_route_key, session_routes_start,
 };
 use crate::nodes::NodeSessions;
+use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Change, Memory, Tries};
 
@@ -31,14 +32,20 @@ pub(crate) const ENDED_ROUTES_PER_STEP: u32 = 500;
 pub(crate) struct Routes {
     tries: Tries,
     nodes: NodeSessions,
+    own: Arc<OwnSessions>,
 }
 
 impl Routes {
     /// `generation` counts the changes of node sessions; `memory` holds the tries.
-    pub(crate) fn new(generation: Arc<AtomicU64>, memory: Arc<Memory>) -> Self {
+    pub(crate) fn new(
+        generation: Arc<AtomicU64>,
+        memory: Arc<Memory>,
+        own: Arc<OwnSessions>,
+    ) -> Self {
         Self {
             tries: Tries::new(memory),
             nodes: NodeSessions::new(generation),
+            own,
         }
     }
 
@@ -96,6 +103,10 @@ impl StateMachine for Routes {
     fn opened(&self, rows: &dyn Rows) -> Result<(), RowError> {
         self.tries.rebuild(rows)?;
         self.nodes.rebuild(rows)
+    }
+
+    fn removed(&self, start: &[u8], end: Option<&[u8]>) {
+        self.own.lose(start, end);
     }
 }
 

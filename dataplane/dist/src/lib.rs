@@ -52,6 +52,7 @@ mod filter_map;
 mod keys;
 mod lease;
 mod nodes;
+mod own_sessions;
 mod radix;
 mod route;
 mod service;
@@ -66,7 +67,7 @@ pub use command::Refusal;
 pub use filter_map::{FilterEntry, FilterMap};
 pub use route::{Receiver, Route, RouteOptions};
 pub use service::{
-    Dist, DistOpenError, EnterError, Granted, LoadError, RENEW_EVERY, Renewal, RouteError,
+    Dist, DistOpenError, EnterError, LoadError, RENEW_EVERY, Renewal, RenewalOutcome, RouteError,
 };
 pub use tessera_rows::{NodeSession, OwnerEpoch, SessionIncarnation};
 pub use trie::Trie;

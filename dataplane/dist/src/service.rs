@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use futures_util::future::try_join_all;
 use tessera_mqtt::FilterSpec;
 use tessera_rows::{NodeSession, OwnerEpoch};
 use tessera_shard::{
@@ -14,15 +15,17 @@ use tessera_shard::{
     Scope, Shard, ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
 };
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
+use tokio::time::Instant;
 
 use crate::apply::{ENDED_ROUTES_PER_STEP, Routes};
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{Identity, Undecodable, route_key};
+use crate::own_sessions::{OwnSession, OwnSessions};
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Memory, TenantRoutes};
 
 use leases::Leases;
-pub use leases::{Granted, RENEW_EVERY, Renewal};
+pub use leases::{RENEW_EVERY, Renewal, RenewalOutcome};
 
 /// How many steps of removing an ended session's routes are sent at once. They share log entries.
 const CLEARING_STEPS_IN_FLIGHT: usize = 8;
@@ -37,8 +40,7 @@ pub struct Dist {
     node: NodeId,
     /// This life of its process: larger at each start.
     incarnation: Incarnation,
-    /// The number of this node's session.
-    number: Arc<AtomicU64>,
+    own: Arc<OwnSessions>,
     /// Grows with each change of node sessions in any shard.
     generation: Arc<AtomicU64>,
     /// The tries of the tenants in use.
@@ -99,16 +101,16 @@ impl Dist {
     /// begins with; several nodes have those that [`Engine::init_store`] made.
     ///
     /// A node that is alone has its session when this returns (see [`enter`](Self::enter)). One of
-    /// several has the replicas that are there; call `enter` once their groups have leaders.
+    /// several has the replicas that are there; see [`shards_to_enter`](Self::shards_to_enter).
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, DistOpenError> {
-        let (generation, memory) = Default::default();
-        let make = maker(&generation, &memory);
+        let (generation, memory, own) = Default::default();
+        let make = maker(&generation, &memory, &own);
         let store = engine.open_or_join_store(StoreKind::Dist, ranges, make);
         let dist = Self {
             store: store.await?,
             node: engine.node(),
             incarnation: engine.incarnation(),
-            number: Arc::default(),
+            own,
             generation,
             memory,
             leases: engine.transport().map(|_| Arc::default()),
@@ -119,28 +121,55 @@ impl Dist {
         Ok(dist)
     }
 
-    /// Opens this node's session in each shard. If the session before has ended, this is a new one.
+    /// Does [`enter_shard`](Self::enter_shard) for all shards on this node.
+    pub async fn enter(&self) -> Result<(), EnterError> {
+        let entering = self
+            .store
+            .shards()
+            .map(|shard| self.enter_shard(shard.id()));
+        try_join_all(entering).await.map(drop)
+    }
+
+    /// Opens this node's session in a shard. If the session before has ended, this is a new one.
     /// When this returns, the node's former sessions have ended, and their transient routes are
     /// removed: O(those routes), in steps of at most 500.
     ///
     /// When this returns, this node also knows every route that was committed before the session
     /// was open: nobody waited for this node before that.
-    pub async fn enter(&self) -> Result<(), EnterError> {
-        let number = open_node_sessions(&self.store, self.node, self.incarnation).await?;
-        for shard in self.store.shards() {
-            end_former_sessions(&shard, self.node).await?;
-            shard.read_linearizable(|_rows| Ok(())).await?;
-        }
-        self.number.store(number, Ordering::Release);
-        Ok(())
+    pub async fn enter_shard(&self, shard: ShardId) -> Result<(), EnterError> {
+        let shard = self
+            .shard_with_id(shard)
+            .ok_or(ReadError::NotLeader { leader: None })?;
+        let number = open_node_session(&shard, self.node, self.incarnation).await?;
+        end_former_sessions(&shard, self.node).await?;
+        shard.read_linearizable(|_rows| Ok(())).await?;
+        let ShardStatus { start, end, .. } = shard.status();
+        let lease_until = Some(Instant::now());
+        self.own.change(&start, end.as_deref(), |own| {
+            *own = OwnSession {
+                number,
+                lease_until,
+            }
+        });
+        // The replica may have been removed just before that.
+        let is_there = shard.read(|_rows| Ok(()));
+        Ok(is_there.inspect_err(|_| self.own.lose(&start, end.as_deref()))?)
     }
 
-    /// This node's session. Its transient routes name it.
-    pub fn node_session(&self) -> NodeSession {
+    /// This node's session in the shard of a tenant. Its transient routes name it.
+    pub fn node_session(&self, tenant: TenantId) -> NodeSession {
+        self.session_of(self.own.get(tenant.as_bytes()))
+    }
+
+    const fn session_of(&self, own: OwnSession) -> NodeSession {
         NodeSession {
             node: self.node,
-            number: self.number.load(Ordering::Acquire),
+            number: own.number,
         }
+    }
+
+    fn shard_with_id(&self, id: ShardId) -> Option<Shard<Routes>> {
+        self.store.shards().find(|shard| shard.id() == id)
     }
 
     /// Grows with each change of node sessions that this node sees.
@@ -151,7 +180,8 @@ impl Dist {
     /// Whether a node session has not ended, as far as this node has applied the log. A session
     /// that this node does not know yet counts as live.
     pub fn is_live(&self, tenant: TenantId, session: NodeSession) -> bool {
-        !self.shard_of(tenant).machine().nodes().has_ended(session)
+        let shard = self.store.find_shard(tenant, &[]);
+        shard.is_none_or(|shard| !shard.machine().nodes().has_ended(session))
     }
 
     /// The node sessions that have not ended, as far as this node has applied the log.
@@ -162,15 +192,7 @@ impl Dist {
     /// Returns when this node has applied everything that was committed for the tenant before the
     /// call.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<(), ReadError> {
-        loop {
-            let shard = self.shard_of(tenant);
-            shard.read_linearizable(|_rows| Ok(())).await?;
-            // A split may have moved the tenant to another shard. Then that shard has to catch up
-            // too.
-            if self.shard_of(tenant).id() == shard.id() {
-                return Ok(());
-            }
-        }
+        self.store.catch_up(tenant).await.map(drop)
     }
 
     /// The routes of a tenant. If they are not in memory, they are read first: O(routes), on
@@ -240,6 +262,11 @@ impl Dist {
         route_key(TenantId::from_bytes([0; 16]), identity.as_bytes()).len() <= KEY_BYTES_MAX
     }
 
+    /// Whether this node has a replica of the tenant's routes.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.store.has(tenant)
+    }
+
     /// The state of this node's replicas, in key order.
     pub fn shards(&self) -> Vec<ShardStatus> {
         self.store.shards().map(|shard| shard.status()).collect()
@@ -296,9 +323,16 @@ impl Dist {
 fn maker(
     generation: &Arc<AtomicU64>,
     memory: &Arc<Memory>,
+    own: &Arc<OwnSessions>,
 ) -> impl Fn(ShardId) -> Routes + Send + Sync + 'static {
-    let (generation, memory) = (Arc::clone(generation), Arc::clone(memory));
-    move |_shard| Routes::new(Arc::clone(&generation), Arc::clone(&memory))
+    let (generation, memory, own) = (Arc::clone(generation), Arc::clone(memory), Arc::clone(own));
+    move |_shard| {
+        Routes::new(
+            Arc::clone(&generation),
+            Arc::clone(&memory),
+            Arc::clone(&own),
+        )
+    }
 }
 
 /// Reads the rows on another thread, unless another caller has done it meanwhile.
@@ -334,58 +368,21 @@ fn load_step(store: &Store<Routes>, routes: &TenantRoutes) -> Result<bool, ReadE
     })
 }
 
-/// Opens this node's session in every shard, with the same number in all.
-async fn open_node_sessions(
-    store: &Store<Routes>,
+/// Returns the number of the session.
+async fn open_node_session(
+    shard: &Shard<Routes>,
     node: NodeId,
     incarnation: Incarnation,
 ) -> Result<u64, RouteError> {
-    let open_at_least = |number_min| open_at_least(store, node, incarnation, number_min);
-    let largest = open_at_least(1).await?.largest;
-    let opened = open_at_least(largest).await?;
-    if opened.smallest != opened.largest {
-        return Err(RouteError::UnexpectedReply);
-    }
-    Ok(opened.largest)
-}
-
-/// The numbers that the shards returned.
-struct OpenedNumbers {
-    smallest: u64,
-    largest: u64,
-}
-
-async fn open_at_least(
-    store: &Store<Routes>,
-    node: NodeId,
-    incarnation: Incarnation,
-    number_min: u64,
-) -> Result<OpenedNumbers, RouteError> {
     let command = Command::OpenNodeSession {
         node,
         incarnation,
-        number_min,
+        number_min: 1,
     };
-    let proposals: Vec<_> = store
-        .shards()
-        .map(|shard| shard.submit(Scope::Group, &command))
-        .collect();
-    let mut numbers = OpenedNumbers {
-        smallest: u64::MAX,
-        largest: number_min,
-    };
-    for proposal in proposals {
-        match reply_of(proposal).await? {
-            Reply::Opened { number } => {
-                numbers.smallest = numbers.smallest.min(number);
-                numbers.largest = numbers.largest.max(number);
-            }
-            Reply::Done | Reply::Removed { .. } | Reply::Refused(_) => {
-                return Err(RouteError::UnexpectedReply);
-            }
-        }
+    match reply_of(shard.submit(Scope::Group, &command)).await? {
+        Reply::Opened { number } => Ok(number),
+        Reply::Done | Reply::Removed { .. } | Reply::Refused(_) => Err(RouteError::UnexpectedReply),
     }
-    Ok(numbers)
 }
 
 async fn end_former_sessions(shard: &Shard<Routes>, node: NodeId) -> Result<(), RouteError> {

@@ -40,7 +40,7 @@ async fn a_node_has_no_session_before_it_shows_what_was_known_without_it() {
     let (_, leader) = nodes.iter().find(|(_, dist)| leads(dist)).unwrap();
     let (_, last) = nodes.iter().find(|(_, dist)| !leads(dist)).unwrap();
     let held = last.tenant(TENANT).await.unwrap();
-    late.store(last.node_session().node.0, Ordering::SeqCst);
+    late.store(last.node_session(TENANT).node.0, Ordering::SeqCst);
     let receiver = Receiver::Persistent {
         client: ClientId::try_from("c").unwrap(),
         incarnation: SessionIncarnation(1),

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 use tessera_dist::{
-    Dist, NodeSession, OwnerEpoch, Receiver, Refusal, Route, RouteError, RouteOptions,
-    SessionIncarnation, TenantRoutes,
+    Dist, NodeSession, OwnerEpoch, Receiver, Refusal, Renewal, RenewalOutcome, Route, RouteError,
+    RouteOptions, SessionIncarnation, TenantRoutes,
 };
 use tessera_mqtt::{ClientId, FilterSpec, Qos, SubscriptionId, TopicName};
 use tessera_shard::{
@@ -44,7 +44,7 @@ impl Node {
     }
 
     fn transient(&self) -> Receiver {
-        Receiver::Transient(self.dist.node_session())
+        Receiver::Transient(self.dist.node_session(tenants()[0]))
     }
 
     async fn add(&self, tenant: TenantId, filter: &str, receiver: &Receiver) {
@@ -262,7 +262,7 @@ async fn each_life_of_a_node_has_a_larger_session() {
     let mut last = 0;
     for incarnation in [1, 2, 9] {
         let node = Node::start(folder.path(), incarnation).await;
-        let NodeSession { node: of, number } = node.dist.node_session();
+        let NodeSession { node: of, number } = node.dist.node_session(tenants()[0]);
         assert_eq!(of, NODE);
         assert!(number > last);
         last = number;
@@ -406,8 +406,9 @@ async fn a_node_acts_only_once_it_shows_its_own_session_and_so_all_routes_of_bef
     enter(&dist).await;
     // It takes notice of leading, then grants.
     dist.end_overdue().await.unwrap();
-    let renewal = dist.grant_renewal(dist.node_session()).await;
-    assert_eq!((renewal.granted.len(), renewal.has_ended), (2, false));
+    let former = dist.begin_renewals().remove(&NODE).unwrap();
+    let granted = RenewalOutcome::Granted { epoch: 1 };
+    assert_eq!(dist.grant_renewals(&former).await, [granted; 2]);
     drop(dist);
     engine.shutdown().await;
     drop(engine);
@@ -415,11 +416,29 @@ async fn a_node_acts_only_once_it_shows_its_own_session_and_so_all_routes_of_bef
     let engine = open_member(folder.path(), 2);
     let dist = Dist::open(&engine, 2).await.unwrap();
     let holds = || tenants().map(|tenant| dist.holds_lease(tenant));
-    dist.note_renewal(&renewal, Instant::now());
+    let note = |renewals: &[Renewal], outcome| {
+        for renewal in renewals {
+            dist.note_renewal(*renewal, outcome, Instant::now());
+        }
+    };
+    note(&former, granted);
     assert_eq!(holds(), [false; 2]);
     enter(&dist).await;
-    dist.note_renewal(&renewal, Instant::now());
+    note(&former, granted);
+    assert_eq!(holds(), [false; 2], "the grant was for another session");
+    let present = dist.begin_renewals().remove(&NODE).unwrap();
+    note(&present, granted);
     assert_eq!(holds(), [true; 2]);
+    // The end of one session concerns the tenants of its shard only, and a late grant does not bring it back.
+    note(&present[..1], RenewalOutcome::Ended);
+    note(&present, granted);
+    assert_eq!(holds(), [false, true]);
+    assert_eq!(dist.shards_to_enter().len(), 1);
+    dist.end_own_sessions().await.unwrap();
+    assert_eq!(
+        tenants().map(|tenant| dist.live_sessions(tenant).len()),
+        [0; 2]
+    );
     engine.shutdown().await;
 }
 

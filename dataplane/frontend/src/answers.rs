@@ -3,7 +3,7 @@
 use tessera_inbox::{AttachError, SessionError};
 use tessera_mqtt::{ClientId, ClientIdError};
 use tessera_shard::ReadError;
-use tessera_tenancy::{Answer, Ask, ClientAct, Question, TenantId};
+use tessera_tenancy::{Answer, Ask, ClientAct, ClientPage, Question, TenantId};
 
 use crate::frontend::Frontend;
 
@@ -33,7 +33,12 @@ pub enum AnswerError {
 impl Frontend {
     /// Answers a question of the control plane.
     pub async fn answer(&self, question: Question) -> Result<Answer, AnswerError> {
-        let tenant = question.tenant;
+        let Some(tenant) = question.tenant else {
+            return Ok(Answer::Unavailable);
+        };
+        if !self.shared.has_replicas(tenant) {
+            return Ok(without_data(&question.ask));
+        }
         match question.ask {
             Ask::Clients { after, limit } => {
                 let after = after.as_deref().map(ClientId::try_from).transpose()?;
@@ -44,7 +49,7 @@ impl Frontend {
                 let client = ClientId::try_from(client_id.as_str())?;
                 self.act(tenant, client, act).await
             }
-            Ask::Unknown => Ok(Answer::Unavailable),
+            Ask::Cluster { .. } | Ask::Unknown => Ok(Answer::Unavailable),
         }
     }
 
@@ -74,6 +79,22 @@ impl Frontend {
             ClientAct::Unknown => return Ok(Answer::Unavailable),
         }
         Ok(Answer::Done)
+    }
+}
+
+/// The answer of a node that does not have the tenant.
+fn without_data(ask: &Ask) -> Answer {
+    match ask {
+        Ask::Clients { .. }
+        | Ask::Client {
+            act: ClientAct::Describe,
+            ..
+        } => Answer::Clients(ClientPage::default()),
+        Ask::Client {
+            act: ClientAct::Subscriptions { .. },
+            ..
+        } => Answer::Absent,
+        Ask::Client { .. } | Ask::Cluster { .. } | Ask::Unknown => Answer::Unavailable,
     }
 }
 

@@ -104,7 +104,7 @@ impl Frontend {
         let offline = known.iter().filter(|known| known.connected.is_none());
         let principals = offline.filter_map(|known| Some(known.stored.as_ref()?.principal));
         let usernames = self.usernames(tenant, principals.collect()).await?;
-        let own = self.shared.dist.node_session().node;
+        let own = self.shared.dist.node_session(tenant).node;
         let described = known.into_iter();
         Ok(described
             .filter_map(|known| known.described(&usernames, own))
@@ -174,6 +174,7 @@ fn connected_state(outbox: &Outbox) -> ClientState {
         presence: Presence::Here {
             since_ms: outbox.id().unix_seconds() * 1_000,
             protocol: protocol.to_owned(),
+            address: outbox.address(),
         },
         session_expiry_seconds: 0,
         subscriptions: outbox.subscriptions(),

@@ -10,15 +10,16 @@ mod receive;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tessera_dist::NodeSession;
+use tessera_dist::{NodeSession, Renewal};
 use tessera_inbox::Registration;
+use tessera_shard::ShardId;
 use tessera_tenancy::NodeId;
 
 use crate::peers::{Request, Response, client_id};
 use crate::shared::Shared;
 
 pub(crate) use catch_up::RoutesNotShown;
-pub(crate) use lease::{end_overdue, renew};
+pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, renew};
 
 /// Answers another front end.
 pub(crate) async fn handle(shared: &Arc<Shared>, request: &[u8]) -> Bytes {
@@ -35,12 +36,17 @@ pub(crate) async fn handle(shared: &Arc<Shared>, request: &[u8]) -> Bytes {
 
 async fn answer(shared: &Arc<Shared>, request: Request) -> Response {
     match request {
-        Request::Renew { node, number } => {
+        Request::Renew { node, sessions } => {
             let node = NodeId(node);
-            let session = NodeSession { node, number };
-            let renewal = shared.dist.grant_renewal(session).await;
-            Response::Renewed(renewal.into())
+            let renewals = sessions.into_iter().map(|(shard, number)| Renewal {
+                shard: ShardId::from_u64(shard),
+                session: NodeSession { node, number },
+            });
+            let renewals: Vec<_> = renewals.collect();
+            let outcomes = shared.dist.grant_renewals(&renewals).await;
+            Response::Renewed(outcomes.into_iter().map(Into::into).collect())
         }
+        Request::CatchUp { tenant } if shared.dist.has_given_up(tenant.into()) => Response::Done,
         Request::CatchUp { tenant } => match shared.dist.catch_up(tenant.into()).await {
             Ok(()) => Response::Done,
             Err(error) => {

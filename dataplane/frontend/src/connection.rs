@@ -16,6 +16,7 @@ mod events;
 mod inbox_delivery;
 mod inbox_session;
 mod orders;
+mod pass_on;
 mod publish;
 mod rate;
 mod read;
@@ -48,6 +49,7 @@ use tessera_session::{ClientDisconnect, Inbound, Refusal, Violation};
 use tokio::io::{AsyncReadExt as _, Interest};
 
 use self::completions::Completion;
+use self::pass_on::Served;
 use self::session::Session;
 use self::steps::Step;
 use crate::buffers;
@@ -215,15 +217,18 @@ impl<S: DeviceStream> Connection<S> {
     )]
     pub(crate) fn run(mut self) -> impl Future<Output = ()> + Send {
         async move {
-            let Err(end) = self.serve().await;
+            let Err(end) = self.serve().await else { return };
             // Closing can take seconds.
             self.place = None;
             Box::pin(self.close(end)).await;
         }
     }
 
-    async fn serve(&mut self) -> Result<std::convert::Infallible, End> {
-        Box::pin(self.connect()).await?;
+    /// `Ok`: another node has served the connection to its end.
+    async fn serve(&mut self) -> Result<(), End> {
+        if Box::pin(self.connect()).await? != Served::Here {
+            return Ok(());
+        }
         Box::pin(self.load_subscriptions()).await?;
         // Another connection may have taken the session over meanwhile.
         self.take_messages()?;

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -24,6 +24,7 @@ use crate::keep_alive::{TICK, Wheel};
 use crate::metrics::{DropReason, Metrics};
 use crate::orders::Orders;
 use crate::outbox::EndReason;
+use crate::passing::OtherServers;
 use crate::peers::Peers;
 use crate::registry::Registry;
 use crate::shared::Shared;
@@ -36,8 +37,6 @@ use crate::{cluster, event_counts, system_topics, will};
 
 /// How long connections may take to end at shutdown.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
-/// In how many steps the connections of a node that leaves are ended.
-const PARTS: u64 = 600;
 
 /// What the front end uses.
 #[derive(Debug)]
@@ -96,6 +95,9 @@ impl Frontend {
         if let Some(peers) = shared.peers.clone() {
             shared
                 .tasks
+                .spawn(cluster::enter_shards(Arc::clone(&shared)));
+            shared
+                .tasks
                 .spawn(cluster::renew(Arc::clone(&shared), peers));
             shared
                 .tasks
@@ -118,31 +120,16 @@ impl Frontend {
         cluster::handle(&self.shared, &request).await
     }
 
-    /// Whether this node may serve the devices of every tenant. `false`: the majority of the cluster does not answer it, or
-    /// it has only just started.
-    pub fn may_serve(&self) -> bool {
-        self.shared.dist.holds_all_leases()
+    /// From now on, connections of tenants that this node does not serve are passed on. Only the first call counts.
+    pub fn pass_on_to(&self, others: Arc<dyn OtherServers>) {
+        self.shared.other_servers.get_or_init(|| others);
     }
 
-    /// Waits until [`may_serve`](Self::may_serve) is `true`.
-    pub async fn until_it_may_serve(&self) {
-        while !self.may_serve() {
-            self.shared.dist.renewed().await;
-        }
-    }
-
-    /// Ends the connections one after the other within this time, so that the devices do not all come back to other nodes
-    /// at once. Call it when no new ones are accepted.
-    pub async fn end_connections_within(&self, time: Duration) {
-        for part in 0..PARTS {
-            if self.shared.tenants.is_empty() {
-                return;
-            }
-            self.shared
-                .registry
-                .end_part(part, PARTS, EndReason::ShuttingDown);
-            tokio::time::sleep(time / u32::try_from(PARTS).unwrap_or(u32::MAX)).await;
-        }
+    /// Ends one of `parts` equal parts of a tenant's connections, so that its devices go to other nodes a few at a time.
+    pub fn end_part_of_connections(&self, tenant: TenantId, part: u64, parts: u64) {
+        self.shared
+            .registry
+            .end_part(tenant, part, parts, EndReason::ShuttingDown);
     }
 
     /// Says how many nodes serve devices. Each grants a tenant its part of the limits of connections and publishes.
@@ -203,6 +190,9 @@ impl Frontend {
         {
             tracing::warn!("some connections have not ended within {SHUTDOWN_MAX:?}");
         }
+        if self.shared.peers.is_some() {
+            cluster::end_own_sessions(&self.shared).await;
+        }
     }
 }
 
@@ -223,6 +213,7 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         inbox,
         retain,
         peers: transport.map(Peers::new),
+        other_servers: OnceLock::new(),
         session_limits: Arc::default(),
         decode_limits: DecodeLimits::default(),
         methods: Arc::default(),

@@ -12,6 +12,7 @@
 //! - `answers`: answers questions about clients. `clients`: tells what is known of them; `client_sessions`: ends their
 //!   connections and sessions. `client_subscriptions`: changes subscriptions; `orders` has the connection's task do it.
 //! - `peers`: calls to the other front ends of a cluster. `cluster`: answers to theirs, and node sessions.
+//!   `passing`: connections of tenants that [`OtherServers`] have.
 //! - [`DeviceStream`]: the connection to a device, over TCP or another protocol. [`Seams`]: what a simulation replaces.
 //! - [`Background`]: the work that no client waits for.
 //! - `keep_alive`: one timing wheel for all connections. `expiring`: those with a token end with it. `will`: publishes wills. `system_topics`: `$SYS/#`.
@@ -64,6 +65,7 @@ mod node_routes;
 mod once;
 mod orders;
 mod outbox;
+mod passing;
 mod peers;
 mod registry;
 mod retaining;
@@ -84,6 +86,7 @@ pub use background::Background;
 pub use clock::Seams;
 pub use frontend::{Frontend, Services, TenantLive};
 pub use metrics::{Counter, DropReason, Drops, Gauge, Metrics};
+pub use passing::{Duplex, OtherServers, Passage};
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::Events;

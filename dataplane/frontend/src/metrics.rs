@@ -39,6 +39,8 @@ impl Gauge {
 pub struct Metrics {
     /// Connections with an accepted CONNECT.
     pub connections: Gauge,
+    /// Connections whose bytes this node passes on to another one.
+    pub connections_passed_on: Gauge,
     /// CONNECT packets that were accepted.
     pub connects_accepted: Counter,
     /// CONNECT packets that were refused, and connections that never sent a valid one.

@@ -11,6 +11,7 @@ mod held;
 mod wake;
 
 use std::future::{Future, poll_fn};
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -95,6 +96,7 @@ pub(crate) struct Recipient {
     pub(crate) identity: Arc<Identity>,
     pub(crate) permit: PermitRef,
     pub(crate) keep_alive: KeepAlive,
+    pub(crate) address: IpAddr,
 }
 
 /// Why the connection's task was woken.
@@ -151,6 +153,7 @@ pub(crate) struct Outbox {
     client: ListedClient,
     permit: PermitRef,
     keep_alive: KeepAlive,
+    address: IpAddr,
     clock: Clock,
     counts: Arc<TenantCounts>,
     state: Mutex<State>,
@@ -190,6 +193,7 @@ impl Outbox {
             client: ListedClient(recipient.client),
             permit: recipient.permit,
             keep_alive: recipient.keep_alive,
+            address: recipient.address,
             clock,
             counts,
             state: Mutex::new(state),
@@ -197,6 +201,11 @@ impl Outbox {
             wake: Wake::default(),
             reads: AtomicBool::new(false),
         }
+    }
+
+    /// Where the client is.
+    pub(crate) const fn address(&self) -> IpAddr {
+        self.address
     }
 
     pub(crate) const fn id(&self) -> ConnectionId {

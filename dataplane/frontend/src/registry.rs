@@ -212,15 +212,13 @@ impl Registry {
         }
     }
 
-    /// Ends one of `parts` equal parts of all connections.
-    pub(crate) fn end_part(&self, part: u64, parts: u64, reason: EndReason) {
-        for tenant in self.tenants() {
-            self.for_each(tenant, ALL, |outbox| {
-                if outbox.id().0 % parts == part {
-                    outbox.end(reason);
-                }
-            });
-        }
+    /// Ends one of `parts` equal parts of a tenant's connections.
+    pub(crate) fn end_part(&self, tenant: TenantId, part: u64, parts: u64, reason: EndReason) {
+        self.for_each(tenant, ALL, |outbox| {
+            if outbox.id().0 % parts == part {
+                outbox.end(reason);
+            }
+        });
     }
 
     /// The tenants with connections.

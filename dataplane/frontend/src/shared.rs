@@ -1,8 +1,8 @@
 //! The stores and the memory that all connections of this front end use.
 
 use std::future::Future;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use tessera_config::Config;
 use tessera_dist::{Dist, LoadError, NodeSession, Receiver, Route};
@@ -24,6 +24,7 @@ use crate::keep_alive::Wheel;
 use crate::metrics::Metrics;
 use crate::orders::Orders;
 use crate::outbox::{ConnectionId, Outbox};
+use crate::passing::OtherServers;
 use crate::peers::{Link, LinkSender, Peers};
 use crate::registry::Registry;
 use crate::tenants::{Tenant, Tenants};
@@ -40,6 +41,8 @@ pub(crate) struct Shared {
     pub(crate) retain: Retain,
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
+    /// Not set: this node serves every tenant.
+    pub(crate) other_servers: OnceLock<Arc<dyn OtherServers>>,
     pub(crate) login: Login,
     pub(crate) writers: Writers,
     pub(crate) session_limits: Arc<ServerLimits>,
@@ -74,6 +77,12 @@ impl Shared {
         self.tenants
             .ensure(id, limits, &self.dist, &self.counts)
             .await
+    }
+
+    /// Whether this node has the tenant's data in all stores.
+    pub(crate) fn has_replicas(&self, tenant: TenantId) -> bool {
+        self.peers.is_none()
+            || (self.dist.has(tenant) && self.inbox.has(tenant) && self.retain.has(tenant))
     }
 
     /// Subscriptions of the tenant for which `dist` has no route, because this node is alone.

@@ -12,13 +12,13 @@ use std::time::Duration;
 use tessera_dist::{Dist, DistOpenError};
 use tessera_inbox::Inbox;
 use tessera_retain::Retain;
-use tessera_shard::{Engine, OpenError, ShardStatus, Transport};
+use tessera_shard::{Engine, OpenError, ShardStatus, Slots, Transport};
 use tokio::time::sleep;
 
 use crate::peers::cluster_nodes;
 
-/// Pause before a node looks again whether it has a replica of each range, and these have leaders.
-const ENTER_PAUSE: Duration = Duration::from_millis(20);
+/// Pause before a new node looks again whether it has its first replicas.
+const FIRST_REPLICA_PAUSE: Duration = Duration::from_millis(20);
 
 /// The three stores of a node. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -45,11 +45,11 @@ pub enum StoresError {
 }
 
 impl Stores {
-    /// Opens the stores. When it returns, this node has its session in `dist`, so it can serve devices.
+    /// Opens the stores.
     ///
     /// A node that is alone makes `ranges` key ranges in each store that has none yet. One of several
-    /// uses those that [`Engine::init_store`] made on one of them, and waits until it has a replica of
-    /// each range; other nodes must be able to reach the engine before the call.
+    /// uses those that [`Engine::init_store`] made on one of them, and waits until it has a replica in
+    /// each store; other nodes must be able to reach the engine before the call.
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, StoresError> {
         let transport = engine.transport().cloned();
         let dist = Dist::open(engine, ranges).await?;
@@ -62,29 +62,23 @@ impl Stores {
             dist,
             transport,
         };
-        if stores.transport.is_some() {
-            while !stores.enter().await {
-                sleep(ENTER_PAUSE).await;
-            }
+        while stores.dist.shards().is_empty()
+            || stores.inbox.shards().is_empty()
+            || stores.retain.shards().is_empty()
+        {
+            sleep(FIRST_REPLICA_PAUSE).await;
         }
         Ok(stores)
     }
 
-    /// Opens this node's session, if it has a replica of every range and all have leaders.
-    async fn enter(&self) -> bool {
-        let shards = [
-            self.dist.shards(),
-            self.inbox.shards(),
-            self.retain.shards(),
-        ];
-        shards.iter().all(|shards| covers_all_keys(shards)) && self.dist.enter().await.is_ok()
+    /// The slots whose tenants this node can serve now: it has their data in all stores, and its lease.
+    pub fn ready_slots(&self) -> Slots {
+        let covered = |shards: Vec<ShardStatus>| {
+            let joined = shards.iter().filter(|shard| shard.has_joined);
+            Slots::covered_by(joined.map(|shard| (&shard.start[..], shard.end.as_deref())))
+        };
+        covered(self.dist.leased_shards())
+            & covered(self.inbox.shards())
+            & covered(self.retain.shards())
     }
-}
-
-/// Whether these ranges, in key order, leave no gap.
-fn covers_all_keys(shards: &[ShardStatus]) -> bool {
-    let begins = shards.first().is_some_and(|first| first.start.is_empty());
-    let ends = shards.last().is_some_and(|last| last.end.is_none());
-    let mut pairs = shards.windows(2);
-    begins && ends && pairs.all(|pair| pair[0].end.as_ref() == Some(&pair[1].start))
 }

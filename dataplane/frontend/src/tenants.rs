@@ -81,7 +81,7 @@ impl Tenant {
 
     /// Whether a node session is this front end's own.
     pub(crate) fn is_own(&self, session: NodeSession) -> bool {
-        session == self.dist.node_session()
+        session == self.dist.node_session(self.id)
     }
 
     /// Whether a node session has not ended.
@@ -181,19 +181,15 @@ impl Tenants {
 
     /// The tenants that have connections here.
     pub(crate) fn ids(&self) -> Vec<TenantId> {
-        self.known.lock().keys().copied().collect()
+        let known = self.known.lock();
+        let held = known.iter().filter(|(_, tenant)| tenant.strong_count() > 0);
+        held.map(|(id, _)| *id).collect()
     }
 
     /// The memory of all tenants. The caller must [`release`](Self::release) each.
     pub(crate) fn all(&self) -> Vec<Arc<Tenant>> {
         let known = self.known.lock();
         known.values().filter_map(Weak::upgrade).collect()
-    }
-
-    /// Whether no client is connected.
-    pub(crate) fn is_empty(&self) -> bool {
-        let known = self.known.lock();
-        known.values().all(|tenant| tenant.strong_count() == 0)
     }
 
     fn live(&self, id: TenantId, limits: &Arc<TenantLimits>) -> Option<Arc<Tenant>> {

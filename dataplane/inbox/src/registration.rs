@@ -20,8 +20,8 @@ pub struct Registration(pub u64);
 
 /// What the inbox needs to know about the nodes of the cluster.
 pub trait Nodes: fmt::Debug + Send + Sync {
-    /// This node.
-    fn own(&self) -> NodeSession;
+    /// This node's session for a tenant.
+    fn own(&self, tenant: TenantId) -> NodeSession;
 
     /// Whether a node session is still open, as far as this node knows.
     fn is_live(&self, tenant: TenantId, owner: NodeSession) -> bool;

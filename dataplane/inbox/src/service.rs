@@ -128,6 +128,11 @@ impl Inbox {
         }
     }
 
+    /// Whether this node has a replica of the tenant's sessions.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.inner.store.has(tenant)
+    }
+
     /// The state of this node's replicas, in key order.
     pub fn shards(&self) -> Vec<ShardStatus> {
         self.inner

@@ -38,6 +38,6 @@ pub use listen_on::{Carrier, InvalidListenOn, ListenOn};
 pub use listener::{Listener, OpenError};
 pub use options::{CertificateFiles, ClientCertificates, ListenerOptions};
 pub use server::DeviceServer;
-pub use tls::CertificateError;
+pub use tls::{CertificateError, TlsDevice};
 pub use tls_failures::{TlsFailure, TlsFailures};
 pub use websocket::WEBSOCKET_PATH;

@@ -32,7 +32,7 @@ use tokio_rustls::rustls::{HandshakeKind, version};
 use tokio_util::sync::CancellationToken;
 
 use self::by_name::CertificatesByName;
-pub(crate) use self::device::TlsDevice;
+pub use self::device::TlsDevice;
 pub use self::error::CertificateError;
 use self::files::FromFiles;
 use crate::listen_on::Carrier;

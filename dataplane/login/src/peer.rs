@@ -3,8 +3,10 @@
 use std::fmt;
 use std::net::SocketAddr;
 
+use serde::{Deserialize, Serialize};
+
 /// The other end of a connection.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Peer {
     /// Where the device is. Behind a proxy: what the proxy says.
     pub address: SocketAddr,
@@ -13,7 +15,7 @@ pub struct Peer {
 }
 
 /// What a handshake said before MQTT began.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct PeerDetails {
     /// The names under which the device knows the server, in lower case: from TLS (SNI) and from the HTTP header
     /// `Host` of a WebSocket, without the port.
@@ -21,9 +23,18 @@ pub struct PeerDetails {
     /// The device's certificate in DER form, then those that it sent with it. The handshake has shown that the device
     /// has the key of the first one. Nobody has checked who issued it.
     pub certificates: Vec<Vec<u8>>,
+    /// The device is connected to another node of the cluster, which passes its bytes on.
+    pub is_passed_on: bool,
 }
 
 impl Peer {
+    /// See [`PeerDetails::is_passed_on`].
+    pub fn is_passed_on(&self) -> bool {
+        self.details
+            .as_ref()
+            .is_some_and(|details| details.is_passed_on)
+    }
+
     /// See [`PeerDetails::server_names`].
     pub(crate) fn server_names(&self) -> &[String] {
         let details = self.details.as_deref();

@@ -14,6 +14,7 @@ pub struct ScramLogin {
     exchange: Exchange,
     /// `None`: there is no such device. The exchange goes on as for others.
     device: Option<(TenantId, DeviceUsername)>,
+    named_tenant: TenantId,
 }
 
 /// What a device has proved.
@@ -28,6 +29,12 @@ pub(crate) struct ScramProved {
 }
 
 impl ScramLogin {
+    /// The tenant that the device has named, without any proof. If there is no such tenant, this is a made-up one that is
+    /// always the same for that name. So the node that continues the exchange does not tell whether a tenant exists.
+    pub const fn named_tenant(&self) -> TenantId {
+        self.named_tenant
+    }
+
     /// Reads the first message. Returns the answer to it, which looks alike for devices that do not exist.
     pub(crate) fn begin(
         (config, places): (&Config, &Places),
@@ -48,6 +55,13 @@ impl ScramLogin {
         let place = places
             .find(&attempt, &mut Shown::Nothing, HintedTenant::None)
             .ok();
+        let key = key_of_nobody.as_bytes();
+        let made_up = || {
+            let slug = first.username.split('.').next().unwrap_or_default();
+            // With another key than that of the salts, which devices see.
+            TenantId::from_bytes(scram_salt_of_nobody(&key.map(|byte| !byte), slug))
+        };
+        let named_tenant = place.as_ref().map_or_else(made_up, |place| place.tenant);
         let found = place.and_then(|place| {
             let username: DeviceUsername = place.username.parse().ok()?;
             let (id, _) = config.credential(place.tenant, &username)?;
@@ -55,13 +69,17 @@ impl ScramLogin {
         });
         let (salt, device) = match found {
             Some((id, device)) => (scram_salt(id), Some(device)),
-            None => {
-                let key = key_of_nobody.as_bytes();
-                (scram_salt_of_nobody(key, &first.username), None)
-            }
+            None => (scram_salt_of_nobody(key, &first.username), None),
         };
         let (answer, exchange) = first.answer(&salt, random);
-        Ok((answer, Self { exchange, device }))
+        Ok((
+            answer,
+            Self {
+                exchange,
+                device,
+                named_tenant,
+            },
+        ))
     }
 
     /// Checks the second message. Each secret is tried, so that it does not matter which one the device has.

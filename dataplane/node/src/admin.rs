@@ -7,15 +7,14 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
-use tessera_cluster::Membership;
 use tessera_config::Config;
 use tessera_shard::FenceCause;
-use tessera_tenancy::{IdParseError, NodeId};
+use tessera_tenancy::IdParseError;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::cluster::ClusterView;
 use crate::figures::{FiguresError, TenantFigures};
-use crate::leave::is_leaving;
 use crate::metrics::NodeMetrics;
 use crate::push_client::PushProblem;
 
@@ -35,8 +34,8 @@ pub(crate) struct Life {
     pub(crate) fenced: watch::Receiver<Option<FenceCause>>,
     /// The ports for devices are open.
     pub(crate) opened: CancellationToken,
-    /// The list of the cluster's members; `None` if the node is alone.
-    pub(crate) membership: Option<(NodeId, Membership)>,
+    /// `None`: the node is alone.
+    pub(crate) cluster: Option<ClusterView>,
     /// The node has begun to stop.
     pub(crate) stopping: CancellationToken,
 }
@@ -50,13 +49,10 @@ impl Life {
         if self.stopping.is_cancelled() {
             return Some("the node stops".to_owned());
         }
-        if let Some((node, membership)) = &self.membership
-            && is_leaving(*node, &membership.members().borrow())
-        {
-            return Some("the node leaves its cluster".to_owned());
+        if !self.opened.is_cancelled() {
+            return Some("the node starts".to_owned());
         }
-        let is_opening = !self.opened.is_cancelled();
-        is_opening.then(|| "the node starts".to_owned())
+        self.cluster.as_ref()?.obstacle().map(str::to_owned)
     }
 }
 
@@ -80,10 +76,6 @@ async fn healthz() -> &'static str {
 async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
     if let Some(why) = admin.life.obstacle() {
         return (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
-    }
-    if !admin.tenants.frontend.may_serve() {
-        let why = "the majority of the cluster's nodes cannot be reached\n".to_owned();
-        return (StatusCode::SERVICE_UNAVAILABLE, why);
     }
     match admin.config.position() {
         (Some(_timeline), revision) => {
@@ -143,7 +135,7 @@ mod tests {
         let life = Life {
             fenced,
             opened,
-            membership: None,
+            cluster: None,
             stopping,
         };
         assert_eq!(life.obstacle().unwrap(), "the node starts");

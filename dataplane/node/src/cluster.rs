@@ -1,4 +1,19 @@
 //! The place of this node in a cluster of several nodes.
+//!
+//! - `facts`: what members tell each other. `places` makes the layout of them; `view`: what it means here.
+//! - `serving`: takes and gives up tenants. `passing`: connections of other tenants. `leave`: gives up everything.
+//! - `operator` sends orders; `orders` carries them out, if the `rules` allow it. `status`: what operators see.
+
+mod facts;
+mod leave;
+mod operator;
+mod orders;
+mod passing;
+mod places;
+mod rules;
+mod serving;
+mod status;
+mod view;
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,14 +27,22 @@ use tessera_cluster::{
     FolderError, Handler, JoinError, Life, Link, LinkOptions, MemberFolder, MembersError,
     Membership, Order, Service, TlsError,
 };
+use tessera_config::Config;
 use tessera_frontend::{Frontend, Stores};
-use tessera_shard::{Engine, NodeIdentity, OpenError, StoreKind};
-use tessera_tenancy::{ClusterId, NodeId};
+use tessera_shard::{Engine, NodeIdentity, OpenError, Role, Slots, StoreKind};
+use tessera_tenancy::ClusterId;
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Handle, Runtime};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
+use tokio_util::sync::CancellationToken;
 
-use crate::{operators, places};
+pub use self::facts::ClusterLevel;
+use self::facts::{Facts, OwnFacts};
+pub use self::operator::{OperatorError, join_token, order_cluster};
+pub(crate) use self::orders::Orders;
+use self::passing::Passing;
+use self::serving::Serving;
+pub(crate) use self::view::ClusterView;
 
 /// How long the last message of a node that leaves may travel. If it is lost, an operator has to remove the node.
 const FAREWELL: Duration = Duration::from_secs(1);
@@ -33,6 +56,12 @@ pub struct ClusterOptions {
     pub advertise: String,
     /// How the node becomes a member, if its data folder is empty.
     pub join: Option<JoinOptions>,
+    /// What the node may do for tenants. At least one.
+    pub roles: Vec<Role>,
+    /// The highest level at which the node works. A new cluster begins with it.
+    pub level_max: ClusterLevel,
+    /// The version of the program, for operators.
+    pub version: &'static str,
 }
 
 /// How a new node becomes a member.
@@ -90,15 +119,25 @@ pub enum ClusterError {
     /// It was started without the port for other nodes. Alone it could never answer a device.
     #[error("this node belongs to a cluster of several nodes: start it with --cluster-listen")]
     NotAlone,
+    /// The cluster does things that this node does not know.
+    #[error("the cluster has level {}, and this node works at level {} at most: start a newer version, or raise --cluster-level-max", level.0, level_max.0)]
+    LevelTooHigh {
+        /// That of the cluster.
+        level: ClusterLevel,
+        /// That of this node.
+        level_max: ClusterLevel,
+    },
 }
 
 /// This node as a member of a cluster.
 #[derive(Debug)]
 pub(crate) struct ClusterMember {
-    node: NodeId,
-    listen: SocketAddr,
+    options: ClusterOptions,
+    folder: MemberFolder,
     pub(crate) link: Link,
-    pub(crate) membership: Membership,
+    pub(crate) view: ClusterView,
+    membership: Membership,
+    facts: OwnFacts,
     _threads: LinkThreads,
 }
 
@@ -139,17 +178,6 @@ pub(crate) fn forget_joining(data_dir: &Path) -> Result<(), ClusterError> {
     Ok(MemberFolder::new(data_dir).clear()?)
 }
 
-/// Returns when this node must not go on, because others know a later run of it or have removed it.
-pub(crate) async fn outdated(member: Option<&ClusterMember>) {
-    if let Some(member) = member {
-        let mut outdated = member.membership.outdated();
-        if outdated.wait_for(|is_outdated| *is_outdated).await.is_ok() {
-            return;
-        }
-    }
-    std::future::pending::<()>().await;
-}
-
 impl ClusterMember {
     /// `None`: the node is alone.
     pub(crate) fn start(
@@ -159,11 +187,12 @@ impl ClusterMember {
     ) -> Result<Option<Self>, ClusterError> {
         let folder = MemberFolder::new(data_dir);
         let Some(options) = options else {
-            return match folder.key()? {
-                Some(_key) => Err(ClusterError::NotAlone),
+            return match folder.keys()? {
+                Some(_keys) => Err(ClusterError::NotAlone),
                 None => Ok(None),
             };
         };
+        let facts = first_facts(&folder, options)?;
         let threads = Builder::new_multi_thread()
             .worker_threads(1)
             .thread_name("cluster")
@@ -176,13 +205,21 @@ impl ClusterMember {
             node: identity.node,
             cluster: identity.cluster,
             life: Life::new(identity.incarnation, start),
-            key: Arc::new(folder.key_or_new()?),
+            keys: folder.keys_or_new()?,
         })?;
         let members = folder.members().to_owned();
-        let membership = Membership::start(&link, members, &options.advertise)?;
+        let membership = Membership::start(&link, members, &options.advertise, facts.encode())?;
+        let (layout, layouts) = watch::channel(Arc::default());
+        tokio::spawn(places::announce(membership.clone(), layout));
         Ok(Some(Self {
-            node: identity.node,
-            listen: options.listen,
+            options: options.clone(),
+            folder,
+            view: ClusterView {
+                node: identity.node,
+                layouts,
+                draining: CancellationToken::new(),
+            },
+            facts: OwnFacts::new(facts, membership.clone()),
             link,
             membership,
             _threads: LinkThreads(Some(threads)),
@@ -199,25 +236,46 @@ impl ClusterMember {
         let is_first = self.membership.members().borrow().len() == 1;
         if is_first {
             for kind in [StoreKind::Dist, StoreKind::Inbox, StoreKind::Retain] {
-                match engine.init_store(kind, ranges, &[self.node]).await {
+                match engine.init_store(kind, ranges, &[self.view.node]).await {
                     Ok(()) | Err(OpenError::HasRanges { .. }) => {}
                     Err(error) => return Err(error.into()),
                 }
             }
         }
-        let (places, receiver) = watch::channel(Arc::default());
-        tokio::spawn(places::announce(self.membership.clone(), places));
-        engine.keep_placed(receiver);
+        engine.keep_placed(self.view.layouts.clone());
         // Nobody joins before there are ranges.
-        let address = self.listen;
+        let address = self.options.listen;
         let listener = TcpListener::bind(address).await;
         let listener = listener.map_err(|source| ClusterError::Listen { address, source })?;
         self.link.listen(listener);
         Ok(())
     }
 
-    /// Lets the front end answer those of other nodes, and this node answer operators.
-    pub(crate) fn serve(&self, frontend: &Frontend, stores: &Stores) {
+    /// Lets the front end work with those of other nodes, and this node answer operators. The future has to run for as
+    /// long as the node serves.
+    pub(crate) fn serve(
+        &self,
+        (engine, stores, config): (Engine, Stores, Config),
+        frontend: &Frontend,
+    ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
+        let (view, facts) = (self.view.clone(), self.facts.clone());
+        let passing = Passing::start(view.clone(), self.link.clone(), frontend.clone());
+        let serving = Serving {
+            view,
+            facts,
+            engine,
+            stores,
+            config,
+            frontend: frontend.clone(),
+        };
+        let orders = Arc::new(Orders {
+            link: self.link.clone(),
+            membership: self.membership.clone(),
+            folder: self.folder.clone(),
+            serving: serving.clone(),
+            replacing_key: Semaphore::new(1),
+            changing_keys: parking_lot::Mutex::default(),
+        });
         let frontend = frontend.clone();
         let handler: Handler = Arc::new(move |_from, request| {
             let frontend = frontend.clone();
@@ -225,21 +283,77 @@ impl ClusterMember {
         });
         self.link
             .serve(Service::Frontend, Handle::current(), handler);
-        let (membership, stores) = (self.membership.clone(), stores.clone());
+        let member = ServingMember {
+            orders: Arc::clone(&orders),
+            level_max: self.options.level_max,
+        };
         let handler: Handler = Arc::new(move |_from, request| {
-            let answer = operators::answer(&membership, &stores, &request);
-            std::future::ready(answer.into()).boxed()
+            let orders = Arc::clone(&orders);
+            async move { orders.answer(&request).await }.boxed()
         });
         self.link
             .serve(Service::Operators, Handle::current(), handler);
+        (
+            member,
+            futures_util::future::join(serving.run(), passing).map(drop),
+        )
     }
 
     /// Tells the others that this node never comes back, and closes the connections to them.
     pub(crate) async fn leave(&self) {
-        self.membership.order(self.node, Order::Remove);
+        self.membership.order(self.view.node, Order::Remove);
         tokio::time::sleep(FAREWELL).await;
         self.link.shutdown().await;
     }
+}
+
+/// A member whose front end runs.
+#[derive(Debug)]
+pub(crate) struct ServingMember {
+    pub(crate) orders: Arc<Orders>,
+    level_max: ClusterLevel,
+}
+
+impl ServingMember {
+    /// Returns when the node should open its ports for devices.
+    pub(crate) async fn until_ready(&self) {
+        self.orders.serving.until_ready().await;
+    }
+
+    /// Returns when the node has left its cluster, as an operator has ordered, or must not go on. Cancels `ports` when it
+    /// takes no more devices.
+    pub(crate) async fn until_over(&self, ports: &CancellationToken) -> Result<(), ClusterError> {
+        let (membership, level_max) = (&self.orders.membership, self.level_max);
+        let (mut outdated, mut members) = (membership.outdated(), membership.members());
+        let too_high = members.wait_for(|members| places::level_of(members) > level_max);
+        let too_high = too_high.map(|members| members.map(|members| places::level_of(&members)));
+        tokio::select! {
+            () = leave::until_left(&self.orders.serving, membership, ports) => Ok(()),
+            () = outdated.wait_for(|is_outdated| *is_outdated).map(drop) => Err(MembersError::Outdated.into()),
+            Ok(level) = too_high => Err(ClusterError::LevelTooHigh { level, level_max }),
+        }
+    }
+}
+
+/// What a node says about itself when it starts.
+fn first_facts(folder: &MemberFolder, options: &ClusterOptions) -> Result<Facts, ClusterError> {
+    let (stored, level_max) = (folder.stored_members()?, options.level_max);
+    let level = ClusterLevel::of(stored.iter().map(|(_, member)| member)).unwrap_or(level_max);
+    if level > level_max {
+        return Err(ClusterError::LevelTooHigh { level, level_max });
+    }
+    Ok(Facts {
+        version: options.version.to_owned(),
+        level,
+        level_max,
+        roles: Role::ALL
+            .into_iter()
+            .filter(|role| options.roles.contains(role))
+            .collect(),
+        // It does not know yet which replicas it needs.
+        in_use: Slots::ALL,
+        ..Facts::default()
+    })
 }
 
 fn answers_of(engine: &Engine) -> Handler {

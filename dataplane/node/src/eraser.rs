@@ -139,13 +139,23 @@ impl Eraser {
 
     /// Removes routes first, so that no message is sent to a session that is removed already.
     async fn step(&self, tenant: TenantId) -> Result<Step, StepError> {
-        if self.stores.dist.has_data(tenant).map_err(StepError::of)? {
+        let Stores {
+            dist,
+            inbox,
+            retain,
+            ..
+        } = &self.stores;
+        // Other nodes have the tenant. While it moves, some steps fail and are repeated.
+        if !(dist.has(tenant) || inbox.has(tenant) || retain.has(tenant)) {
+            return Ok(Step::NothingLeft);
+        }
+        if dist.has_data(tenant).map_err(StepError::of)? {
             return self.erase_routes(tenant).await.map(Step::Removed);
         }
-        if self.stores.inbox.has_data(tenant).map_err(StepError::of)? {
+        if inbox.has_data(tenant).map_err(StepError::of)? {
             return self.erase_sessions(tenant).await.map(Step::Removed);
         }
-        if self.stores.retain.has_data(tenant).map_err(StepError::of)? {
+        if retain.has_data(tenant).map_err(StepError::of)? {
             return self.erase_retained(tenant).await.map(Step::Removed);
         }
         // A store applies a tenant's commands in order. So after these no earlier command can add data.

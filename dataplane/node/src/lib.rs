@@ -4,8 +4,7 @@
 //! - [`run`]: starts all parts in order, serves until it is told to stop, and stops them in reverse order.
 //! - [`NodeOptions`]: what a node is started with.
 //! - [`ClusterOptions`]: how a node belongs to a cluster of several nodes.
-//!   `places`: where replicas go.
-//!   [`ClusterOperator`]: how operators see and change it. `leave`: how a node leaves it.
+//!   [`order_cluster`]: how operators see and change it.
 //! - `push_client`: receives the configuration from the control plane. `reports`: sends reports to it.
 //!   `questions`: answers its questions about devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
@@ -30,11 +29,8 @@ mod error;
 mod events;
 mod figures;
 mod identity;
-mod leave;
 mod metrics;
-mod operators;
 mod options;
-mod places;
 mod push_client;
 mod questions;
 mod recover;
@@ -44,13 +40,12 @@ mod serve;
 mod tenant_settings;
 mod unused_data;
 
-pub use cluster::{ClusterError, ClusterOptions, JoinOptions};
+pub use cluster::{
+    ClusterError, ClusterLevel, ClusterOptions, JoinOptions, OperatorError, join_token,
+    order_cluster,
+};
 pub use control_plane::ControlPlaneError;
 pub use error::NodeError;
-pub use operators::{
-    ClusterOperator, ClusterStatus, MemberInfo, MemberOrder, MemberState, OperatorError,
-    OrderRefused, RangeInfo,
-};
 pub use options::NodeOptions;
 pub use recover::{NotAlone, recover_alone};
 pub use run::run;
@@ -60,4 +55,4 @@ pub use tessera_listeners::{
     Carrier, CertificateFiles, ClientCertificates, IpNet, ListenOn, ListenerOptions, OpenError,
 };
 pub use tessera_settings::WebhookOptions;
-pub use tessera_shard::{Missing, Recovered};
+pub use tessera_shard::{Lost, Missing, Recovered, Role};

@@ -10,15 +10,18 @@ use tessera_events::Webhooks;
 use tessera_frontend::{DropReason, Metrics};
 use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
-use tessera_shard::DiskState;
-use tokio::sync::watch;
+use tessera_shard::{DiskState, Engine, PlaceState};
+
+use crate::cluster::ClusterView;
 
 /// The sources of the figures on `/metrics`.
 #[derive(Debug)]
 pub(crate) struct NodeMetrics {
     pub(crate) frontend: Arc<Metrics>,
     pub(crate) config: Config,
-    pub(crate) disk: watch::Receiver<DiskState>,
+    pub(crate) engine: Engine,
+    /// `None`: the node is alone.
+    pub(crate) cluster: Option<ClusterView>,
     pub(crate) webhooks: Webhooks,
     /// `None`: they come from the control plane alone.
     pub(crate) tenant_settings: Option<TenantSettings>,
@@ -30,7 +33,7 @@ impl NodeMetrics {
     /// same time do not add up.
     pub(crate) fn render(&self) -> Result<String, prometheus::Error> {
         let page = Registry::new();
-        for (name, help, value) in self.gauges() {
+        for (name, help, value) in self.gauges().into_iter().chain(self.cluster_gauges()) {
             let gauge = IntGauge::new(name, help)?;
             gauge.set(value);
             add(&page, gauge)?;
@@ -49,7 +52,7 @@ impl NodeMetrics {
 
     fn gauges(&self) -> [(&'static str, &'static str, i64); 3] {
         let revision = self.config.position().1.0;
-        let disk = match *self.disk.borrow() {
+        let disk = match *self.engine.disk_state().borrow() {
             DiskState::Normal => 0,
             DiskState::High => 1,
             DiskState::Full => 2,
@@ -69,6 +72,49 @@ impl NodeMetrics {
                 "tessera_disk_state",
                 "0: there is room, 1: the disk is nearly full, 2: full, nothing more is stored",
                 disk,
+            ),
+        ]
+    }
+
+    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 5] {
+        let layout = self
+            .cluster
+            .as_ref()
+            .map(ClusterView::layout)
+            .unwrap_or_default();
+        let down = layout
+            .places()
+            .iter()
+            .filter(|place| place.state != PlaceState::Removed && !place.is_reachable);
+        let shards = self.engine.shards();
+        let led = shards.iter().filter(|shard| shard.is_leader);
+        let without_leader = shards.iter().filter(|shard| shard.leader.is_none());
+        let number = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
+        [
+            (
+                "tessera_cluster_members_down",
+                "members of the cluster that do not answer",
+                number(down.count()),
+            ),
+            (
+                "tessera_raft_replicas",
+                "key ranges that this node has",
+                number(shards.len()),
+            ),
+            (
+                "tessera_raft_leaders",
+                "key ranges that this node leads",
+                number(led.count()),
+            ),
+            (
+                "tessera_raft_replicas_without_leader",
+                "key ranges for which this node knows no leader",
+                number(without_leader.count()),
+            ),
+            (
+                "tessera_mqtt_connections_passed_on",
+                "devices whose bytes this node passes on to another one",
+                self.frontend.connections_passed_on.get(),
             ),
         ]
     }

@@ -1,4 +1,4 @@
-//! Answers questions of the control plane about devices.
+//! Answers questions of the control plane about devices and about the cluster.
 //!
 //! ```text
 //! POST /internal/v1/questions ─ waits for questions ─> Frontend ─> POST /internal/v1/answers, one for each
@@ -12,13 +12,15 @@ use std::time::Duration;
 use reqwest::StatusCode;
 use tessera_frontend::Frontend;
 use tessera_tenancy::{
-    Answer, FrameKey, NodeAnswer, NodeId, Question, QuestionBatch, QuestionCall, encode_hex,
+    Answer, Ask, ClusterOrder, FrameKey, NodeAnswer, NodeId, Question, QuestionBatch, QuestionCall,
+    encode_hex,
 };
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::debug;
 
+use crate::cluster::Orders;
 use crate::control_plane::ControlPlane;
 
 /// Questions that are answered at once. While there are so many, no more are fetched.
@@ -55,6 +57,8 @@ pub(crate) struct Questions {
     key: FrameKey,
     node: NodeId,
     frontend: Frontend,
+    /// `None`: the node is alone.
+    orders: Option<Arc<Orders>>,
 }
 
 impl Questions {
@@ -63,6 +67,7 @@ impl Questions {
         key: FrameKey,
         node: NodeId,
         frontend: Frontend,
+        orders: Option<Arc<Orders>>,
     ) -> Result<Self, reqwest::Error> {
         let http = control_plane.http().build()?;
         Ok(Self {
@@ -71,6 +76,7 @@ impl Questions {
             key,
             node,
             frontend,
+            orders,
         })
     }
 
@@ -145,7 +151,12 @@ impl Questions {
 
     async fn answer(&self, question: Question) {
         let id = question.id;
-        let answer = self.frontend.answer(question).await;
+        let answer = match question.ask {
+            Ask::Cluster { order } => Ok(self.follow(order).await),
+            Ask::Clients { .. } | Ask::Client { .. } | Ask::Unknown => {
+                self.frontend.answer(question).await
+            }
+        };
         let answer = answer.unwrap_or_else(|error| {
             debug!(node = %self.node, %error, "a question is not answered");
             Answer::Unavailable
@@ -160,6 +171,16 @@ impl Questions {
         let request = self.signed("/internal/v1/answers", body);
         if let Err(error) = request.timeout(ANSWER_TIMEOUT).send().await {
             debug!(node = %self.node, %error, "an answer is not delivered");
+        }
+    }
+
+    async fn follow(&self, order: ClusterOrder) -> Answer {
+        let Some(orders) = &self.orders else {
+            return Answer::Absent;
+        };
+        match orders.follow(order).await {
+            Ok(status) => Answer::Cluster { status },
+            Err(reason) => Answer::Refused { reason },
         }
     }
 

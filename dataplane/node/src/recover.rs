@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use tessera_cluster::{MemberFolder, MembersError};
-use tessera_shard::{RecoverError, Recovered};
+use tessera_shard::{Lost, RecoverError, Recovered};
 use tessera_tenancy::NodeId;
 
 use crate::run::shards_folder;
@@ -22,12 +22,18 @@ pub enum NotAlone {
     Unfinished(MembersError),
 }
 
-/// Makes a stopped node the only member of its cluster. Returns what its ranges may lack, and the other
-/// members: they can never come back.
-pub async fn recover_alone(data_dir: &Path) -> Result<(Recovered, Vec<NodeId>), NotAlone> {
+/// Makes a stopped node the only member of the ranges that have lost their majority. Returns what these may
+/// lack, and the lost members: they can never come back.
+pub async fn recover_alone(
+    data_dir: &Path,
+    lost: Lost<'_>,
+) -> Result<(Recovered, Vec<NodeId>), NotAlone> {
     let folder = MemberFolder::new(data_dir);
     folder.addresses().map_err(NotAlone::Member)?;
-    let recovered = tessera_shard::recover_alone(&shards_folder(data_dir)).await?;
-    let removed = folder.remove_others(recovered.node);
+    let recovered = tessera_shard::recover_alone(&shards_folder(data_dir), lost).await?;
+    let removed = folder.remove_lost(|node| match lost {
+        Lost::AllOthers => node != recovered.node,
+        Lost::Nodes(lost) => node != recovered.node && lost.contains(&node),
+    });
     Ok((recovered, removed.map_err(NotAlone::Unfinished)?))
 }

@@ -7,11 +7,10 @@ use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::sync::Arc;
 
-use tessera_cluster::MembersError;
 use tessera_config::Config;
 use tessera_frontend::{Frontend, LoginOptions, Seams, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
-use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Transport, release_reserve};
+use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Role, Transport, release_reserve};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -19,7 +18,7 @@ use tracing::info;
 
 use crate::admin::{self, Admin, Life};
 use crate::clock::StoreClock;
-use crate::cluster::{self, ClusterError, ClusterMember};
+use crate::cluster::{ClusterMember, ServingMember};
 use crate::control_plane::ControlPlane;
 use crate::disk::ConfigDisk;
 use crate::eraser::Eraser;
@@ -27,10 +26,8 @@ use crate::error::NodeError;
 use crate::events::Collectors;
 use crate::figures::TenantFigures;
 use crate::identity;
-use crate::leave::Leaver;
 use crate::metrics::NodeMetrics;
 use crate::options::NodeOptions;
-use crate::places;
 use crate::push_client::{PushClient, PushProblem};
 use crate::questions::Questions;
 use crate::reports::{ReportSender, Reporter};
@@ -70,9 +67,10 @@ impl Tasks {
     }
 }
 
-/// Starts a node and serves until `shutdown` resolves.
+/// Starts a node and serves until `shutdown` resolves. Calls `on_ready` when its ports are open.
 pub async fn run(
     options: NodeOptions,
+    on_ready: fn(),
     shutdown: impl Future<Output = ()> + Send,
 ) -> Result<(), NodeError> {
     let mut shutdown = pin!(shutdown);
@@ -81,7 +79,7 @@ pub async fn run(
         // Nothing is closed properly, as in a crash. A crash loses nothing.
         () = shutdown.as_mut() => return Ok(()),
     };
-    let served = node.serve(&options, shutdown).await;
+    let served = node.serve(&options, on_ready, shutdown).await;
     node.engine.shutdown().await;
     if let Some(member) = &node.member {
         match served {
@@ -147,6 +145,7 @@ impl Node {
     async fn serve(
         &self,
         options: &NodeOptions,
+        on_ready: fn(),
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<Ending, NodeError> {
         let tasks = Tasks::default();
@@ -154,11 +153,7 @@ impl Node {
         let tenant_settings = tenant_settings::open(&self.config, &options.tenant_settings)
             .map_err(NodeError::Setup)?;
         let frontend = self.start_frontend(options, &collectors);
-        if let Some(member) = &self.member {
-            member.serve(&frontend, &self.stores);
-            let membership = member.membership.clone();
-            tasks.spawn_until_stop(places::share_limits(membership, frontend.clone()));
-        }
+        let member = self.serve_cluster(&frontend, &tasks);
         let ca_file = options.control_ca_file.as_deref();
         let control_plane = ControlPlane::new(&options.control_url, ca_file)?;
         let push_client = self.push_client(options, control_plane.clone())?;
@@ -166,7 +161,8 @@ impl Node {
         let metrics = NodeMetrics {
             frontend: Arc::clone(frontend.metrics()),
             config: self.config.clone(),
-            disk: self.engine.disk_state(),
+            engine: self.engine.clone(),
+            cluster: self.member.as_ref().map(|member| member.view.clone()),
             webhooks: collectors.webhooks(),
             tenant_settings: tenant_settings.clone(),
             tls_failures: Arc::clone(&tls_failures),
@@ -187,23 +183,26 @@ impl Node {
         }
         let (reporter, sender) = self.reports(options, &control_plane)?;
         tasks.spawn(sender.run(tasks.stop.clone()));
-        let questions = self.questions(options, control_plane, &frontend)?;
+        let questions = self.questions(options, control_plane, &frontend, member.as_ref())?;
         tasks.spawn(questions.run(tasks.stop.clone()));
         self.start_clean_up(&frontend, &reporter, &tasks);
         let clock = self.clock.shared();
         tasks.spawn(collectors.report_refused(reporter, clock, tasks.stop.clone()));
         tasks.spawn(Arc::clone(&self.clock).keep(tasks.stop.clone()));
-        let serving = serve_devices(options, &frontend, &tls_failures, &tasks);
+        let serving = serve_devices(
+            options,
+            (&frontend, member.as_ref()),
+            &tls_failures,
+            &tasks,
+            on_ready,
+        );
         let mut fenced = self.engine.fenced();
         let outcome = tokio::select! {
             () = shutdown => Ok(Ending::Stopped),
-            () = self.until_left(&frontend, &tasks) => Ok(Ending::Left),
+            ending = until_over(member.as_ref(), &tasks) => ending,
             Err(error) = serving => Err(error.into()),
             () = config_failed.cancelled() => Err(NodeError::ConfigDisk),
             cause = fenced.wait_for(Option::is_some) => Err(fence_error(cause.ok().as_deref())),
-            () = cluster::outdated(self.member.as_ref()) => {
-                Err(ClusterError::from(MembersError::Outdated).into())
-            }
         };
         info!(node = %self.identity.node, "stopping");
         tasks.stopping.cancel();
@@ -212,19 +211,15 @@ impl Node {
         outcome
     }
 
-    /// Returns when this node may be removed from its cluster, as an operator has ordered.
-    async fn until_left(&self, frontend: &Frontend, tasks: &Tasks) {
-        let Some(member) = &self.member else {
-            return std::future::pending().await;
-        };
-        let leaver = Leaver {
-            node: self.identity.node,
-            membership: member.membership.clone(),
-            frontend: frontend.clone(),
-            stores: self.stores.clone(),
-            stopping: tasks.stopping.clone(),
-        };
-        leaver.until_left().await;
+    fn serve_cluster(&self, frontend: &Frontend, tasks: &Tasks) -> Option<ServingMember> {
+        let parts = (
+            self.engine.clone(),
+            self.stores.clone(),
+            self.config.clone(),
+        );
+        let (member, work) = self.member.as_ref()?.serve(parts, frontend);
+        tasks.spawn_until_stop(work);
+        Some(member)
     }
 
     fn start_frontend(&self, options: &NodeOptions, collectors: &Collectors) -> Frontend {
@@ -261,10 +256,7 @@ impl Node {
             life: Life {
                 fenced: self.engine.fenced(),
                 opened: tasks.opened.clone(),
-                membership: self
-                    .member
-                    .as_ref()
-                    .map(|member| (self.identity.node, member.membership.clone())),
+                cluster: self.member.as_ref().map(|member| member.view.clone()),
                 stopping: tasks.stopping.clone(),
             },
         }
@@ -305,9 +297,11 @@ impl Node {
         options: &NodeOptions,
         control_plane: ControlPlane,
         frontend: &Frontend,
+        member: Option<&ServingMember>,
     ) -> Result<Questions, NodeError> {
         let (key, node) = (options.push_key.clone(), self.identity.node);
-        Questions::new(control_plane, key, node, frontend.clone())
+        let orders = member.map(|member| Arc::clone(&member.orders));
+        Questions::new(control_plane, key, node, frontend.clone(), orders)
             .map_err(|error| NodeError::Setup(error.to_string()))
     }
 
@@ -333,12 +327,24 @@ impl Node {
 /// Opens the ports for devices as soon as the cluster lets this node serve. Returns only if that fails.
 async fn serve_devices(
     options: &NodeOptions,
-    frontend: &Frontend,
+    (frontend, member): (&Frontend, Option<&ServingMember>),
     tls_failures: &Arc<TlsFailures>,
     tasks: &Tasks,
+    on_ready: fn(),
 ) -> Result<Infallible, OpenError> {
-    frontend.until_it_may_serve().await;
-    let listeners = options.listeners.iter().cloned().map(Listener::open);
+    if let Some(member) = member {
+        member.until_ready().await;
+    }
+    let takes_devices = options
+        .cluster
+        .as_ref()
+        .is_none_or(|cluster| cluster.roles.contains(&Role::Devices));
+    let listeners = options
+        .listeners
+        .iter()
+        .filter(|_| takes_devices)
+        .cloned()
+        .map(Listener::open);
     // All are open before the first one is served.
     for listener in listeners.collect::<Result<Vec<_>, _>>()? {
         info!(on = %listener.on(), "devices may connect");
@@ -347,7 +353,17 @@ async fn serve_devices(
     }
     tasks.opened.cancel();
     info!("serving");
+    on_ready();
     std::future::pending().await
+}
+
+/// Returns when this node does not belong to its cluster any more.
+async fn until_over(member: Option<&ServingMember>, tasks: &Tasks) -> Result<Ending, NodeError> {
+    match member {
+        Some(member) => member.until_over(&tasks.stopping).await?,
+        None => std::future::pending().await,
+    }
+    Ok(Ending::Left)
 }
 
 async fn admin_listener(address: SocketAddr) -> Result<TcpListener, NodeError> {

@@ -52,6 +52,11 @@ impl Retain {
         })
     }
 
+    /// Whether this node has a replica of the tenant's retained messages.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.store.has(tenant)
+    }
+
     /// The state of this node's replicas, in key order.
     pub fn shards(&self) -> Vec<ShardStatus> {
         self.store.shards().map(|shard| shard.status()).collect()
@@ -69,7 +74,7 @@ impl Retain {
         if self.is_alone {
             return Ok(());
         }
-        self.shard(tenant).read_linearizable(|_rows| Ok(())).await
+        self.store.catch_up(tenant).await.map(drop)
     }
 
     /// Sets the message of a topic, or clears the topic if the payload is empty. Messages keep the

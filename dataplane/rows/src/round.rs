@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use tessera_shard::{Shard, ShardId, StateMachine, Store};
 use tessera_tenancy::TenantId;
 
 /// Tenants that one step serves.
@@ -21,6 +22,8 @@ pub struct ExpiryRound<P> {
     tenants: VecDeque<TenantId>,
     /// Where the full scan continues: the number of the shard, and the position in it.
     scan: Option<(usize, P)>,
+    /// The shards that this node led at the last step, each with its term.
+    led: Vec<(ShardId, u64)>,
 }
 
 impl<P: Default> ExpiryRound<P> {
@@ -29,6 +32,7 @@ impl<P: Default> ExpiryRound<P> {
         let mut round = Self {
             tenants: VecDeque::new(),
             scan: None,
+            led: Vec::new(),
         };
         round.start_scan();
         round
@@ -37,6 +41,22 @@ impl<P: Default> ExpiryRound<P> {
     /// Starts a full scan, unless one is running.
     pub fn start_scan(&mut self) {
         self.scan.get_or_insert_default();
+    }
+
+    /// The shards to scan: those that this node leads. If they have changed, the full scan starts again: a new leader may
+    /// have got its rows as a snapshot, and the former one may have left work undone.
+    pub fn shards_to_scan<M: StateMachine>(&mut self, store: &Store<M>) -> Vec<Shard<M>> {
+        let led = store.shards().filter_map(|shard| {
+            let status = shard.status();
+            status
+                .is_leader
+                .then_some(((status.id, status.term), shard))
+        });
+        let (led, shards) = led.unzip();
+        if std::mem::replace(&mut self.led, led) != self.led {
+            self.scan = Some(Default::default());
+        }
+        shards
     }
 
     /// Where the full scan continues: the number of the shard, and the position in it. `None`: no scan

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::try_join_all;
@@ -12,7 +13,7 @@ use tessera_tenancy::{Incarnation, NodeId};
 use tokio::sync::watch;
 
 use crate::disk::Storage;
-use crate::error::OpenError;
+use crate::error::{ChangeError, OpenError};
 use crate::fence::{Fence, FenceCause};
 use crate::folder::Folder;
 use crate::link::NodeLink;
@@ -21,12 +22,13 @@ use crate::log::NodeLog;
 use crate::machine::StateMachine;
 use crate::open_engine::{LOG_FILE, OpenEngine, keep_measuring};
 use crate::options::EngineOptions;
-use crate::placement::{Place, hand_over_all, keep_placed};
+use crate::placement::{Layout, hand_over_all, keep_placed};
 use crate::range::{ShardId, StoreKind};
 use crate::replica::ReplicaSetup;
 use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
 use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
+use crate::status::ShardStatus;
 use crate::store::{Machines, Store};
 use crate::transport::{MESSAGE_BYTES_MAX, Transport};
 use crate::walks::Walks;
@@ -199,13 +201,38 @@ impl Engine {
         Ok((open, store))
     }
 
-    /// Keeps a replica of every range on every active node, and distributes votes and leadership
-    /// over them. `places` are all nodes of the cluster, with this one. Call it once on each node: a
+    /// Moves replicas, votes and leadership to where the layout wants them. Call it once on each node: a
     /// node does this for the ranges that it leads, until its engine is closed. Do not change members
     /// by [`Shard`](crate::Shard) at the same time.
-    pub fn keep_placed(&self, places: watch::Receiver<Arc<[Place]>>) {
+    pub fn keep_placed(&self, layout: watch::Receiver<Arc<Layout>>) {
         self.0.setup.is_placed.store(true, Ordering::Relaxed);
-        tokio::spawn(keep_placed(Arc::downgrade(&self.0), places));
+        tokio::spawn(keep_placed(Arc::downgrade(&self.0), layout));
+    }
+
+    /// Lets `leader` lead a shard, and keep it while it runs and is fit to lead. Call it on all members of the
+    /// shard: the one that leads it hands it over.
+    pub async fn choose_leader(&self, shard: ShardId, leader: NodeId) -> Result<(), ChangeError> {
+        let mut replicas = self.0.replicas().into_iter();
+        let Some(replica) = replicas.find(|replica| replica.shard() == shard) else {
+            return Ok(());
+        };
+        let is_chosen = leader == self.node();
+        replica.is_chosen_leader.store(is_chosen, Ordering::Relaxed);
+        if is_chosen || !replica.raft.is_leader() {
+            return Ok(());
+        }
+        replica.transfer_leader(leader).await
+    }
+
+    /// The state of all replicas on this node.
+    pub fn shards(&self) -> Vec<ShardStatus> {
+        let replicas = self.0.replicas().into_iter();
+        replicas.map(|replica| replica.status()).collect()
+    }
+
+    /// For how long the log has been waiting for the disk; zero if nothing is being written.
+    pub fn disk_wait(&self) -> Duration {
+        self.0.setup.log.disk_wait()
     }
 
     /// Handles a request that another node sent with [`Transport::call`](crate::Transport::call).

@@ -147,6 +147,7 @@ mod rerouting;
 mod reserve;
 mod runtime;
 mod serve;
+mod slots;
 mod snapshot;
 mod space;
 mod split;
@@ -174,12 +175,13 @@ pub use members::Members;
 pub use options::{
     COMMAND_BYTES_MAX, Clock, EngineOptions, KEY_BYTES_MAX, RaftTiming, Seams, VALUE_BYTES_MAX,
 };
-pub use placement::{Place, PlaceState};
+pub use placement::{Layout, NODES_PER_SLICE, Place, PlaceState, Replication, Role};
 pub use proposal::Proposal;
 pub use range::{ShardId, StoreKind};
-pub use recover::{Missing, RecoverError, Recovered, RecoveredRange, recover_alone};
+pub use recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};
 pub use reserve::release_reserve;
 pub use runtime::Random;
+pub use slots::{Slot, Slots};
 pub use space::{Capacity, DISK_FULL_PERCENT, DISK_HIGH_PERCENT, DiskState};
 pub use status::ShardStatus;
 pub use store::{Shard, Store};

@@ -13,7 +13,7 @@ use tessera_tenancy::NodeId;
 
 use crate::error::ChangeError;
 use crate::link::CallError;
-use crate::raft_types::{Metrics, StoredMembership, Types};
+use crate::raft_types::{LogId, Metrics, StoredMembership, Types};
 use crate::replica::Replica;
 use crate::wire::Request;
 
@@ -41,6 +41,11 @@ enum Change {
 }
 
 impl Members {
+    /// Whether a node is a voter or a learner.
+    pub fn contains(&self, node: NodeId) -> bool {
+        self.voters.contains(&node) || self.learners.contains(&node)
+    }
+
     pub(crate) fn of(members: &StoredMembership) -> Self {
         Self {
             voters: members.voter_ids().map(NodeId).collect(),
@@ -55,6 +60,18 @@ impl Replica {
         Members::of(&self.raft.metrics().borrow_watched().membership_config)
     }
 
+    /// The latest change of members that this node has, applied or not.
+    pub(crate) fn members_changed_at(&self) -> Option<LogId> {
+        let in_log = *self
+            .raft
+            .metrics()
+            .borrow_watched()
+            .membership_config
+            .log_id();
+        let applied = *self.state.group.applied().1.log_id();
+        in_log.max(applied)
+    }
+
     pub(crate) async fn add_learner(&self, node: NodeId) -> Result<(), ChangeError> {
         self.change(Change::AddLearner(node)).await
     }
@@ -67,7 +84,7 @@ impl Replica {
     }
 
     /// Makes these members the voters, in one change. The former voters become learners. If this node
-    /// is one of them, it hands over the leadership after the change.
+    /// is one of them, it goes on leading until it hands over.
     pub(crate) async fn set_voters(&self, voters: &BTreeSet<NodeId>) -> Result<(), ChangeError> {
         let learners = self.members().learners.into_iter();
         for node in learners.filter(|node| voters.contains(node)) {
@@ -105,9 +122,13 @@ impl Replica {
         Ok(())
     }
 
-    async fn notify_removed(&self, node: NodeId) {
+    /// Asks a node to delete its replica, if it is no member.
+    pub(crate) async fn notify_removed(&self, node: NodeId) {
         let (_, members) = self.state.group.applied();
-        let Some(since) = *members.log_id() else {
+        let Some(since) = members
+            .log_id()
+            .filter(|_| !Members::of(&members).contains(node))
+        else {
             return;
         };
         let told: Result<(), CallError> = self
@@ -119,7 +140,7 @@ impl Replica {
             )
             .await;
         if let Err(error) = told {
-            tracing::info!(%node, %error, "a removed node could not be told to delete its replica");
+            tracing::debug!(%node, %error, "a removed node could not be told to delete its replica");
         }
     }
 

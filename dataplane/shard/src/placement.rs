@@ -1,65 +1,39 @@
 //! Where the replicas of a range should be, and the next step towards that.
 //!
-//! Every node has a replica of every range. Three of them vote. The others are learners: they
-//! receive the log, so that they can read, and can vote as soon as they are needed.
+//! The [`Layout`] says which nodes should have a replica of a range. Three of them vote. The others are
+//! learners: they receive the log, so that they can read, and can vote as soon as they are needed.
 //!
-//! Once a second, the leader of each range compares the members of its group with the nodes of the
-//! cluster, and takes one step. No plan is stored: after a crash the next leader sees the same and
-//! continues. A step that is based on outdated knowledge does no harm, because Raft refuses a change
-//! without a quorum.
+//! Once a second, the leader of each range compares the members of its group with the layout, and takes
+//! one step. No plan is stored: after a crash the next leader sees the same and continues. A step that is
+//! based on outdated knowledge does no harm, because Raft refuses a change without a quorum.
 //!
 //! `keep` takes the steps. `leave` hands over what a node leads when it stops.
 
 mod keep;
+mod layout;
 mod leave;
 #[cfg(test)]
 mod tests;
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use tessera_tenancy::NodeId;
 
 pub(crate) use self::keep::keep_placed;
+pub use self::layout::{Layout, NODES_PER_SLICE, Place, PlaceState, Replication, Role};
 pub(crate) use self::leave::hand_over_all;
-use crate::range::mix;
+use crate::range::StoreKind;
+use crate::slots::{Slot, Slots};
 use crate::status::ShardStatus;
 
-/// How many replicas of a range vote. While fewer nodes can, only one votes: two voters would both
-/// be needed for every command.
-const VOTERS: usize = 3;
 /// A leader hands over a range if the new leader then leads at most as many ranges as this node.
 const LEADS_MORE_MIN: usize = 2;
-
-/// A node of the cluster, and whether it may have replicas.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
-    /// The node.
-    pub node: NodeId,
-    /// Whether it belongs to the cluster.
-    pub state: PlaceState,
-    /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no
-    /// more of them.
-    pub is_reachable: bool,
-    /// Whether it should vote and lead. If not, other nodes replace it in this, if there are enough
-    /// of them. Use `false` for a node that has been down for long, or whose disk is full.
-    pub may_vote: bool,
-}
-
-/// Whether a node belongs to the cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PlaceState {
-    /// It has a replica of every range.
-    Active,
-    /// It gives its replicas away, and then has none.
-    Leaving,
-    /// It never comes back. Its replicas are replaced.
-    Removed,
-}
 
 /// What the leader of a range does next with its group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Step {
+    /// A new range begins with this slot.
+    Split(Slot),
     AddLearner(NodeId),
     /// Makes these nodes the voters, in one change. The former voters become learners.
     SetVoters(BTreeSet<NodeId>),
@@ -69,129 +43,161 @@ pub(crate) enum Step {
 
 /// The next step for a range; `None` if nothing is to be done, or if this node does not lead the
 /// range. `all` are all ranges of this node.
-pub(crate) fn next_step(
-    shard: &ShardStatus,
-    all: &[ShardStatus],
-    places: &[Place],
-) -> Option<Step> {
+pub(crate) fn next_step(shard: &ShardStatus, all: &[ShardStatus], layout: &Layout) -> Option<Step> {
     let leader = shard.leader.filter(|_| shard.is_leader)?;
-    let range = Range {
-        shard,
-        leader,
-        all,
-        places,
-    };
+    let range = Range::new(shard, all, layout);
     range
-        .missing_learner()
-        .or_else(|| range.change_of_voters())
-        .or_else(|| range.unwanted_learner())
-        .or_else(|| range.better_leader())
+        .split()
+        .or_else(|| range.missing_learner())
+        .or_else(|| range.change_of_voters(leader))
+        .or_else(|| range.unused_learner(leader))
+        .or_else(|| range.better_leader(leader))
 }
 
-/// A range, as its leader sees it.
+impl Layout {
+    /// Whether a range has exactly the members that it should have, as far as they answer.
+    pub fn is_placed(&self, shard: &ShardStatus) -> bool {
+        let range = Range::new(shard, &[], self);
+        range.split().is_none()
+            && range.missing_learner().is_none()
+            && range.has_wanted_voters()
+            && range.unwanted_learners().next().is_none()
+    }
+}
+
+/// A range, as one of its replicas sees it.
 struct Range<'a> {
     shard: &'a ShardStatus,
-    leader: NodeId,
     all: &'a [ShardStatus],
-    places: &'a [Place],
+    layout: &'a Layout,
+    first_slot: Slot,
+    wanted_voters: BTreeSet<NodeId>,
 }
 
-impl Range<'_> {
+impl<'a> Range<'a> {
+    fn new(shard: &'a ShardStatus, all: &'a [ShardStatus], layout: &'a Layout) -> Self {
+        Self {
+            shard,
+            all,
+            layout,
+            first_slot: Slot::of_key(&shard.start),
+            wanted_voters: wanted_voters(shard, layout),
+        }
+    }
+
+    fn split(&self) -> Option<Step> {
+        self.layout
+            .boundary_within(self.shard.slots())
+            .map(Step::Split)
+    }
+
     fn missing_learner(&self) -> Option<Step> {
-        let mut missing = self.places.iter().filter(|place| {
-            place.state == PlaceState::Active
-                && place.is_reachable
-                && !self.votes(place.node)
-                && !self.shard.members.learners.contains(&place.node)
+        let mut missing = self.layout.places().iter().filter(|place| {
+            self.wants(place) && place.is_reachable && !self.shard.members.contains(place.node)
         });
         missing.next().map(|place| Step::AddLearner(place.node))
     }
 
-    fn change_of_voters(&self) -> Option<Step> {
-        let wanted = self.wanted_voters();
-        let is_ready = |node: &NodeId| self.votes(*node) || self.shard.caught_up.contains(node);
-        if wanted.iter().copied().eq(self.voters()) || !wanted.iter().all(is_ready) {
+    fn change_of_voters(&self, leader: NodeId) -> Option<Step> {
+        let (wanted, shard) = (&self.wanted_voters, self.shard);
+        let is_ready = |node| shard.members.voters.contains(node) || shard.caught_up.contains(node);
+        if !wanted.iter().all(is_ready) {
             return None;
         }
-        // A leader that is not wanted hands over first. If none of the wanted nodes votes yet, Raft
-        // hands over after the change.
-        let next_leader = self.next_leader(|node| wanted.contains(&node));
-        match next_leader.filter(|_| !wanted.contains(&self.leader)) {
+        // A leader that is not wanted hands over first. If no wanted node can lead yet, it does so after the change: Raft
+        // lets a learner go on leading.
+        match self
+            .next_leader(leader)
+            .filter(|_| !wanted.contains(&leader))
+        {
             Some(to) => Some(Step::HandOver(to)),
-            None => Some(Step::SetVoters(wanted)),
+            None => (!self.has_wanted_voters()).then(|| Step::SetVoters(wanted.clone())),
         }
     }
 
-    /// The nodes that should vote. All leaders choose the same ones, and different ones for
-    /// different ranges, so that each node votes for about as many ranges as the others.
-    fn wanted_voters(&self) -> BTreeSet<NodeId> {
-        let mut able: Vec<_> = self
-            .places
-            .iter()
-            .filter(|place| is_able(place) && (place.is_reachable || self.votes(place.node)))
-            .map(|place| place.node)
-            .collect();
-        if able.len() >= VOTERS {
-            let start = u64::from(crc32fast::hash(&self.shard.start));
-            able.sort_by_key(|node| Reverse((mix(node.0 ^ mix(start)), *node)));
-            return able.into_iter().take(VOTERS).collect();
-        }
-        // The same node for all ranges: with two nodes that each vote alone for some ranges, either
-        // failure would stop a part of the cluster.
-        match (self.shard.members.voters.as_slice(), able.iter().min()) {
-            ([alone], Some(other)) if !able.contains(alone) => BTreeSet::from([*other]),
-            (voters, _) => voters.iter().copied().collect(),
-        }
+    fn has_wanted_voters(&self) -> bool {
+        self.wanted_voters.iter().eq(&self.shard.members.voters)
     }
 
-    fn unwanted_learner(&self) -> Option<Step> {
-        let mut learners = self.shard.members.learners.iter().copied();
-        let is_unwanted = |node: &NodeId| {
-            let place = self.place(*node);
-            place.is_some_and(|place| place.state != PlaceState::Active)
+    fn unused_learner(&self, leader: NodeId) -> Option<Step> {
+        let is_unused = |place: &&Place| {
+            place.node != leader && place.in_use & self.shard.slots() == Slots::NONE
         };
-        learners.find(is_unwanted).map(Step::Remove)
+        let unused = self.unwanted_learners().find(is_unused);
+        unused.map(|place| Step::Remove(place.node))
     }
 
-    fn better_leader(&self) -> Option<Step> {
-        let to = self.next_leader(|_| true)?;
-        let must_go = self.place(self.leader).is_some_and(|own| !is_able(own));
-        let leads_more = self.leads(self.leader) >= self.leads(to) + LEADS_MORE_MIN;
-        (must_go || leads_more).then_some(Step::HandOver(to))
+    fn unwanted_learners(&self) -> impl Iterator<Item = &Place> {
+        let learners = self.shard.members.learners.iter();
+        let learners = learners.filter_map(|node| self.layout.place(*node));
+        learners.filter(|place| !self.wants(place))
+    }
+
+    fn wants(&self, place: &Place) -> bool {
+        self.layout.should_have(place, self.first_slot) || self.wanted_voters.contains(&place.node)
+    }
+
+    fn better_leader(&self, leader: NodeId) -> Option<Step> {
+        let to = self.next_leader(leader)?;
+        let (shard, own) = (self.shard, self.layout.place(leader)?);
+        // A new leader of routes gives every node session a full lease again. The devices of a dead voter wait for its end.
+        let follows = |voter: &NodeId| *voter == leader || shard.caught_up.contains(voter);
+        if shard.kind == StoreKind::Dist && !shard.members.voters.iter().all(follows) {
+            return None;
+        }
+        // Only the leader of sessions needs the other stores: it publishes wills.
+        let lacks_stores = shard.kind == StoreKind::Inbox && !own.ready.contains(self.first_slot);
+        let must_go = lacks_stores || !self.should_lead(own);
+        let leads_more = self.leads(leader) >= self.leads(to) + LEADS_MORE_MIN;
+        (must_go || (leads_more && !self.shard.is_chosen_leader)).then_some(Step::HandOver(to))
     }
 
     /// The voter that leads the fewest ranges, among those that can take over this one.
-    fn next_leader(&self, may_lead: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+    fn next_leader(&self, leader: NodeId) -> Option<NodeId> {
         let can_lead = |node: &NodeId| {
-            let place = self.place(*node);
-            place.is_some_and(|place| is_able(place) && place.is_reachable)
-                && self.shard.caught_up.contains(node)
-                && *node != self.leader
-                && may_lead(*node)
+            let place = self.layout.place(*node);
+            place.is_some_and(|place| {
+                self.should_lead(place)
+                    && place.is_reachable
+                    && place.ready.contains(self.first_slot)
+            }) && self.shard.caught_up.contains(node)
+                && self.wanted_voters.contains(node)
+                && *node != leader
         };
-        let others = self.voters().filter(can_lead);
+        let others = self.shard.members.voters.iter().copied().filter(can_lead);
         others.min_by_key(|node| self.leads(*node))
     }
 
+    fn should_lead(&self, place: &Place) -> bool {
+        place.takes(self.shard.kind.into()) && place.may_lead
+    }
+
+    /// How many ranges with the same voters a node leads. Only these do all voters see: if they counted
+    /// others too, each would think that it leads the most.
     fn leads(&self, node: NodeId) -> usize {
-        let led = self.all.iter().filter(|shard| shard.leader == Some(node));
-        led.count()
-    }
-
-    fn voters(&self) -> impl Iterator<Item = NodeId> {
-        self.shard.members.voters.iter().copied()
-    }
-
-    fn votes(&self, node: NodeId) -> bool {
-        self.shard.members.voters.contains(&node)
-    }
-
-    fn place(&self, node: NodeId) -> Option<&Place> {
-        self.places.iter().find(|place| place.node == node)
+        let is_alike = |other: &&ShardStatus| other.members.voters == self.shard.members.voters;
+        let alike = self.all.iter().filter(is_alike);
+        alike.filter(|other| other.leader == Some(node)).count()
     }
 }
 
-/// Whether a node should vote and lead.
-fn is_able(place: &Place) -> bool {
-    place.state == PlaceState::Active && place.may_vote
+/// The nodes that should vote for a range. A node that does not answer gets no new vote.
+fn wanted_voters(shard: &ShardStatus, layout: &Layout) -> BTreeSet<NodeId> {
+    let voters = shard.members.voters.as_slice();
+    let answers = |node| layout.place(node).is_some_and(|place| place.is_reachable);
+    let ranking = layout.ranking(shard.kind.into(), Slot::of_key(&shard.start));
+    let able = ranking
+        .iter()
+        .copied()
+        .filter(|node| voters.contains(node) || answers(*node));
+    let able: BTreeSet<_> = able.take(NODES_PER_SLICE).collect();
+    if able.len() == NODES_PER_SLICE {
+        return able;
+    }
+    // The same node for all ranges: with two nodes that each vote alone for some ranges, either
+    // failure would stop a part of the cluster.
+    match (voters, able.first()) {
+        ([alone], Some(other)) if !able.contains(alone) => BTreeSet::from([*other]),
+        (voters, _) => voters.iter().copied().collect(),
+    }
 }

@@ -27,6 +27,7 @@ use crate::fence::Fence;
 use crate::log::{GroupLog, LogEnd, NodeLog, read_owner, read_ranges, read_removal, write_alone};
 use crate::machine::{ApplyContext, RowsMut, Scope, StateMachine};
 use crate::open_engine::LOG_FILE;
+use crate::raft_types::Membership;
 use crate::range::{RangeRecord, ShardId, StoreKind, is_partition};
 use crate::replica::check_log_reaches_state;
 use crate::replicas::{stripe_path, unrecorded};
@@ -41,12 +42,34 @@ const STORES: [StoreKind; StoreKind::COUNT] =
 /// Size of the cache of each file.
 const CACHE_BYTES: usize = 16 * 1024 * 1024;
 
+/// Which nodes are lost for ever.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lost<'a> {
+    /// All but this one. It must have every range.
+    AllOthers,
+    /// These. Each range that has no majority without them goes on with one of its other voters.
+    Nodes(&'a [NodeId]),
+}
+
+impl Lost<'_> {
+    /// Whether `node` has to go on alone with a range that has these members.
+    fn leaves_alone(self, node: NodeId, members: &Membership) -> bool {
+        let Self::Nodes(lost) = self else { return true };
+        let is_left = |voter: &u64| !lost.contains(&NodeId(*voter));
+        let has_majority = |voters: &BTreeSet<u64>| {
+            voters.iter().copied().filter(is_left).count() * 2 > voters.len()
+        };
+        !members.get_joint_config().iter().all(has_majority)
+            && members.voter_ids().filter(is_left).min() == Some(node.0)
+    }
+}
+
 /// What [`recover_alone`] has done.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recovered {
     /// The node that goes on.
     pub node: NodeId,
-    /// Its ranges.
+    /// The ranges that it goes on with.
     pub ranges: Vec<RecoveredRange>,
 }
 
@@ -70,9 +93,9 @@ pub enum RecoverError {
         /// The folder.
         folder: PathBuf,
     },
-    /// The node was still copying data from the others, and has only a part of it.
+    /// The node has only a part of the data.
     #[error(
-        "this node has only a part of the store {kind}: it was still copying it from the others"
+        "this node has only a part of the store {kind}: it was still copying it, or its cluster has more than three nodes"
     )]
     Incomplete {
         /// The store.
@@ -89,15 +112,15 @@ impl From<RowError> for RecoverError {
     }
 }
 
-/// Makes the node of this folder the only member of all its ranges. Its engine must be closed. What
-/// only other nodes had is lost.
+/// Makes the node of this folder the only member of the ranges that cannot go on otherwise. Its engine
+/// must be closed. What only other nodes had is lost.
 ///
-/// Use it only if most nodes are lost for ever, and make sure that none of them can reach this node
+/// Use it only if nodes are lost for ever, and make sure that none of them can reach this node
 /// again: together they could still elect a leader, which would replace what this node has.
 ///
 /// Everything is durable when this returns. It can be repeated. Blocks for file I/O. Must be called
 /// within a runtime.
-pub async fn recover_alone(folder: &Path) -> Result<Recovered, RecoverError> {
+pub async fn recover_alone(folder: &Path, lost: Lost<'_>) -> Result<Recovered, RecoverError> {
     let log = folder.join(LOG_FILE);
     let exists = log.try_exists();
     if !exists.map_err(|source| OpenError::io(log, source))? {
@@ -111,7 +134,7 @@ pub async fn recover_alone(folder: &Path) -> Result<Recovered, RecoverError> {
         workers: Workers::Threads,
         fence: Fence::new(),
     };
-    closed.recover_alone(&STORES).await
+    closed.recover_alone(&STORES, lost).await
 }
 
 /// The files of an engine that is closed.
@@ -126,6 +149,7 @@ pub(crate) struct ClosedEngine {
 struct StoredRange {
     extent: Extent,
     missing: Missing,
+    members: Membership,
     /// Where its log ends, and the logs of the shards that splits in it will create.
     ends: Vec<LogEnd>,
 }
@@ -134,11 +158,12 @@ impl ClosedEngine {
     pub(crate) async fn recover_alone(
         &self,
         kinds: &[StoreKind],
+        lost: Lost<'_>,
     ) -> Result<Recovered, RecoverError> {
         let path = self.folder.join(LOG_FILE);
         let fence = self.fence.clone();
         let log = NodeLog::open(&self.storage, &path, CACHE_BYTES, self.workers, fence)?;
-        let recovered = self.recover_with(&log, kinds).await;
+        let recovered = self.recover_with(&log, kinds, lost).await;
         log.close().await;
         log.database().close();
         recovered
@@ -148,6 +173,7 @@ impl ClosedEngine {
         &self,
         log: &NodeLog,
         kinds: &[StoreKind],
+        lost: Lost<'_>,
     ) -> Result<Recovered, RecoverError> {
         let database = log.database().get_open()?;
         let Some((node, ..)) = read_owner(&database)? else {
@@ -156,7 +182,14 @@ impl ClosedEngine {
         };
         let (mut ranges, mut ends) = (Vec::new(), Vec::new());
         for kind in kinds.iter().copied() {
-            for stored in self.read_store(log, node, kind).await? {
+            let all = self.read_store(log, node, kind).await?;
+            if lost == Lost::AllOthers && !has_every_key(&all) {
+                return Err(RecoverError::Incomplete { kind });
+            }
+            for stored in all
+                .into_iter()
+                .filter(|range| lost.leaves_alone(node, &range.members))
+            {
                 ranges.push(RecoveredRange {
                     kind,
                     shard: stored.extent.shard,
@@ -172,7 +205,7 @@ impl ClosedEngine {
         Ok(Recovered { node, ranges })
     }
 
-    /// The ranges of a store. Fails unless they contain every key.
+    /// The ranges of a store that have received data.
     async fn read_store(
         &self,
         log: &NodeLog,
@@ -186,18 +219,9 @@ impl ClosedEngine {
             let stripe = self.open_stripe(kind, id)?;
             let read = read_stripe(log, node, &stripe, id, &records);
             stripe.close().await;
-            ranges.extend(read?.ok_or(RecoverError::Incomplete { kind })?);
+            ranges.extend(read?);
         }
-        let mut extents: Vec<_> = ranges
-            .iter()
-            .map(|range| range.extent.to_record(0))
-            .collect();
-        extents.sort_by(|a, b| a.range.start().cmp(b.range.start()));
-        if is_partition(&extents) {
-            Ok(ranges)
-        } else {
-            Err(RecoverError::Incomplete { kind })
-        }
+        Ok(ranges)
     }
 
     fn open_stripe(&self, kind: StoreKind, id: u8) -> Result<Stripe, OpenError> {
@@ -219,14 +243,23 @@ impl ClosedEngine {
     }
 }
 
-/// The ranges in a state file. `None`: one of them has received nothing yet.
+fn has_every_key(ranges: &[StoredRange]) -> bool {
+    let mut records: Vec<_> = ranges
+        .iter()
+        .map(|range| range.extent.to_record(0))
+        .collect();
+    records.sort_by(|a, b| a.range.start().cmp(b.range.start()));
+    is_partition(&records)
+}
+
+/// The ranges in a state file that have received data.
 fn read_stripe(
     log: &NodeLog,
     node: NodeId,
     stripe: &Stripe,
     id: u8,
     records: &[RangeRecord],
-) -> Result<Option<Vec<StoredRange>>, OpenError> {
+) -> Result<Vec<StoredRange>, OpenError> {
     let mut own: Vec<_> = records
         .iter()
         .filter(|record| record.stripe == id)
@@ -235,7 +268,7 @@ fn read_stripe(
     own.extend(unrecorded(&stripe.stored_extents()?, id, records, log)?);
     let ranges = own
         .iter()
-        .map(|record| read_range(log, node, stripe, record));
+        .filter_map(|record| read_range(log, node, stripe, record).transpose());
     ranges.collect()
 }
 
@@ -279,6 +312,7 @@ fn read_range(
     Ok(Some(StoredRange {
         extent,
         missing,
+        members: members.pop().unwrap_or_default(),
         ends,
     }))
 }

@@ -81,6 +81,8 @@ pub(crate) struct Replica {
     /// The range could not be split when it had this many bytes. It is not tried again before the
     /// range is larger.
     pub(crate) unsplittable_bytes: AtomicU64,
+    /// An operator wants this node to lead the shard, however many others it leads.
+    pub(crate) is_chosen_leader: AtomicBool,
     /// This node has just created the group, so Raft starts an election by itself.
     is_new_group: bool,
     /// Somebody called [`stop`](Self::stop).
@@ -136,6 +138,7 @@ impl Replica {
             change_lock: tokio::sync::Mutex::default(),
             fence: setup.fence.clone(),
             unsplittable_bytes: AtomicU64::new(0),
+            is_chosen_leader: AtomicBool::new(false),
             is_new_group: false,
             is_stopped: AtomicBool::new(false),
         };

@@ -312,17 +312,18 @@ impl OpenStore {
         let Some(replica) = self.replicas.get(shard) else {
             return Ok(());
         };
-        let (_, members) = replica.state.group.applied();
-        if members
-            .log_id()
-            .as_ref()
-            .is_some_and(|id| id.index > since.index)
-        {
+        if replica.members_changed_at() > Some(since) {
             // The message is old: this node has been added again since then.
             return Ok(());
         }
         self.replicas.remove(shard);
         replica.state.group.set_removed();
+        let range = replica.state.group.extent().range;
+        replica
+            .state
+            .group
+            .machine
+            .removed(range.start(), range.end());
         replica.proposer.end(&ProposeError::RangeMoved { shard });
         replica.stop().await;
         let recorded_removal = self.setup.log.record_removal(self.kind, shard, since).await;

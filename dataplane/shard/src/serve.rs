@@ -1,35 +1,40 @@
 //! Handles the requests of other nodes.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use openraft::error::RaftError;
 use serde::Serialize;
 
-use crate::raft::Inner;
+use crate::raft::{Inner, Uncancelled};
 use crate::range::ShardId;
 use crate::replicas::OpenStore;
 use crate::wire::{Refusal, Request, answer};
 
 pub(crate) async fn serve(
-    store: &OpenStore,
+    store: Arc<OpenStore>,
     shard: ShardId,
     request: Request,
 ) -> Result<Bytes, Refusal> {
     match request {
-        Request::CreateReplica(record, since) => store
-            .create_replica(record, since)
-            .await
-            .map(|()| answer(&())),
-        Request::RemoveReplica(since) => store
-            .remove_replica(shard, since)
-            .await
-            .map(|()| answer(&())),
+        // Both go on if the caller gives up. Half of the work would leave a file open that nobody can use.
+        Request::CreateReplica(record, since) => {
+            let creating =
+                Uncancelled::new(async move { store.create_replica(record, since).await });
+            creating.await.map(|()| answer(&()))
+        }
+        Request::RemoveReplica(since) => {
+            let removing =
+                Uncancelled::new(async move { store.remove_replica(shard, since).await });
+            removing.await.map(|()| answer(&()))
+        }
         Request::Append(_)
         | Request::Vote(_)
         | Request::PreVote(_)
         | Request::TransferLeader(_)
         | Request::Forward(_)
         | Request::ReadIndex
-        | Request::Snapshot(_) => serve_replica(store, shard, request).await,
+        | Request::Snapshot(_) => serve_replica(&store, shard, request).await,
     }
 }
 

@@ -1,15 +1,19 @@
 //! The state of a replica, for operators and for comparing replicas.
 
+use std::sync::atomic::Ordering;
+
 use bytes::Bytes;
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::error::ReadError;
 use crate::log::{LogChecksum, LogPosition};
 use crate::members::Members;
 use crate::raft_types::{LogId, Metrics};
+use crate::range::{ShardId, StoreKind};
 use crate::replica::Replica;
+use crate::slots::Slots;
 
 /// A member that lacks at most this many committed entries has caught up.
 const ENTRIES_BEHIND_MAX: u64 = 1_000;
@@ -18,12 +22,20 @@ const ENTRIES_BEHIND_MAX: u64 = 1_000;
 /// decisions that must hold in the whole cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShardStatus {
+    /// The shard.
+    pub id: ShardId,
+    /// Its store.
+    pub kind: StoreKind,
     /// The latest term that the replica knows.
     pub term: u64,
     /// The node that leads the shard.
     pub leader: Option<NodeId>,
     /// Whether this replica was elected in `term` and knows no later term.
     pub is_leader: bool,
+    /// Whether an operator has chosen this node to lead the shard.
+    pub is_chosen_leader: bool,
+    /// Whether this replica has applied the change that made it a member. Until then it still copies the data.
+    pub has_joined: bool,
     /// The last entry of its log, which may not be on disk yet.
     pub last: Option<LogPosition>,
     /// The last entry that it knows to be committed.
@@ -48,6 +60,19 @@ pub struct ShardStatus {
     pub live_bytes: Option<u64>,
 }
 
+impl ShardStatus {
+    /// The slots that have keys in the range.
+    pub fn slots(&self) -> Slots {
+        Slots::touched_by(&self.start, self.end.as_deref())
+    }
+
+    /// Whether the range has the first key of a tenant.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        let key = tenant.as_bytes().as_slice();
+        self.start <= key && self.end.as_ref().is_none_or(|end| key < end)
+    }
+}
+
 impl Replica {
     /// The state of this replica.
     pub(crate) fn status(&self) -> ShardStatus {
@@ -55,7 +80,12 @@ impl Replica {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let extent = self.state.group.extent();
         let position = |id: Option<LogId>| id.map(LogPosition::of);
+        let (_, applied_members) = self.state.group.applied();
         ShardStatus {
+            id: extent.shard,
+            kind: self.link.kind,
+            is_chosen_leader: self.is_chosen_leader.load(Ordering::Relaxed),
+            has_joined: Members::of(&applied_members).contains(self.link.node_link.node),
             term: metrics.current_term,
             leader: metrics.current_leader.map(NodeId),
             is_leader: metrics.state.is_leader(),

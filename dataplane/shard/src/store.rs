@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
@@ -27,6 +28,11 @@ use crate::status::ShardStatus;
 use crate::submission::Submission;
 use crate::walks::{StepBudget, Walks};
 
+/// Pause before a tenant's shard is looked for again: the new shard of a split starts a moment after the split.
+const SPLIT_PAUSE: Duration = Duration::from_millis(20);
+/// After so many pauses, this node has no replica for the tenant.
+const SPLIT_PAUSES_MAX: usize = 50;
+
 /// The shards of one store that have a replica on this node. Cheap to clone. Keeps its engine open.
 pub struct Store<M>(Arc<Inner<M>>);
 
@@ -42,6 +48,8 @@ struct Routes<M> {
     version: u64,
     /// In key order.
     routes: Arc<[Route<M>]>,
+    /// A shard that this node has or had. It refuses all keys if the node has no replica any more.
+    any: Option<Shard<M>>,
 }
 
 struct Route<M> {
@@ -77,6 +85,7 @@ impl<M: StateMachine> Store<M> {
         let routes = Routes {
             version: 0,
             routes: Arc::new([]),
+            any: None,
         };
         Self(Arc::new(Inner {
             engine,
@@ -87,16 +96,21 @@ impl<M: StateMachine> Store<M> {
     }
 
     /// The shard that has the key `tenant · key_rest`. If this node has no replica of that shard,
-    /// returns the one before it, which refuses the key.
+    /// returns another one, which refuses the key.
     ///
     /// # Panics
-    /// If this node has no replica of the store.
+    /// If [`shards`](Self::shards) has never returned a shard.
     pub fn shard_for(&self, tenant: TenantId, key_rest: &[u8]) -> Shard<M> {
         let routes = self.routes();
         let tenant = tenant.as_bytes().as_slice();
         let begins_at_or_before =
             |route: &Route<M>| is_at_or_before(route.range.start(), tenant, key_rest);
         let after = routes.partition_point(begins_at_or_before);
+        if routes.is_empty()
+            && let Some(removed) = &self.0.routes.read().any
+        {
+            return removed.clone();
+        }
         routes[after.saturating_sub(1)].shard.clone()
     }
 
@@ -109,6 +123,27 @@ impl<M: StateMachine> Store<M> {
         let route = routes.get(after.checked_sub(1)?)?;
         let is_behind = route.range.end().is_some_and(is_before);
         (!is_behind).then(|| route.shard.clone())
+    }
+
+    /// Whether this node has a replica of the tenant's shard.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.find_shard(tenant, &[]).is_some()
+    }
+
+    /// Returns the tenant's shard, when this node has applied everything that was committed for the tenant before the
+    /// call. Only for stores that keep all rows of a tenant in one shard.
+    pub async fn catch_up(&self, tenant: TenantId) -> Result<Shard<M>, ReadError> {
+        for _ in 0..SPLIT_PAUSES_MAX {
+            if let Some(shard) = self.find_shard(tenant, &[])
+                && shard
+                    .read_linearizable(|rows| Ok(rows.covers(tenant.as_bytes())))
+                    .await?
+            {
+                return Ok(shard);
+            }
+            tokio::time::sleep(SPLIT_PAUSE).await;
+        }
+        Err(ReadError::NotLeader { leader: None })
     }
 
     /// Every shard that has a replica on this node, in key order.
@@ -198,6 +233,9 @@ impl<M: StateMachine> Store<M> {
         }
         let fresh = self.fresh_routes();
         let mut routes = self.0.routes.write();
+        if let Some(first) = fresh.first() {
+            routes.any = Some(first.shard.clone());
+        }
         if routes.version < version {
             routes.version = version;
             routes.routes = Arc::clone(&fresh);

@@ -35,6 +35,7 @@ pub mod secret;
 pub mod settings;
 
 mod base32;
+mod cluster_order;
 mod hex;
 mod key_file;
 
@@ -42,6 +43,7 @@ pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
 };
+pub use cluster_order::ClusterOrder;
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{

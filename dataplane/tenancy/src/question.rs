@@ -1,10 +1,13 @@
-//! What the control plane asks nodes about the devices of a tenant.
+//! What the control plane asks nodes about the devices of a tenant, and about their cluster.
 //!
 //! Nodes connect to the control plane, never the other way round. So a node always has a [`QuestionCall`] open, which
 //! the control plane answers when it has questions. The node sends each [`NodeAnswer`] in a request of its own.
 
+use std::net::IpAddr;
+
 use serde::{Deserialize, Serialize};
 
+use crate::cluster_order::ClusterOrder;
 use crate::ids::{NodeId, QuestionId, TenantId};
 
 /// A node asks for questions. It does so again as soon as it has a [`QuestionBatch`].
@@ -35,13 +38,13 @@ impl QuestionBatch {
 /// Longest client identifier that can be asked about, in bytes. Nodes accept no longer ones.
 pub const CLIENT_ID_LEN_MAX: usize = 256;
 
-/// A question about one tenant.
+/// A question about one tenant, or about the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Question {
     /// Random, so that an answer cannot belong to another question.
     pub id: QuestionId,
-    /// Whose devices it is about.
-    pub tenant: TenantId,
+    /// Whose devices it is about. `None` with [`Ask::Cluster`].
+    pub tenant: Option<TenantId>,
     /// What is asked.
     pub ask: Ask,
 }
@@ -63,6 +66,11 @@ pub enum Ask {
         client_id: String,
         /// What the node is to do.
         act: ClientAct,
+    },
+    /// An order for the cluster: [`Answer::Cluster`], [`Answer::Refused`], or [`Answer::Absent`] if the node is alone.
+    Cluster {
+        /// What the node is to do.
+        order: ClusterOrder,
     },
     /// A kind that this version does not know.
     #[serde(other)]
@@ -128,11 +136,16 @@ pub enum Answer {
     Clients(ClientPage),
     /// Subscriptions of a client.
     Subscriptions(SubscriptionPage),
+    /// An order for the cluster was carried out.
+    Cluster {
+        /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.
+        status: serde_json::Value,
+    },
     /// It is done.
     Done,
     /// It was refused.
     Refused {
-        /// The reason code of MQTT 5, in words.
+        /// Why. For a client: the reason code of MQTT 5, in words.
         reason: String,
     },
     /// The client is not connected to this node. For questions that need no connection: it is not known either.
@@ -255,6 +268,8 @@ pub enum Presence {
         since_ms: u64,
         /// The version of MQTT: `3.1`, `3.1.1` or `5`.
         protocol: String,
+        /// Where it is.
+        address: IpAddr,
     },
     /// It is connected to another node, which can tell more.
     Elsewhere {
@@ -312,6 +327,9 @@ mod tests {
             client(ClientAct::Unsubscribe {
                 filter: "f".to_owned(),
             }),
+            Ask::Cluster {
+                order: ClusterOrder::Leave { node: NodeId(7) },
+            },
         ];
         let golden = [
             r#"{"kind":"clients","after":"a","limit":5}"#,
@@ -321,11 +339,16 @@ mod tests {
             r#"{"kind":"client","client_id":"c","act":{"kind":"subscriptions","after":null,"limit":5}}"#,
             r#"{"kind":"client","client_id":"c","act":{"kind":"subscribe","filter":"f","qos":1}}"#,
             r#"{"kind":"client","client_id":"c","act":{"kind":"unsubscribe","filter":"f"}}"#,
+            r#"{"kind":"cluster","order":{"kind":"leave","node":7}}"#,
         ];
         for (ask, golden) in asks.into_iter().zip(golden) {
             let batch = QuestionBatch {
                 nonce: "n".to_owned(),
-                questions: vec![Question { id, tenant, ask }],
+                questions: vec![Question {
+                    id,
+                    tenant: Some(tenant),
+                    ask,
+                }],
             };
             let golden = format!(
                 r#"{{"nonce":"n","questions":[{{"id":"{id}","tenant":"{tenant}","ask":{golden}}}]}}"#
@@ -344,6 +367,7 @@ mod tests {
                 Presence::Here {
                     since_ms: 7,
                     protocol: "5".to_owned(),
+                    address: [192, 0, 2, 7].into(),
                 },
             ),
             state("b", Presence::Elsewhere { node: NodeId(9) }),
@@ -358,7 +382,7 @@ mod tests {
         let rest = r#""session_expiry_seconds":60,"subscriptions":2,"queued_messages":3}"#;
         let golden = [
             r#"{"kind":"clients","clients":["#,
-            r#"{"client_id":"a","username":"u","presence":{"is":"here","since_ms":7,"protocol":"5"},"#,
+            r#"{"client_id":"a","username":"u","presence":{"is":"here","since_ms":7,"protocol":"5","address":"192.0.2.7"},"#,
             rest,
             r#",{"client_id":"b","username":"u","presence":{"is":"elsewhere","node":9},"#,
             rest,
@@ -414,7 +438,7 @@ mod tests {
         let filter = "\u{1}".repeat(LISTED_FILTER_LEN_MAX);
         let question = Question {
             id: QuestionId::from_bytes([1; 16]),
-            tenant: TenantId::from_bytes([2; 16]),
+            tenant: Some(TenantId::from_bytes([2; 16])),
             ask: Ask::Client {
                 client_id,
                 act: ClientAct::Subscribe { filter, qos: 2 },

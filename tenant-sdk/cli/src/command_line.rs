@@ -7,6 +7,7 @@ use clap::CommandFactory as _;
 
 use crate::commands::api_key::ApiKeyArgs;
 use crate::commands::client::ClientArgs;
+use crate::commands::cluster::ClusterArgs;
 use crate::commands::connect_attempts::ConnectAttemptsArgs;
 use crate::commands::credential::CredentialArgs;
 use crate::commands::doctor::DoctorArgs;
@@ -28,7 +29,7 @@ use crate::import::ImportArgs;
 #[derive(Debug, clap::Parser)]
 #[command(
     name = "tessera",
-    version,
+    version = crate::VERSION,
     arg_required_else_help = true,
     max_term_width = 100
 )]
@@ -99,8 +100,7 @@ enum Command {
     #[cfg(feature = "server")]
     Node(Box<crate::serve::NodeArgs>),
     /// Clusters of several data nodes.
-    #[cfg(feature = "server")]
-    Cluster(crate::serve::ClusterArgs),
+    Cluster(ClusterArgs),
     /// Runs a control plane.
     #[cfg(feature = "server")]
     Control(Box<crate::serve::ControlArgs>),
@@ -134,7 +134,6 @@ impl CommandLine {
             // `dev` needs this thread: the kernel ends a child process when the thread that started it ends.
             #[cfg(feature = "server")]
             Command::Dev(args) => on_this_thread(crate::dev::run(*args)),
-            #[cfg(feature = "server")]
             Command::Cluster(args) => on_this_thread(args.run()),
             #[cfg(feature = "server")]
             Command::Node(args) => on_all_cores(args.run()),
@@ -336,6 +335,23 @@ mod tests {
         (
             "POST /v1/platform/config-revisions/allow-empty",
             "tessera platform allow-empty --yes",
+        ),
+        ("GET /v1/platform/cluster", "tessera cluster status"),
+        (
+            "PUT /v1/platform/cluster/members/{node}/state",
+            "tessera cluster leave 7",
+        ),
+        (
+            "PUT /v1/platform/cluster/ranges/{range}/leader",
+            "tessera cluster move-leader 0200000000000001 7",
+        ),
+        (
+            "PUT /v1/platform/cluster/level",
+            "tessera cluster raise-level 2 --yes",
+        ),
+        (
+            "DELETE /v1/platform/cluster/key",
+            "tessera cluster rotate-key",
         ),
         ("GET /v1/platform/nodes", "tessera platform nodes"),
         (

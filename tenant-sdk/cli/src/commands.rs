@@ -2,6 +2,7 @@
 
 pub(crate) mod api_key;
 pub(crate) mod client;
+pub(crate) mod cluster;
 pub(crate) mod connect_attempts;
 pub(crate) mod credential;
 pub(crate) mod doctor;

@@ -39,6 +39,9 @@ use clap::{CommandFactory as _, Parser as _};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+/// The version, and the commit if the program was built from a clone.
+const VERSION: &str = env!("TESSERA_VERSION");
+
 fn main() -> ExitCode {
     // The parser itself ends the process after `--help` and `--version`, and with code 2 after a wrong argument.
     let command = command_line::CommandLine::command();

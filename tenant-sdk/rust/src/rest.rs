@@ -14,6 +14,7 @@
 
 mod client;
 mod clients;
+mod cluster;
 mod error;
 mod listing;
 mod logins;

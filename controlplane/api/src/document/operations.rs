@@ -13,8 +13,8 @@ use tessera_domain::precondition::IF_MATCH_LEN_MAX;
 
 use crate::resource::{named_schema, text_schema};
 
-/// The tag of operations that nodes do.
-const CLIENTS: &str = "clients";
+/// The tags of operations that nodes do.
+const DONE_BY_NODES: [&str; 2] = ["clients", "cluster"];
 
 /// The headers of answers, by name.
 pub(super) fn headers() -> Value {
@@ -51,7 +51,7 @@ pub(super) fn complete(
     for item in paths.values_mut().filter_map(Value::as_object_mut) {
         for (method, operation) in item {
             complete_parameters(method, operation, path_parts);
-            let asks_nodes = operation["tags"][0] == CLIENTS;
+            let asks_nodes = DONE_BY_NODES.iter().any(|tag| operation["tags"][0] == *tag);
             let responses = &mut operation["responses"];
             for (status, response) in responses.as_object_mut().into_iter().flatten() {
                 response["headers"] = headers_of((method, asks_nodes), status, response, versioned);

@@ -103,10 +103,11 @@ async fn subscriptions(
         Answer::Clients(_)
         | Answer::Done
         | Answer::Refused { .. }
+        | Answer::Cluster { .. }
         | Answer::Unavailable
         | Answer::Unknown => None,
     };
-    let told = app.ask(tenant, ask, read).await?;
+    let told = app.ask(Some(tenant), ask, read).await?;
     let pages = told.answers.into_iter().filter_map(|(_, page)| page);
     let best = pages.max_by_key(|page| page.is_connected);
     best.ok_or_else(|| ApiError::no_such("client", client_id))
@@ -142,6 +143,7 @@ async fn change(
         Answer::Done
         | Answer::Clients(_)
         | Answer::Subscriptions(_)
+        | Answer::Cluster { .. }
         | Answer::Unavailable
         | Answer::Unknown => Ok(StatusCode::NO_CONTENT),
     }

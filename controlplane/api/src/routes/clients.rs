@@ -160,13 +160,14 @@ async fn ask_clients(
         | Answer::Done
         | Answer::Refused { .. }
         | Answer::Absent
+        | Answer::Cluster { .. }
         | Answer::Unavailable
         | Answer::Unknown => None,
     };
     let Told {
         answers,
         nodes_missing,
-    } = app.ask(tenant, ask, read).await?;
+    } = app.ask(Some(tenant), ask, read).await?;
     Ok((KnownClients::of_pages(answers), nodes_missing))
 }
 
@@ -180,7 +181,12 @@ fn shape(known: KnownClient) -> ClientStatus {
     client.queued_messages = state.queued_messages;
     client.session_expiry_seconds = state.session_expiry_seconds;
     match state.presence {
-        Presence::Here { since_ms, protocol } => {
+        Presence::Here {
+            since_ms,
+            protocol,
+            address,
+        } => {
+            client.address = Some(address.to_canonical().to_string());
             client.since = time_of(since_ms);
             client.protocol = Some(protocol);
         }

@@ -104,6 +104,7 @@ fn connected(client_id: &str) -> ClientState {
         Presence::Here {
             since_ms: 1_000,
             protocol,
+            address: [192, 0, 2, 7].into(),
         },
     )
 }
@@ -138,6 +139,7 @@ fn answer_from(clients: Vec<ClientState>) -> impl Fn(&Question) -> Answer + Send
                 ..
             } => return Answer::Absent,
             Ask::Client { .. } => return Answer::Done,
+            Ask::Cluster { .. } => return Answer::Absent,
             Ask::Unknown => return Answer::Unavailable,
         };
         Answer::Clients(ClientPage {
@@ -197,7 +199,7 @@ async fn the_node_with_the_connection_gets_the_order() {
             if let Ask::Client { client_id, act } = &question.ask
                 && *act != ClientAct::Describe
             {
-                let tenant = question.tenant.to_string();
+                let tenant = question.tenant.unwrap().to_string();
                 let order = (node, tenant, client_id.clone(), act.clone());
                 sender.send(order).unwrap();
             }

@@ -50,7 +50,7 @@ impl Drop for Ending {
 }
 
 /// Connects from this address, if it can reach the other one.
-async fn connect_from(source: Option<IpAddr>, address: &str) -> io::Result<TcpStream> {
+pub(super) async fn connect_from(source: Option<IpAddr>, address: &str) -> io::Result<TcpStream> {
     let mut outcome = Err(io::ErrorKind::NotFound.into());
     for to in lookup_host(address).await? {
         let socket = match to {

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::Shared;
+use super::{Shared, streams};
 use crate::guest::{self, ANSWER_MAX, Answer, Request};
 use crate::incoming::IncomingLane;
 use crate::limits::{CONNECT_MAX, LaneLimits};
@@ -47,6 +47,7 @@ pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
             let error = match greeted {
                 Err(_elapsed) => ConnectionError::TooSlow(CONNECT_MAX),
                 Ok(Err(error)) => error,
+                Ok(Ok(Greeted::Stream(stream))) => return streams::hand_over(&owner, stream),
                 Ok(Ok(Greeted::Guest(guest))) => {
                     let served = timeout(ANSWER_MAX, guest.serve(&owner)).await;
                     served.unwrap_or(ConnectionError::TooSlow(ANSWER_MAX))
@@ -65,6 +66,8 @@ pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
 enum Greeted {
     Node(Caller),
     Guest(Guest),
+    /// It has not shown yet who it is.
+    Stream(TcpStream),
 }
 
 /// A new node or an operator.
@@ -83,6 +86,9 @@ struct Caller {
 
 async fn greet(shared: &Shared, stream: TcpStream) -> Result<Greeted, ConnectionError> {
     stream.set_nodelay(true)?;
+    if streams::is_stream(&stream).await? {
+        return Ok(Greeted::Stream(stream));
+    }
     let acceptor = TlsAcceptor::from(Arc::clone(&shared.tls.load().server));
     let mut stream = acceptor.accept(BufReader::new(stream)).await?;
     if stream.get_ref().1.peer_certificates().is_none() {

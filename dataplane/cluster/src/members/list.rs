@@ -13,8 +13,10 @@ use crate::life::Life;
 const MEMBERS_MAX: usize = 1_000;
 /// Longest address: a host name and a port.
 const ADDRESS_BYTES_MAX: usize = 262;
+/// Most bytes of what else a node says about itself.
+const FACTS_BYTES_MAX: usize = 768;
 /// Members in one message. The others follow with the next one.
-const NEWS_MAX: usize = 200;
+const NEWS_MAX: usize = 100;
 /// The current form of an encoded list.
 const FORM: u8 = 1;
 
@@ -22,7 +24,7 @@ const FORM: u8 = 1;
 pub(crate) type Members = Vec<(NodeId, Member)>;
 
 /// Which version of each member somebody has.
-pub(crate) type Versions = Vec<(NodeId, Life, Standing)>;
+pub(crate) type Versions = Vec<(NodeId, (Life, u64), Standing)>;
 
 /// All members that a node knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -95,6 +97,18 @@ impl MemberList {
         Some(member.clone())
     }
 
+    /// Changes what this node says about itself. `None`: it has said that already.
+    pub(crate) fn set_facts(&mut self, facts: Vec<u8>) -> Option<Member> {
+        debug_assert!(facts.len() <= FACTS_BYTES_MAX);
+        let own = self
+            .members
+            .get_mut(&self.own)
+            .filter(|own| own.record.facts != facts)?;
+        own.record.facts = facts;
+        own.record.changes += 1;
+        Some(own.clone())
+    }
+
     /// The whole list.
     pub(crate) fn all(&self) -> Members {
         let members = self.members.iter();
@@ -105,7 +119,7 @@ impl MemberList {
     pub(crate) fn versions(&self) -> Versions {
         let members = self.members.iter();
         members
-            .map(|(node, member)| (*node, member.record.life, member.standing))
+            .map(|(node, member)| (*node, member.record.version(), member.standing))
             .collect()
     }
 
@@ -113,11 +127,11 @@ impl MemberList {
     pub(crate) fn news_for(&self, theirs: &Versions) -> Members {
         let theirs = theirs
             .iter()
-            .map(|(node, life, standing)| (node, (life, standing)));
+            .map(|(node, version, standing)| (node, (version, standing)));
         let theirs: BTreeMap<_, _> = theirs.collect();
         let news = self.members.iter().filter(|(node, member)| {
-            theirs.get(node).is_none_or(|(life, standing)| {
-                member.record.life > **life || member.standing > **standing
+            theirs.get(node).is_none_or(|(version, standing)| {
+                member.record.version() > **version || member.standing > **standing
             })
         });
         let news = news.take(NEWS_MAX);
@@ -145,9 +159,10 @@ pub(crate) fn decode_versions(bytes: &[u8]) -> Option<Versions> {
 /// `None`: it is damaged, has a newer form, or exceeds a limit.
 pub(crate) fn decode_members(bytes: &[u8]) -> Option<Members> {
     let members: Members = decode(bytes)?;
-    let is_allowed = members
-        .iter()
-        .all(|(_, member)| member.record.address.len() <= ADDRESS_BYTES_MAX);
+    let is_allowed = members.iter().all(|(_, member)| {
+        member.record.address.len() <= ADDRESS_BYTES_MAX
+            && member.record.facts.len() <= FACTS_BYTES_MAX
+    });
     is_allowed.then_some(members)
 }
 
@@ -168,15 +183,22 @@ mod tests {
             }),
             1 => Just(Standing::Removed),
         ];
-        (0..3_u64, 0..2_u64, standing).prop_map(|(incarnation, start, standing)| {
-            let life = Life { incarnation, start };
-            // A node writes its record once in each life.
-            let address = format!("host-{incarnation}-{start}:7882");
-            Member {
-                record: Record { life, address },
-                standing,
-            }
-        })
+        (0..3_u64, 0..2_u64, 0..2_u8, standing).prop_map(
+            |(incarnation, start, changes, standing)| {
+                let life = Life { incarnation, start };
+                // A node writes each version of its record once.
+                let address = format!("host-{incarnation}-{start}:7882");
+                Member {
+                    record: Record {
+                        life,
+                        changes: changes.into(),
+                        address,
+                        facts: vec![changes],
+                    },
+                    standing,
+                }
+            },
+        )
     }
 
     fn members() -> impl Strategy<Value = Members> {
@@ -189,7 +211,15 @@ mod tests {
     fn list() -> MemberList {
         let life = Life::default();
         let address = "own:1".to_owned();
-        MemberList::new(OWN, Record { life, address })
+        MemberList::new(
+            OWN,
+            Record {
+                life,
+                changes: 0,
+                address,
+                facts: Vec::new(),
+            },
+        )
     }
 
     fn merged(parts: &[&Members]) -> MemberList {
@@ -269,7 +299,9 @@ mod tests {
                 incarnation: 3,
                 start: 200,
             },
+            changes: 4,
             address: "a:1".to_owned(),
+            facts: vec![9],
         };
         let standing = Standing::Member {
             orders: 2,
@@ -292,11 +324,11 @@ mod tests {
             ),
         ];
         let expected = [
-            &[1, 2, 5, 3, 200, 1, 3][..],
+            &[1, 2, 5, 3, 200, 1, 4, 3][..],
             b"a:1",
-            &[0, 2, 1, 6, 3, 200, 1, 3],
+            &[1, 9, 0, 2, 1, 6, 3, 200, 1, 4, 3],
             b"a:1",
-            &[1],
+            &[1, 9, 1],
         ];
         assert_eq!(encode(&members), expected.concat());
     }

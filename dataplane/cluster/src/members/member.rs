@@ -14,13 +14,24 @@ pub struct Member {
     pub standing: Standing,
 }
 
-/// What a node says about itself, at each start of its process. Only the node writes it.
+/// What a node says about itself. Only the node writes it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Record {
     /// The run of its process.
     pub life: Life,
+    /// How often it has changed its facts in this run.
+    pub changes: u64,
     /// Where it is reached: `HOST:PORT`.
     pub address: String,
+    /// What else the others should know. Only nodes understand it, so later versions can add to it.
+    pub facts: Vec<u8>,
+}
+
+impl Record {
+    /// Larger for a newer record of the same node.
+    pub(crate) const fn version(&self) -> (Life, u64) {
+        (self.life, self.changes)
+    }
 }
 
 /// Whether a node belongs to the cluster. Anybody may change it.

@@ -32,13 +32,14 @@ impl Member {
             node: NodeId(node),
             cluster,
             life: Life::new(Incarnation(1), node),
-            key: folder.key_or_new().unwrap().into(),
+            keys: folder.keys_or_new().unwrap(),
         };
         let link = Link::start(options).unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         link.listen(listener);
-        let membership = Membership::start(&link, folder.members().to_owned(), &address).unwrap();
+        let membership =
+            Membership::start(&link, folder.members().to_owned(), &address, Vec::new()).unwrap();
         Self {
             link,
             membership,
@@ -49,7 +50,7 @@ impl Member {
     }
 
     fn token(&self, valid_for: Duration) -> JoinToken {
-        JoinToken::new(&self.folder.key().unwrap().unwrap(), valid_for).unwrap()
+        JoinToken::new(self.folder.keys().unwrap().unwrap().used(), valid_for).unwrap()
     }
 
     async fn reaches(&self, nodes: usize) {

@@ -36,7 +36,8 @@ impl Hosts {
         let mut options = options(node, &self.key);
         options.life = Life::new(Incarnation(incarnation), rand::random());
         let (link, address) = listening(options).await;
-        let membership = Membership::start(&link, self.file(node), &address.to_string())?;
+        let membership =
+            Membership::start(&link, self.file(node), &address.to_string(), Vec::new())?;
         Ok(Host { link, membership })
     }
 
@@ -90,6 +91,10 @@ async fn members_find_each_other_notice_a_death_and_take_a_new_address_over() {
     for host in [&first, &second, &third] {
         host.reaches(&[1, 2, 3]).await;
     }
+    second.membership.set_facts(b"new".to_vec());
+    first
+        .sees(|members| members[1].member.record.facts == b"new")
+        .await;
     assert!(second.membership.order(NodeId(3), Order::Remove));
     let is_removed = |members: &[MemberStatus]| members[2].member.standing == Standing::Removed;
     first.sees(is_removed).await;

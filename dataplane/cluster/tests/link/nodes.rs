@@ -15,7 +15,7 @@ pub(crate) fn options(node: u64, key: &Arc<ClusterKey>) -> LinkOptions {
         node: NodeId(node),
         cluster: CLUSTER,
         life: Life::new(Incarnation(1), 1),
-        key: Arc::clone(key),
+        keys: Arc::clone(key).into(),
     }
 }
 

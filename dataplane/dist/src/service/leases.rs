@@ -2,12 +2,13 @@
 //! shards. Where it is the leader, it grants leases, and ends sessions whose lease is over.
 //! `lease.rs` has the rules.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_rows::NodeSession;
-use tessera_shard::{Scope, Shard, ShardId};
+use tessera_shard::{Scope, Shard, ShardId, ShardStatus};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -22,16 +23,17 @@ pub const RENEW_EVERY: Duration = Duration::from_millis(500);
 /// How often a node looks for new leaders, to renew its lease with them at once.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
+/// How long a leader waits for the majority before it answers a renewal.
+const CONFIRM_MAX: Duration = Duration::from_millis(600);
+
 /// A node without a lease for this time disconnects its devices. Longer than the leader waits after a lease, and than most
 /// elections last.
 const CUT_OFF_AFTER: Duration = Duration::from_secs(2);
 
-/// What this node holds and grants.
+/// What this node asks for and grants.
 #[derive(Debug)]
 pub(super) struct Leases {
     began: Instant,
-    /// For each shard, how long this node's lease lasts.
-    held: Mutex<BTreeMap<ShardId, Instant>>,
     /// Notified when a lease was renewed.
     renewed: Notify,
     asked: Mutex<Asked>,
@@ -50,7 +52,6 @@ impl Default for Leases {
     fn default() -> Self {
         Self {
             began: Instant::now(),
-            held: Mutex::default(),
             renewed: Notify::new(),
             asked: Mutex::new(Asked {
                 at: Instant::now(),
@@ -61,24 +62,29 @@ impl Default for Leases {
     }
 }
 
-/// A shard that has renewed the lease of a session.
+/// Asks the leader of a shard to renew a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Granted {
+pub struct Renewal {
     /// The shard.
     pub shard: ShardId,
-    /// The version of the shard's key range. If a split has moved a tenant to another shard and the
-    /// node has not applied it yet, the node still looks for the tenant in this shard. The other
-    /// shard may have ended the session.
-    pub epoch: u64,
+    /// The session of the node that asks.
+    pub session: NodeSession,
 }
 
-/// A leader's answer to a renewal.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Renewal {
-    /// Shards that have renewed the lease.
-    pub granted: Vec<Granted>,
-    /// The session has ended in a shard that this leader leads.
-    pub has_ended: bool,
+/// The answer to a [`Renewal`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RenewalOutcome {
+    /// The lease is renewed.
+    Granted {
+        /// The version of the shard's key range. If a split has moved a tenant to another shard and the
+        /// node has not applied it yet, the node still looks for the tenant in this shard. The other
+        /// shard may have ended the session.
+        epoch: u64,
+    },
+    /// The session has ended.
+    Ended,
+    /// The node that was asked cannot renew it now.
+    NotGranted,
 }
 
 impl Dist {
@@ -88,43 +94,67 @@ impl Dist {
     /// It must also have applied the start of its own session. A SUBACK waits for all nodes whose
     /// session was open then. So a node whose session began later must know all earlier routes.
     pub fn holds_lease(&self, tenant: TenantId) -> bool {
-        self.holds_lease_of(&self.shard_of(tenant))
+        let holds = |shard| self.holds_lease_for(&shard, tenant.as_bytes());
+        self.leases.is_none() || self.store.find_shard(tenant, &[]).is_some_and(holds)
     }
 
-    /// Whether this node may act for every tenant.
-    pub fn holds_all_leases(&self) -> bool {
-        self.store.shards().all(|shard| self.holds_lease_of(&shard))
+    /// The shards for whose tenants this node may act, in key order.
+    pub fn leased_shards(&self) -> Vec<ShardStatus> {
+        let leased = self.store.shards().filter_map(|shard| {
+            let status = shard.status();
+            (self.leases.is_none() || self.holds_lease_for(&shard, &status.start)).then_some(status)
+        });
+        leased.collect()
     }
 
     /// Whether this node has had no lease for a tenant for so long that, if the cluster has a leader, other nodes have
     /// ended its session: then a device is better served by them.
     pub fn is_cut_off(&self, tenant: TenantId) -> bool {
-        let Some(leases) = &self.leases else {
-            return false;
-        };
-        let shard = self.shard_of(tenant).id();
-        let until = leases.held.lock().get(&shard).copied();
-        until.is_some_and(|until| Instant::now() > until + CUT_OFF_AFTER)
+        let until = self.own.get(tenant.as_bytes()).lease_until;
+        self.leases.is_some() && until.is_none_or(|until| Instant::now() > until + CUT_OFF_AFTER)
     }
 
-    fn holds_lease_of(&self, shard: &Shard<Routes>) -> bool {
-        let Some(leases) = &self.leases else {
-            return true;
-        };
-        let until = leases.held.lock().get(&shard.id()).copied();
-        until.is_some_and(|until| Instant::now() < until)
-            && shard.machine().nodes().is_live(self.node_session())
+    /// Whether this node has neither a replica nor a session for a tenant. Before it acts for the tenant again, it gets
+    /// all routes that are committed by then.
+    pub fn has_given_up(&self, tenant: TenantId) -> bool {
+        self.own.get(tenant.as_bytes()).lease_until.is_none() && !self.has(tenant)
     }
 
-    /// Begins a round of renewals. Returns the nodes to ask: the leaders of the shards.
-    pub fn begin_renewals(&self) -> BTreeSet<NodeId> {
-        let leaders = self.leaders();
-        let nodes = leaders.values().copied().collect();
+    fn holds_lease_for(&self, shard: &Shard<Routes>, key: &[u8]) -> bool {
+        let own = self.own.get(key);
+        own.lease_until.is_some_and(|until| Instant::now() < until)
+            && shard.machine().nodes().is_live(self.session_of(own))
+    }
+
+    /// The shards in which this node has no session and can open one. End the connections of their tenants, then call
+    /// [`enter_shard`](Self::enter_shard).
+    pub fn shards_to_enter(&self) -> Vec<ShardStatus> {
+        let mut shards = self.shards();
+        shards.retain(|shard| {
+            let is_lost = self.own.get(&shard.start).lease_until.is_none();
+            is_lost && shard.has_joined && shard.leader.is_some()
+        });
+        shards
+    }
+
+    /// Begins a round of renewals. Returns what to ask of each leader.
+    pub fn begin_renewals(&self) -> BTreeMap<NodeId, Vec<Renewal>> {
         if let Some(leases) = &self.leases {
-            let at = Instant::now();
+            let (at, leaders) = (Instant::now(), self.leaders());
             *leases.asked.lock() = Asked { at, leaders };
         }
-        nodes
+        let mut renewals: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for status in self.shards() {
+            let own = self.own.get(&status.start);
+            if let Some(leader) = status.leader.filter(|_| own.lease_until.is_some()) {
+                let (shard, session) = (status.id, self.session_of(own));
+                renewals
+                    .entry(leader)
+                    .or_default()
+                    .push(Renewal { shard, session });
+            }
+        }
+        renewals
     }
 
     /// Returns when the next round of renewals has to begin: [`RENEW_EVERY`] after the last one, or as
@@ -154,54 +184,49 @@ impl Dist {
         led.collect()
     }
 
-    /// Renews the lease of a session in every shard that this node leads. A majority must confirm
-    /// that it is still the leader.
-    pub async fn grant_renewal(&self, session: NodeSession) -> Renewal {
-        let mut renewal = Renewal::default();
-        let Some(leases) = &self.leases else {
-            return renewal;
-        };
-        for shard in self.store.shards() {
-            let Some(term) = term_led(&shard) else {
-                continue;
-            };
-            if shard.read_linearizable(|_rows| Ok(())).await.is_err() {
-                continue;
-            }
-            if !shard.machine().nodes().is_live(session) {
-                renewal.has_ended = true;
-                continue;
-            }
-            let (now, epoch) = (leases.began.elapsed(), shard.status().epoch);
-            let mut grants = leases.grants.lock();
-            let grants = grants.entry(shard.id()).or_default();
-            if term_led(&shard) != Some(term) {
-                continue;
-            }
-            if grants.grant(session, term, now) {
-                let shard = shard.id();
-                renewal.granted.push(Granted { shard, epoch });
-            }
+    /// Renews leases in the shards that this node leads. The answers are in the order of the renewals.
+    pub async fn grant_renewals(&self, renewals: &[Renewal]) -> Vec<RenewalOutcome> {
+        // A shard without a majority must not cost the others their leases.
+        let deadline = Instant::now() + CONFIRM_MAX;
+        let granting = renewals.iter().map(async |renewal| {
+            let outcome = timeout_at(deadline, self.grant(*renewal)).await;
+            outcome.ok().flatten().unwrap_or(RenewalOutcome::NotGranted)
+        });
+        join_all(granting).await
+    }
+
+    /// A majority must confirm that this node is still the leader.
+    async fn grant(&self, Renewal { shard, session }: Renewal) -> Option<RenewalOutcome> {
+        let (leases, shard) = (self.leases.as_ref()?, self.shard_with_id(shard)?);
+        let term = term_led(&shard)?;
+        shard.read_linearizable(|_rows| Ok(())).await.ok()?;
+        if !shard.machine().nodes().is_live(session) {
+            return Some(RenewalOutcome::Ended);
         }
-        renewal
+        let (now, epoch) = (leases.began.elapsed(), shard.status().epoch);
+        let mut grants = leases.grants.lock();
+        let grants = grants.entry(shard.id()).or_default();
+        let is_granted = term_led(&shard) == Some(term) && grants.grant(session, term, now);
+        is_granted.then_some(RenewalOutcome::Granted { epoch })
     }
 
     /// A leader has answered a renewal that was sent at this time.
-    pub fn note_renewal(&self, renewal: &Renewal, sent: Instant) {
-        let Some(leases) = &self.leases else { return };
-        let knows = |granted: &Granted| {
-            let mut shards = self.store.shards();
-            let shard = shards.find(|shard| shard.id() == granted.shard);
-            shard.is_some_and(|shard| shard.status().epoch >= granted.epoch)
+    pub fn note_renewal(&self, renewal: Renewal, outcome: RenewalOutcome, sent: Instant) {
+        let (Some(leases), Some(shard)) = (&self.leases, self.shard_with_id(renewal.shard)) else {
+            return;
         };
-        let granted = renewal.granted.iter().filter(|granted| knows(granted));
-        let granted: Vec<_> = granted.map(|granted| granted.shard).collect();
-        let mut held = leases.held.lock();
-        for shard in granted {
-            let until = held.entry(shard).or_insert(sent);
-            *until = (*until).max(sent + LEASE);
-        }
-        drop(held);
+        let status = shard.status();
+        let renewed = match outcome {
+            RenewalOutcome::Granted { epoch } if status.epoch >= epoch => Some(sent + LEASE),
+            RenewalOutcome::Granted { .. } | RenewalOutcome::NotGranted => return,
+            RenewalOutcome::Ended => None,
+        };
+        self.own
+            .change(&status.start, status.end.as_deref(), |own| {
+                if own.number == renewal.session.number {
+                    own.lease_until = own.lease_until.zip(renewed).map(|(old, new)| old.max(new));
+                }
+            });
         leases.renewed.notify_waiters();
     }
 
@@ -212,11 +237,20 @@ impl Dist {
         }
     }
 
-    /// This node's session has ended: it holds no lease.
-    pub fn note_lost(&self) {
-        if let Some(leases) = &self.leases {
-            leases.held.lock().clear();
-        }
+    /// Ends the sessions of this node, so that nobody waits until its leases are over. For a node that stops.
+    pub async fn end_own_sessions(&self) -> Result<(), RouteError> {
+        self.own.lose(&[], None);
+        let ending = self.store.shards().map(async |shard| {
+            let ShardStatus { start, term, .. } = shard.status();
+            let session = self.session_of(self.own.get(&start));
+            done(
+                &shard
+                    .propose(Scope::Group, &Command::EndNodeSession { session, term })
+                    .await?,
+            )?;
+            end_former_sessions(&shard, self.node).await
+        });
+        join_all(ending).await.into_iter().collect()
     }
 
     /// Where this node is the leader: ends the sessions whose lease is over, and removes their

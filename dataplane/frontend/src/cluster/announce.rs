@@ -34,7 +34,7 @@ impl Shared {
         let filters = filters.map(FilterSpec::detached).collect();
         let (changes, added, removed) = {
             let mut told = tenant.node_routes.lock().await;
-            let session = self.dist.node_session();
+            let session = self.dist.node_session(tenant.id);
             let has_members = |filter: &FilterSpec| tenant.local.has_members(&filter.filter);
             let changes = told.changes(session, filters, has_members);
             let added = self.add_node_routes(tenant.id, session, &changes.added);
@@ -102,7 +102,11 @@ impl Shared {
                 let removed = {
                     let _told = tenant.node_routes.lock().await;
                     filters.retain(|filter| !tenant.local.has_members(&filter.filter));
-                    shared.remove_node_routes(tenant.id, shared.dist.node_session(), &filters)
+                    shared.remove_node_routes(
+                        tenant.id,
+                        shared.dist.node_session(tenant.id),
+                        &filters,
+                    )
                 };
                 if removed.await.is_ok() {
                     break;

@@ -43,7 +43,7 @@ impl Shared {
         timeout_at(deadline, own)
             .await
             .map_err(|_elapsed| RoutesNotShown)?;
-        let own = self.dist.node_session();
+        let own = self.dist.node_session(tenant);
         let others = self.dist.live_sessions(tenant).into_iter();
         let asked = others
             .filter(|session| *session != own)

@@ -1,11 +1,15 @@
-//! Renews this front end's node session with the leaders of the shards. If they have ended it, all connections are
-//! closed and a new session is opened (PROTOCOLS.md, Node sessions).
+//! Opens this front end's node session in each shard that it has, and renews it with the leader. If a leader has ended
+//! one, the connections of that shard are closed and a new session is opened (PROTOCOLS.md, Node sessions).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
 use futures_util::future::join_all;
-use tessera_dist::{NodeSession, RENEW_EVERY, Renewal};
+use futures_util::stream::FuturesUnordered;
+use tessera_dist::{RENEW_EVERY, Renewal, RenewalOutcome};
+use tessera_shard::{ShardId, ShardStatus};
 use tessera_tenancy::NodeId;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
@@ -17,8 +21,10 @@ use crate::shared::Shared;
 const ROUND_MAX: Duration = Duration::from_millis(700);
 /// Pause between two checks whether all connections of an ended session are closed.
 const CLOSE_PAUSE: Duration = Duration::from_millis(20);
+/// Pause before the front end looks again for shards in which it has no session.
+const ENTER_PAUSE: Duration = Duration::from_millis(100);
 
-/// Renews this front end's session until shutdown. Opens a new one when it was ended.
+/// Renews this front end's sessions until shutdown.
 pub(crate) async fn renew(shared: Arc<Shared>, peers: Peers) {
     let mut generation = 0;
     loop {
@@ -27,22 +33,13 @@ pub(crate) async fn renew(shared: Arc<Shared>, peers: Peers) {
             () = shared.shutdown.cancelled() => return,
             () = shared.dist.renewal_due() => {}
         }
-        let has_ended = tokio::select! {
-            biased;
-            has_ended = renew_once(&shared, &peers) => has_ended,
-            // The leader before may have died, and answers nothing.
-            () = shared.dist.has_new_leader() => continue,
-        };
-        if has_ended {
-            tokio::select! {
-                biased;
-                () = shared.shutdown.cancelled() => return,
-                () = open_new_session(&shared) => {}
-            }
+        tokio::select! {
+                    biased;
+                    () = renew_once(&shared, &peers) => {}
+                    // The leader before may have died, and answers nothing.
+                    () = shared.dist.has_new_leader() => continue,
         }
-        if !shared.dist.holds_all_leases() {
-            end_cut_off(&shared);
-        }
+        end_cut_off(&shared);
         let present = shared.dist.sessions_generation();
         if std::mem::replace(&mut generation, present) != present {
             // A node may have crashed: the sessions of its clients must be set offline.
@@ -80,50 +77,92 @@ pub(crate) async fn end_overdue(shared: Arc<Shared>) {
     }
 }
 
-/// Asks every leader once. `true`: the session has ended.
-async fn renew_once(shared: &Arc<Shared>, peers: &Peers) -> bool {
-    let session = shared.dist.node_session();
+/// For a front end that stops. If this fails, the sessions end with their leases.
+pub(crate) async fn end_own_sessions(shared: &Shared) {
+    let ended = timeout(ROUND_MAX, shared.dist.end_own_sessions()).await;
+    if !matches!(ended, Ok(Ok(()))) {
+        tracing::info!("the other nodes wait until the leases of this one are over");
+    }
+}
+
+/// Asks every leader once.
+async fn renew_once(shared: &Shared, peers: &Peers) {
     let sent = Instant::now();
-    let leaders = shared.dist.begin_renewals();
-    let asked = leaders.into_iter().map(async |leader| {
-        let renewal = timeout(ROUND_MAX, ask(shared, peers, leader, session)).await;
-        let renewal = renewal.ok().flatten().unwrap_or_default();
-        shared.dist.note_renewal(&renewal, sent);
-        renewal.has_ended
-    });
-    join_all(asked).await.contains(&true)
+    let asked = shared
+        .dist
+        .begin_renewals()
+        .into_iter()
+        .map(async |(leader, renewals)| {
+            let outcomes = timeout(ROUND_MAX, ask(shared, peers, leader, &renewals)).await;
+            let outcomes = outcomes.ok().flatten().unwrap_or_default();
+            for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
+                shared.dist.note_renewal(renewal, outcome, sent);
+            }
+        });
+    join_all(asked).await;
 }
 
 async fn ask(
     shared: &Shared,
     peers: &Peers,
     leader: NodeId,
-    session: NodeSession,
-) -> Option<Renewal> {
-    if leader == session.node {
-        return Some(shared.dist.grant_renewal(session).await);
+    renewals: &[Renewal],
+) -> Option<Vec<RenewalOutcome>> {
+    let own = renewals.first()?.session.node;
+    if leader == own {
+        return Some(shared.dist.grant_renewals(renewals).await);
     }
+    let on_wire = |renewal: &Renewal| (renewal.shard.as_u64(), renewal.session.number);
     let request = Request::Renew {
-        node: session.node.0,
-        number: session.number,
+        node: own.0,
+        sessions: renewals.iter().map(on_wire).collect(),
     };
     match peers.call(leader, &request).await? {
-        Response::Renewed(renewed) => Some(renewed.into()),
+        Response::Renewed(outcomes) => Some(outcomes.into_iter().map(Into::into).collect()),
         Response::Done | Response::Delivered | Response::Gone | Response::Unavailable => None,
     }
 }
 
-/// Closes all connections of the ended session, then opens a new one.
-async fn open_new_session(shared: &Arc<Shared>) {
-    tracing::warn!("the node session has ended: all connections are closed");
-    shared.dist.note_lost();
-    shared.registry.end_all(EndReason::LeaseLost);
-    while !shared.tenants.is_empty() {
-        shared.registry.end_all(EndReason::LeaseLost);
+/// Opens a session in each shard that has none of this node, until shutdown. No shard waits for another one.
+pub(crate) async fn enter_shards(shared: Arc<Shared>) {
+    let (mut begun, mut entering) = (BTreeSet::new(), FuturesUnordered::new());
+    loop {
+        for shard in shared.dist.shards_to_enter() {
+            if begun.insert(shard.id) {
+                entering.push(enter(&shared, shard));
+            }
+        }
+        tokio::select! {
+            biased;
+            () = shared.shutdown.cancelled() => return,
+            Some(shard) = entering.next() => { begun.remove(&shard); }
+            () = sleep(ENTER_PAUSE) => {}
+        }
+    }
+}
+
+/// Closes the connections of the former session, then tries once to open a new one.
+async fn enter(shared: &Shared, shard: ShardStatus) -> ShardId {
+    while end_connections(shared, &shard) {
         sleep(CLOSE_PAUSE).await;
     }
-    while let Err(error) = shared.dist.enter().await {
-        tracing::warn!(%error, "the new node session is not open yet");
-        sleep(RENEW_EVERY).await;
+    match shared.dist.enter_shard(shard.id).await {
+        Ok(()) => tracing::info!(shard = %shard.id, "node session opened"),
+        Err(error) => {
+            tracing::info!(shard = %shard.id, %error, "the node session is not open yet");
+            sleep(ENTER_PAUSE).await;
+        }
     }
+    shard.id
+}
+
+/// Ends the connections of the tenants in a shard that have no session. Returns whether there were any.
+fn end_connections(shared: &Shared, shard: &ShardStatus) -> bool {
+    let mut tenants = shared.tenants.ids();
+    // After a split, the new shard may have a session already.
+    tenants.retain(|tenant| shard.has(*tenant) && shared.dist.is_cut_off(*tenant));
+    for tenant in &tenants {
+        shared.registry.end_tenant(*tenant, EndReason::LeaseLost);
+    }
+    !tenants.is_empty()
 }

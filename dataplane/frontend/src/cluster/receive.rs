@@ -21,7 +21,7 @@ use crate::tenants::Tenant;
 /// Delivers a batch once, however often it comes. Waits a while for clients whose queues are full.
 pub(super) async fn deliver_batch(shared: &Arc<Shared>, batch: Batch) -> Response {
     let tenant_id = batch.tenant.into();
-    if batch.to != shared.dist.node_session().number {
+    if batch.to != shared.dist.node_session(tenant_id).number {
         return Response::Gone;
     }
     let Some(tenant) = shared.tenants.known(tenant_id) else {

@@ -19,6 +19,7 @@ use tokio::time::Instant;
 
 use super::completions::{Completions, detail_of};
 use super::inbox_session::InboxSession;
+use super::pass_on::Served;
 use super::rate::RateLimit;
 use super::replay::Replay;
 use super::rights::end_reason;
@@ -42,23 +43,34 @@ use crate::will::publish_earlier;
 const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
 
 impl<S: DeviceStream> Connection<S> {
-    /// Waits for CONNECT and accepts it, within the connect timeout.
-    pub(super) async fn connect(&mut self) -> Result<(), End> {
+    /// Waits for CONNECT and accepts it, within the connect timeout. If another node has its tenant, this returns only at
+    /// the end of the connection.
+    pub(super) async fn connect(&mut self) -> Result<Served, End> {
         let timeout = self.shared.session_limits.connect_timeout;
         let shutdown = self.shared.shutdown.clone();
-        tokio::select! {
+        let mut received = Vec::new();
+        let served = tokio::select! {
             biased;
             () = shutdown.cancelled() => Err(End::Lost),
-            outcome = tokio::time::timeout(timeout, self.read_connect()) => {
+            outcome = tokio::time::timeout(timeout, self.read_connect(&mut received)) => {
                 outcome.unwrap_or(Err(End::Lost))
             }
+        }?;
+        if let Served::Elsewhere(tenant) = served {
+            Box::pin(self.pass_on(tenant, received)).await?;
         }
+        Ok(served)
     }
 
-    async fn read_connect(&mut self) -> Result<(), End> {
+    /// `received` gets the bytes of CONNECT, if another node may need them.
+    async fn read_connect(&mut self, received: &mut Vec<u8>) -> Result<Served, End> {
         let mut scram = None;
         loop {
             if let Some(packet) = self.decoder.decode(&mut self.unread)? {
+                let is_first = scram.is_none();
+                if is_first {
+                    received.truncate(received.len().saturating_sub(self.unread.len()));
+                }
                 if let Packet::Connect(connect) = &packet
                     && connect.authentication_method.is_some()
                 {
@@ -89,12 +101,24 @@ impl<S: DeviceStream> Connection<S> {
                     | Event::Disconnect(_)
                     | Event::Reauthenticated => {}
                 }
+                // An exchange cannot be repeated, so it must begin on the node that has the tenant.
+                let named = scram
+                    .as_deref()
+                    .filter(|_| is_first)
+                    .and_then(Scram::named_tenant);
+                if let Some(tenant) = named.filter(|tenant| self.is_served_elsewhere(*tenant)) {
+                    return Ok(Served::Elsewhere(tenant));
+                }
                 continue;
             }
             self.release_unread();
             self.write_all().await?;
             self.stream.ready(Interest::READABLE).await?;
+            let known = self.unread.len();
             self.read_more().await?;
+            if scram.is_none() && self.other_servers().is_some() {
+                received.extend_from_slice(&self.unread[known..]);
+            }
         }
     }
 
@@ -115,12 +139,13 @@ impl<S: DeviceStream> Connection<S> {
         &mut self,
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
-    ) -> Result<(), End> {
+    ) -> Result<Served, End> {
         match self.open_session(request, scram).await {
-            Ok(()) => {
+            Ok(elsewhere @ Served::Elsewhere(_)) => Ok(elsewhere),
+            Ok(Served::Here) => {
                 self.shared.metrics.connects_accepted.add(1);
                 self.shared.metrics.connections.add(1);
-                Ok(())
+                Ok(Served::Here)
             }
             Err(refusal) => {
                 self.inbound.close(&refusal, &mut self.unwritten);
@@ -133,18 +158,23 @@ impl<S: DeviceStream> Connection<S> {
         &mut self,
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<Served, Refusal> {
         let arrived_ms = self.shared.seams.now_ms();
         let device = match &scram {
             // The session layer returns the CONNECT only after the proof.
             Some(scram) => scram.take_proved().ok_or_else(not_authorized)?,
             None => self.log_in(&request).await?,
         };
+        if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
+            return Ok(Served::Elsewhere(device.identity.tenant));
+        }
         let (identity, client_id) = (Arc::clone(&device.identity), request.client_id.clone());
         let opened = self
             .open_session_of((device, scram), request, arrived_ms)
             .await;
-        opened.inspect_err(|refusal| self.report_refused(&identity, client_id.as_ref(), refusal))
+        opened
+            .inspect_err(|refusal| self.report_refused(&identity, client_id.as_ref(), refusal))?;
+        Ok(Served::Here)
     }
 
     async fn open_session_of(
@@ -159,7 +189,9 @@ impl<S: DeviceStream> Connection<S> {
             .limits
             .tenant(identity.tenant)
             .ok_or_else(not_authorized)?;
-        if !self.shared.dist.holds_lease(identity.tenant) {
+        if !self.shared.dist.holds_lease(identity.tenant)
+            || !self.shared.has_replicas(identity.tenant)
+        {
             return Err(unavailable(&DurableError::NoLease));
         }
         let assigned = request.client_id.is_none();
@@ -181,6 +213,7 @@ impl<S: DeviceStream> Connection<S> {
             connection: self.shared.connection_id(),
             client: Arc::clone(&client),
             identity: Arc::clone(&identity),
+            address: self.peer.address.ip(),
             permit: permit.reference(),
             keep_alive: KeepAlive::new(self.inbound.keep_alive()),
         };

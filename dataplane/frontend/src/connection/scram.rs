@@ -1,12 +1,13 @@
 //! Enhanced authentication (MQTT 5, 4.12): its one method, SCRAM-SHA-256. Most connections have none of this.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_login::{Attempt, LoggedIn, Peer, Refused, ScramLogin};
 use tessera_mqtt::Connect;
 use tessera_session::{AuthExchange, AuthMethod, AuthMethods, AuthStep, Identity};
+use tessera_tenancy::TenantId;
 
 use crate::shared::Shared;
 
@@ -17,6 +18,7 @@ pub(crate) struct Scram {
     peer: Peer,
     username: Option<String>,
     client_id: Option<Box<[u8]>>,
+    named_tenant: OnceLock<TenantId>,
     /// Until the connection takes it.
     proved: Mutex<Option<LoggedIn>>,
 }
@@ -43,6 +45,7 @@ impl Scram {
             peer,
             username: username.map(|name| name.as_str().to_owned()),
             client_id: client_id.map(|id| id.as_bytes().into()),
+            named_tenant: OnceLock::new(),
             proved: Mutex::default(),
         })
     }
@@ -51,6 +54,11 @@ impl Scram {
     pub(super) fn methods(self: &Arc<Self>) -> Arc<AuthMethods> {
         let method: Arc<dyn AuthMethod> = Arc::new(Method(Arc::clone(self)));
         Arc::new(AuthMethods::new([method]))
+    }
+
+    /// The tenant that the client has named in its first message.
+    pub(super) fn named_tenant(&self) -> Option<TenantId> {
+        self.named_tenant.get().copied()
     }
 
     /// Who the client has proved to be with its last exchange.
@@ -125,6 +133,7 @@ impl AuthExchange for Exchange {
         match self.scram.begin(message) {
             None => AuthStep::Refused,
             Some((answer, begun)) => {
+                self.scram.named_tenant.get_or_init(|| begun.named_tenant());
                 self.begun = Some(begun);
                 AuthStep::Continue(Some(answer.into()))
             }

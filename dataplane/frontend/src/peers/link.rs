@@ -111,7 +111,7 @@ impl LinkSender {
             tokio::select! {
                 biased;
                 () = shutdown.cancelled() => return,
-                () = self.deliver(items) => {}
+                is_done = self.deliver(items) => if !is_done { continue },
             }
             for publisher in waiting {
                 // Nobody waits for a QoS 0 message.
@@ -120,10 +120,11 @@ impl LinkSender {
         }
     }
 
-    /// Sends a batch until it is answered or the node's session has ended.
-    async fn deliver(&mut self, items: Vec<Item>) {
+    /// Sends a batch until it is answered or the node's session has ended. `false`: this node has given the tenant up, and
+    /// would never learn of that end.
+    async fn deliver(&mut self, items: Vec<Item>) -> bool {
         self.sequence += 1;
-        let own = self.dist.node_session();
+        let own = self.dist.node_session(self.tenant);
         let mut request = Request::Deliver(Batch {
             tenant: self.tenant.into(),
             from: (own.node.0, own.number),
@@ -138,12 +139,14 @@ impl LinkSender {
                 batch.sent_at = self.clock.now();
             }
             match self.peers.call(self.to.node, &request).await {
-                Some(Response::Delivered | Response::Gone) => return,
+                Some(Response::Delivered | Response::Gone) => break,
+                Some(_) | None if self.dist.has_given_up(self.tenant) => return false,
                 Some(Response::Renewed(_) | Response::Done | Response::Unavailable) | None => {
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
             }
         }
+        true
     }
 }
 

@@ -26,8 +26,8 @@ pub(crate) fn cluster_nodes(dist: Dist, transport: Arc<dyn Transport>) -> Arc<dy
 }
 
 impl Nodes for ClusterNodes {
-    fn own(&self) -> NodeSession {
-        self.dist.node_session()
+    fn own(&self, tenant: TenantId) -> NodeSession {
+        self.dist.node_session(tenant)
     }
 
     fn is_live(&self, tenant: TenantId, owner: NodeSession) -> bool {

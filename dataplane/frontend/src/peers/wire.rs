@@ -1,20 +1,23 @@
-//! The requests and responses of front ends as they are encoded. All nodes must run the same version.
+//! The requests and responses of front ends as they are encoded. Variants may be added at the end only.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tessera_dist::{Granted, Renewal};
+use tessera_dist::RenewalOutcome;
 use tessera_inbox::{PublishOrigin, SessionIncarnation};
 use tessera_mqtt::{ClientId, ForwardedProperties, Message, Qos, SubscriptionId, TopicName};
-use tessera_shard::{Lane, ShardId};
+use tessera_shard::Lane;
 use tessera_tenancy::TenantId;
 
 /// What one front end asks of another.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Request {
-    /// To a leader: renew the node session of the sender.
-    Renew { node: u64, number: u64 },
+    /// To a leader: renew these node sessions of the sender, each a shard and a number.
+    Renew {
+        node: u64,
+        sessions: Vec<(u64, u64)>,
+    },
     /// Answer when you show every route that was committed before this request.
     CatchUp { tenant: TenantBytes },
     /// The client has connected elsewhere, under this number: close its earlier connections.
@@ -39,7 +42,8 @@ impl Request {
 /// The answer to a [`Request`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum Response {
-    Renewed(Renewed),
+    /// In the order of the sessions.
+    Renewed(Vec<Renewed>),
     Done,
     /// The batch was delivered.
     Delivered,
@@ -50,10 +54,10 @@ pub(crate) enum Response {
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Renewed {
-    /// Shards, each with the version of its range.
-    granted: Vec<(u64, u64)>,
-    has_ended: bool,
+pub(crate) enum Renewed {
+    Granted { epoch: u64 },
+    Ended,
+    NotGranted,
 }
 
 /// A tenant's id.
@@ -211,26 +215,22 @@ impl From<TenantBytes> for TenantId {
     }
 }
 
-impl From<Renewal> for Renewed {
-    fn from(renewal: Renewal) -> Self {
-        let granted = renewal.granted.into_iter();
-        let granted = granted.map(|Granted { shard, epoch }| (shard.as_u64(), epoch));
-        Self {
-            granted: granted.collect(),
-            has_ended: renewal.has_ended,
+impl From<RenewalOutcome> for Renewed {
+    fn from(outcome: RenewalOutcome) -> Self {
+        match outcome {
+            RenewalOutcome::Granted { epoch } => Self::Granted { epoch },
+            RenewalOutcome::Ended => Self::Ended,
+            RenewalOutcome::NotGranted => Self::NotGranted,
         }
     }
 }
 
-impl From<Renewed> for Renewal {
-    fn from(renewed: Renewed) -> Self {
-        let granted = renewed.granted.into_iter().map(|(shard, epoch)| Granted {
-            shard: ShardId::from_u64(shard),
-            epoch,
-        });
-        Self {
-            granted: granted.collect(),
-            has_ended: renewed.has_ended,
+impl From<Renewed> for RenewalOutcome {
+    fn from(outcome: Renewed) -> Self {
+        match outcome {
+            Renewed::Granted { epoch } => Self::Granted { epoch },
+            Renewed::Ended => Self::Ended,
+            Renewed::NotGranted => Self::NotGranted,
         }
     }
 }

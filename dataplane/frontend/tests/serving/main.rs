@@ -27,6 +27,7 @@ mod logins;
 mod many_subscriptions;
 mod messages;
 mod once;
+mod passing;
 mod policies;
 mod reauthorised;
 mod receivers;

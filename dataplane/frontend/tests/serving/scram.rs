@@ -16,12 +16,12 @@ use crate::harness::{ACME, Harness, SERVER_KEY, credential_id, tenant_id};
 
 const METHOD: &str = "SCRAM-SHA-256";
 
-fn secret(number: u8) -> GeneratedSecret {
+pub(crate) fn secret(number: u8) -> GeneratedSecret {
     GeneratedSecret::short_from_random([number; RANDOM_LEN])
 }
 
 /// The change that gives the tenant the credential `three` with these secrets.
-fn set_secrets(numbers: &[u8]) -> (TenantId, ChangeBody) {
+pub(crate) fn set_secrets(numbers: &[u8]) -> (TenantId, ChangeBody) {
     let id = credential_id(ACME, "three");
     let mut record = CredentialRecord::new("three".parse().unwrap(), Policy::AllowAll);
     let secrets = numbers.iter().map(|number| {
@@ -76,7 +76,7 @@ async fn prove(device: &mut Device, username: &str, secret: &str) -> Packet {
     device.next().await
 }
 
-async fn log_in(device: &mut Device, username: &str, secret: &str) -> ConnAck {
+pub(crate) async fn log_in(device: &mut Device, username: &str, secret: &str) -> ConnAck {
     let mut connect = Hello::new(ACME, "client").packet();
     (connect.username, connect.password) = (None, None);
     connect.authentication_method = Some(text(METHOD));

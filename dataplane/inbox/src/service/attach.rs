@@ -228,7 +228,11 @@ impl Inbox {
                 delay_seconds: *delay_seconds,
                 body,
             }),
-            owner: self.inner.nodes.as_ref().map(|nodes| nodes.own()),
+            owner: self
+                .inner
+                .nodes
+                .as_ref()
+                .map(|nodes| nodes.own(request.tenant)),
             closed: None,
             latest: self.latest(request)?,
             takes_over: self.ends_a_connection(request),
@@ -344,8 +348,7 @@ impl Inbox {
         }
         if self.inner.nodes.is_some() {
             // Another node may have applied the attach first.
-            let shard = self.shard(request.tenant);
-            shard.read_linearizable(|_rows| Ok(())).await?;
+            self.inner.store.catch_up(request.tenant).await?;
         }
         Ok(self.read_resumed(request.tenant, &request.client, attached)?)
     }

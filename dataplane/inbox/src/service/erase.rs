@@ -46,7 +46,7 @@ impl Inbox {
         tenant: TenantId,
         clients: Vec<ClientId>,
     ) -> Result<Vec<Option<SessionIncarnation>>, ReadError> {
-        self.shard(tenant).read_linearizable(|_rows| Ok(())).await?;
+        let shard = self.inner.store.catch_up(tenant).await?;
         let mut found = Vec::with_capacity(clients.len());
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| {
             while let Some(client) = clients.get(found.len()) {
@@ -58,6 +58,8 @@ impl Inbox {
             }
             Ok(ControlFlow::Break(std::mem::take(&mut found)))
         };
-        self.inner.store.walk(tenant, step).await
+        let found = self.inner.store.walk(tenant, step).await?;
+        // Fails if the replica was removed meanwhile. Its successor may not have all sessions yet.
+        shard.read(|_rows| Ok(found))
     }
 }

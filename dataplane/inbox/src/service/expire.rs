@@ -68,10 +68,13 @@ impl Inbox {
         self.inner.full_scan_due.store(true, Ordering::Release);
     }
 
-    /// Splits tenants: those whose shard this node leads, and the others.
+    /// Splits tenants: those whose shard this node leads, and those whose shard it only has a replica of.
     pub(super) fn split_led(&self, tenants: Vec<TenantId>) -> (Vec<TenantId>, Vec<TenantId>) {
         let is_led = |tenant: &TenantId| self.leads(&self.shard(*tenant));
-        tenants.into_iter().partition(is_led)
+        tenants
+            .into_iter()
+            .filter(|tenant| self.has(*tenant))
+            .partition(is_led)
     }
 
     /// One turn of a tenant. `true`: it made progress, and there is more to do.
@@ -118,6 +121,7 @@ impl Inbox {
         if round.scan().is_none() && self.inner.full_scan_due.swap(false, Ordering::AcqRel) {
             round.start_scan();
         }
+        let shards = round.shards_to_scan(&self.inner.store);
         let Some((at, position)) = round.scan() else {
             return Ok(());
         };
@@ -127,11 +131,8 @@ impl Inbox {
             None => &[ScanFor::Online][..],
             Some(_) => &[ScanFor::Registered, ScanFor::Unregistered],
         };
-        let mut scans = scans.iter().flat_map(|scan_for| {
-            let shards = self.inner.store.shards();
-            shards.map(|shard| (*scan_for, shard))
-        });
-        let Some((scan_for, shard)) = scans.nth(*at) else {
+        let scan_for = scans[at % scans.len()];
+        let Some(shard) = shards.get(at / scans.len()) else {
             round.end_scan();
             return Ok(());
         };
@@ -145,7 +146,7 @@ impl Inbox {
         for tenant in scanned.ended {
             self.inner.ended.note(tenant, 0);
         }
-        if self.leads(&shard) {
+        if self.leads(shard) {
             let gone = scanned
                 .online
                 .into_iter()
@@ -239,7 +240,7 @@ impl Inbox {
         let (Some(nodes), Some(row)) = (&self.inner.nodes, found.registered) else {
             return !self.has_owner(&found.key);
         };
-        if row.owner == nodes.own() {
+        if row.owner == nodes.own(found.key.tenant()) {
             return !self.has_owner(&found.key);
         }
         !nodes.is_live(found.key.tenant(), row.owner)
@@ -249,10 +250,12 @@ impl Inbox {
     fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
         let registered = match &self.inner.nodes {
             None => None,
+            // The leader sets it offline when the session of this node ends.
+            Some(_) if !self.has(key.tenant()) => return Ok(None),
             Some(nodes) => {
                 let (tenant, client) = (key.tenant(), key.client());
                 let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
-                let Some(row) = row.filter(|row| row.owner == nodes.own()) else {
+                let Some(row) = row.filter(|row| row.owner == nodes.own(tenant)) else {
                     return Ok(None);
                 };
                 Some(row)

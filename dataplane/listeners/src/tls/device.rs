@@ -11,14 +11,15 @@ use tokio_rustls::server::TlsStream;
 
 /// A TLS connection after its handshake.
 #[derive(Debug)]
-pub(crate) struct TlsDevice {
+pub struct TlsDevice {
     stream: TlsStream<TcpStream>,
     /// The last read found something. TLS decrypts whole records, so there may be more in memory.
     may_have_input: bool,
 }
 
 impl TlsDevice {
-    pub(crate) const fn new(stream: TlsStream<TcpStream>) -> Self {
+    /// Takes a stream whose handshake is done.
+    pub const fn new(stream: TlsStream<TcpStream>) -> Self {
         Self {
             stream,
             // The client's first bytes may have come with the end of its handshake.

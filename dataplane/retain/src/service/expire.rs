@@ -25,6 +25,9 @@ impl Retain {
             let Some(tenant) = round.pop() else {
                 break;
             };
+            if !self.has(tenant) {
+                continue;
+            }
             if !self.leads(tenant) {
                 self.due.note(tenant, now_ms + NOT_LEADER_PAUSE_MS);
                 continue;
@@ -65,10 +68,11 @@ impl Retain {
 
     /// One step of the full scan, if one is running: notes when something of each tenant expires first.
     async fn scan_step(&self, round: &mut Round) -> Result<(), ExpireError> {
+        let shards = round.shards_to_scan(&self.store);
         let Some((at, from)) = round.scan().copied() else {
             return Ok(());
         };
-        let Some(shard) = self.store.shards().nth(at) else {
+        let Some(shard) = shards.get(at) else {
             round.end_scan();
             return Ok(());
         };

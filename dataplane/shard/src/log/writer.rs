@@ -5,8 +5,10 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use openraft::storage::IOFlushed;
+use parking_lot::Mutex;
 use redb::{Durability, WriteTransaction};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -79,7 +81,11 @@ pub(crate) struct NodeLog {
     /// Its length is limited by what all proposers together may have in flight.
     queue: WorkQueue<Op>,
     worker: Arc<Worker>,
+    writing_since: WritingSince,
 }
+
+/// When the write in progress began.
+type WritingSince = Arc<Mutex<Option<Instant>>>;
 
 impl std::fmt::Debug for NodeLog {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -98,7 +104,9 @@ impl NodeLog {
     ) -> Result<Self, OpenError> {
         let database = SharedDatabase::open(storage, path, cache_bytes, make_tables)?;
         let queue = WorkQueue::new(workers);
+        let writing_since = WritingSince::default();
         let writer = Writer {
+            writing_since: Arc::clone(&writing_since),
             database: database.clone(),
             fence: fence.clone(),
             sweeps: VecDeque::new(),
@@ -112,6 +120,7 @@ impl NodeLog {
             workers,
             queue,
             worker: Arc::new(worker),
+            writing_since,
         })
     }
 
@@ -121,6 +130,12 @@ impl NodeLog {
 
     pub(crate) const fn workers(&self) -> Workers {
         self.workers
+    }
+
+    /// For how long the write in progress has lasted.
+    pub(crate) fn disk_wait(&self) -> Duration {
+        let since = *self.writing_since.lock();
+        since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Queues an operation. If the log has failed or is closed, the operation gets an error.
@@ -172,6 +187,7 @@ impl NodeLog {
 pub(crate) type MetaChange = (Vec<u8>, Option<Vec<u8>>);
 
 struct Writer {
+    writing_since: WritingSince,
     database: SharedDatabase,
     fence: Fence,
     /// Purged entries that still have to be deleted: shard, next index, last index.
@@ -192,7 +208,9 @@ impl Work for Writer {
             self.sweeps.clear();
             return (ops, Err("the node is fenced".into()));
         }
+        *self.writing_since.lock() = Some(Instant::now());
         let written = catch_unwind(AssertUnwindSafe(|| self.write(&ops)));
+        *self.writing_since.lock() = None;
         let written = match written {
             Ok(written) => written.map_err(|error| error.to_string()),
             Err(_panic) => Err("a panic".into()),

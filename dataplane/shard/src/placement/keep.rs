@@ -4,23 +4,25 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use super::{Place, Step, next_step};
+use super::{Layout, Step, next_step};
 use crate::error::ChangeError;
 use crate::open_engine::OpenEngine;
 use crate::range::ShardId;
 use crate::replica::Replica;
+use crate::status::ShardStatus;
 
 /// How often a range gets its next step.
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Takes steps until the engine is closed or fenced.
-pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, places: watch::Receiver<Arc<[Place]>>) {
+pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receiver<Arc<Layout>>) {
     // Each range takes its steps by itself, so that a slow one does not delay the others.
     let mut steps = BTreeMap::new();
-    loop {
+    for round in 0.. {
         tokio::time::sleep(STEP_INTERVAL).await;
         let Some(engine) = engine.upgrade() else {
             return;
@@ -28,16 +30,17 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, places: watch::Receive
         if engine.stores.lock().is_shut_down || engine.setup.fence.is_tripped() {
             return;
         }
-        let places = Arc::clone(&places.borrow());
+        let layout = Arc::clone(&layout.borrow());
         steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
-        begin_steps(&engine.replicas(), &places, &mut steps);
+        begin_steps(&engine.replicas(), &layout, round, &mut steps);
     }
 }
 
 /// Begins a step for each range that has none in progress, and hands over at most one range.
 fn begin_steps(
     replicas: &[Arc<Replica>],
-    places: &[Place],
+    layout: &Layout,
+    round: usize,
     steps: &mut BTreeMap<ShardId, JoinHandle<()>>,
 ) {
     let all: Vec<_> = replicas.iter().map(|replica| replica.status()).collect();
@@ -47,7 +50,15 @@ fn begin_steps(
         if steps.contains_key(&shard) || replica.is_in_joint_config() {
             continue;
         }
-        let Some(step) = next_step(status, &all, places) else {
+        let Some(step) = next_step(status, &all, layout) else {
+            // A node that was down when it was removed from the group still has its replica.
+            if let Some(node) = outsider(status, layout, round) {
+                let replica = Arc::clone(replica);
+                steps.insert(
+                    shard,
+                    tokio::spawn(async move { replica.notify_removed(node).await }),
+                );
+            }
             continue;
         };
         if matches!(step, Step::HandOver(_)) && !std::mem::take(&mut can_hand_over) {
@@ -55,6 +66,14 @@ fn begin_steps(
         }
         steps.insert(shard, tokio::spawn(take(Arc::clone(replica), step)));
     }
+}
+
+/// A node that is no member of a range that this node leads. All such nodes take turns.
+fn outsider(shard: &ShardStatus, layout: &Layout, round: usize) -> Option<NodeId> {
+    let places = layout.places();
+    let place = places.get(round.checked_rem(places.len())?)?;
+    let is_outside = place.is_reachable && !shard.members.contains(place.node);
+    (shard.is_leader && is_outside).then_some(place.node)
 }
 
 async fn take(replica: Arc<Replica>, step: Step) {
@@ -71,7 +90,12 @@ async fn take(replica: Arc<Replica>, step: Step) {
 
 async fn take_step(replica: &Replica, step: &Step) -> Result<(), ChangeError> {
     match step {
-        Step::AddLearner(node) => replica.add_learner(*node).await,
+        Step::Split(slot) => replica.split_at(&[slot.0]).await.map(drop),
+        Step::AddLearner(node) => {
+            // After a recovery, a former replica may have entries that the group has lost.
+            replica.notify_removed(*node).await;
+            replica.add_learner(*node).await
+        }
         Step::SetVoters(voters) => replica.set_voters(voters).await,
         Step::Remove(node) => replica.remove(*node).await,
         Step::HandOver(node) => replica.transfer_leader(*node).await,

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::*;
-use crate::Members;
+use crate::{Members, ShardId};
 
 /// Rounds after which nothing may change any more.
 const ROUNDS_MAX: usize = 100;
@@ -13,6 +13,7 @@ const ROUNDS_MAX: usize = 100;
 struct Cluster {
     ranges: Vec<ShardStatus>,
     places: Vec<Place>,
+    replication: Replication,
 }
 
 /// The first voter leads.
@@ -22,6 +23,10 @@ fn range(start: u8, voters: &[u64], learners: &[u64]) -> ShardStatus {
         ids.into_iter().collect()
     };
     ShardStatus {
+        id: ShardId::from_u64(start.into()),
+        kind: StoreKind::Inbox,
+        is_chosen_leader: false,
+        has_joined: true,
         term: 1,
         leader: voters.first().copied().map(NodeId),
         is_leader: true,
@@ -36,29 +41,30 @@ fn range(start: u8, voters: &[u64], learners: &[u64]) -> ShardStatus {
         caught_up: Vec::new(),
         epoch: 1,
         start: Bytes::copy_from_slice(&[start]),
-        end: None,
+        end: Some(Bytes::copy_from_slice(&[start, 1])),
         live_bytes: None,
     }
 }
 
 fn active(node: u64) -> Place {
-    Place {
-        node: NodeId(node),
-        state: PlaceState::Active,
-        is_reachable: true,
-        may_vote: true,
-    }
+    Place::active(NodeId(node))
+}
+
+fn is_able(place: &Place) -> bool {
+    place.takes(Role::Inbox)
 }
 
 impl Cluster {
     /// Every leader takes a step for each of its ranges. Returns whether there was one.
     fn take_steps(&mut self) -> bool {
         self.catch_up();
-        let before = self.ranges.clone();
+        let (before, layout) = (self.ranges.clone(), self.layout());
         let mut handed_over = BTreeSet::new();
         let mut has_changed = false;
         for range in &mut self.ranges {
-            let Some(step) = next_step(range, &before, &self.places) else {
+            let is_seen = |other: &&ShardStatus| other.members.contains(range.leader.unwrap());
+            let seen: Vec<_> = before.iter().filter(is_seen).cloned().collect();
+            let Some(step) = next_step(range, &seen, &layout) else {
                 continue;
             };
             has_changed = true;
@@ -70,8 +76,20 @@ impl Cluster {
         has_changed
     }
 
+    fn layout(&self) -> Layout {
+        Layout::new(self.places.clone(), self.replication)
+    }
+
     fn catch_up(&mut self) {
+        let able = self.able();
         for range in &mut self.ranges {
+            // A learner that leads and cannot hand over is replaced by an election in the end.
+            let voters = &range.members.voters;
+            if !voters.contains(&range.leader.unwrap())
+                && !voters.iter().any(|voter| able.contains(voter))
+            {
+                range.leader = voters.first().copied();
+            }
             let members = [&range.members.voters[..], &range.members.learners].concat();
             let is_there = |node: &NodeId| {
                 let mut places = self.places.iter();
@@ -93,32 +111,37 @@ impl Cluster {
         able.map(|place| place.node).collect()
     }
 
-    fn leads(&self, node: NodeId) -> usize {
-        let led = self.ranges.iter();
+    fn leads(&self, node: NodeId, voters: &[NodeId]) -> usize {
+        let led = self
+            .ranges
+            .iter()
+            .filter(|range| range.members.voters == voters);
         led.filter(|range| range.leader == Some(node)).count()
     }
 
     fn assert_placed(&self) {
-        let able = self.able();
+        let (able, layout) = (self.able(), self.layout());
         for range in &self.ranges {
             let Members { voters, learners } = &range.members;
+            assert!(layout.is_placed(range));
             for place in &self.places {
                 let is_member = voters.contains(&place.node) || learners.contains(&place.node);
-                if place.state == PlaceState::Active {
+                if layout.should_have(place, Slot::of_key(&range.start)) {
                     assert!(is_member || !place.is_reachable, "{place:?} has no replica");
                 } else {
                     assert!(!learners.contains(&place.node), "{place:?} is left");
                 }
             }
-            if able.len() >= VOTERS {
-                assert_eq!(voters.len(), VOTERS);
+            if able.len() >= NODES_PER_SLICE {
+                assert_eq!(voters.len(), NODES_PER_SLICE);
                 let all_able = self.places.iter().filter(|place| is_able(place));
                 let all_able: BTreeSet<_> = all_able.map(|place| place.node).collect();
                 assert!(voters.iter().all(|voter| all_able.contains(voter)));
             }
             let leader = range.leader.unwrap();
             for other in voters.iter().filter(|voter| able.contains(voter)) {
-                let is_fair = self.leads(leader) < self.leads(*other) + LEADS_MORE_MIN;
+                let is_fair =
+                    self.leads(leader, voters) < self.leads(*other, voters) + LEADS_MORE_MIN;
                 assert!(is_fair, "{leader} leads more than {other}");
             }
         }
@@ -128,12 +151,13 @@ impl Cluster {
 fn take(range: &mut ShardStatus, step: Step) {
     let Members { voters, learners } = &mut range.members;
     match step {
+        Step::Split(slot) => panic!("a range within one slot is split at {slot:?}"),
         Step::AddLearner(node) => {
             assert!(!voters.contains(&node) && !learners.contains(&node));
             learners.push(node);
         }
         Step::SetVoters(wanted) => {
-            let is_fewer = wanted.len() < voters.len().min(VOTERS);
+            let is_fewer = wanted.len() < voters.len().min(NODES_PER_SLICE);
             assert!(!is_fewer && wanted.len() != 2, "{voters:?} -> {wanted:?}");
             learners.append(voters);
             assert!(
@@ -143,12 +167,9 @@ fn take(range: &mut ShardStatus, step: Step) {
             );
             learners.retain(|node| !wanted.contains(node));
             *voters = wanted.into_iter().collect();
-            if !voters.contains(&range.leader.unwrap()) {
-                range.leader = voters.first().copied();
-            }
         }
         Step::Remove(node) => {
-            assert!(learners.contains(&node));
+            assert!(learners.contains(&node) && range.leader != Some(node));
             learners.retain(|learner| *learner != node);
         }
         Step::HandOver(node) => {
@@ -166,10 +187,14 @@ fn any_place(node: u64) -> impl Strategy<Value = Place> {
     ];
     let (is_reachable, may_vote) = (prop::bool::weighted(0.8), prop::bool::weighted(0.8));
     (state, is_reachable, may_vote).prop_map(move |(state, is_reachable, may_vote)| Place {
-        node: NodeId(node),
         state,
         is_reachable,
-        may_vote,
+        roles: if may_vote {
+            Role::ALL.to_vec()
+        } else {
+            Vec::new()
+        },
+        ..active(node)
     })
 }
 
@@ -184,7 +209,12 @@ fn any_range() -> impl Strategy<Value = ShardStatus> {
 fn any_cluster() -> impl Strategy<Value = Cluster> {
     let places: Vec<_> = (1..=7).map(any_place).collect();
     let ranges = prop::collection::vec(any_range(), 1..20);
-    (ranges, places).prop_map(|(ranges, places)| Cluster { ranges, places })
+    let replication = prop_oneof![Just(Replication::Everywhere), Just(Replication::BySlice)];
+    (ranges, places, replication).prop_map(|(ranges, places, replication)| Cluster {
+        ranges,
+        places,
+        replication,
+    })
 }
 
 proptest! {
@@ -215,6 +245,7 @@ proptest! {
 #[test]
 fn with_two_nodes_the_first_votes_alone_until_it_leaves() {
     let mut cluster = Cluster {
+        replication: Replication::BySlice,
         ranges: (0..8).map(|start| range(start * 32, &[5], &[])).collect(),
         places: vec![active(4), active(5)],
     };
@@ -234,6 +265,7 @@ fn with_two_nodes_the_first_votes_alone_until_it_leaves() {
 #[test]
 fn each_node_votes_for_about_as_many_ranges_as_the_others() {
     let mut cluster = Cluster {
+        replication: Replication::BySlice,
         ranges: (0..=255).map(|start| range(start, &[1], &[])).collect(),
         places: (1..=8).map(active).collect(),
     };
@@ -251,6 +283,7 @@ fn each_node_votes_for_about_as_many_ranges_as_the_others() {
 #[test]
 fn a_voter_that_is_down_is_replaced_only_when_it_should_not_vote() {
     let mut cluster = Cluster {
+        replication: Replication::BySlice,
         ranges: vec![range(0, &[1], &[])],
         places: (1..=4).map(active).collect(),
     };
@@ -264,8 +297,69 @@ fn a_voter_that_is_down_is_replaced_only_when_it_should_not_vote() {
     cluster.places[at].is_reachable = false;
     cluster.settle();
     assert_eq!(cluster.ranges[0].members, before);
-    cluster.places[at].may_vote = false;
+    cluster.places[at].roles.clear();
     cluster.settle();
     assert!(!cluster.ranges[0].members.voters.contains(&down));
-    assert_eq!(cluster.ranges[0].members.voters.len(), VOTERS);
+    assert_eq!(cluster.ranges[0].members.voters.len(), NODES_PER_SLICE);
+}
+
+fn one_range(places: Vec<Place>) -> Cluster {
+    let (ranges, replication) = (vec![range(0, &[1, 2, 3], &[])], Replication::BySlice);
+    Cluster {
+        ranges,
+        places,
+        replication,
+    }
+}
+
+#[test]
+fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
+    let with_role = |node| Place {
+        roles: vec![if node <= 3 {
+            Role::Devices
+        } else {
+            Role::Inbox
+        }],
+        ..active(node)
+    };
+    let mut cluster = one_range((1..=6).map(with_role).collect());
+    cluster.settle();
+    let Members { voters, learners } = &cluster.ranges[0].members;
+    assert_eq!(voters, &[4, 5, 6].map(NodeId));
+    assert_eq!(learners, &[1, 2, 3].map(NodeId));
+}
+
+#[test]
+fn a_replica_stays_while_its_node_uses_it() {
+    let mut cluster = one_range((1..=4).map(active).collect());
+    cluster.places[0].state = PlaceState::Leaving;
+    for (in_use, learners) in [(Slots::ALL, &[NodeId(1)][..]), (Slots::NONE, &[])] {
+        cluster.places[0].in_use = in_use;
+        cluster.settle();
+        assert_eq!(cluster.ranges[0].members.learners, learners);
+    }
+}
+
+#[test]
+fn a_chosen_leader_keeps_its_ranges_unless_it_is_not_fit_to_lead() {
+    let mut cluster = one_range((1..=3).map(active).collect());
+    cluster.ranges[0].is_chosen_leader = true;
+    cluster.ranges = vec![cluster.ranges[0].clone(); 3];
+    for (may_lead, leads) in [(true, 3), (false, 0)] {
+        cluster.places[0].may_lead = may_lead;
+        cluster.settle();
+        assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
+    }
+}
+
+#[test]
+fn the_leader_of_routes_stays_while_a_voter_is_down() {
+    let mut cluster = one_range((1..=3).map(active).collect());
+    cluster.ranges[0].kind = StoreKind::Dist;
+    cluster.ranges = vec![cluster.ranges[0].clone(); 3];
+    for (is_reachable, leads) in [(false, 3), (true, 1)] {
+        cluster.places[2].is_reachable = is_reachable;
+        cluster.settle();
+        assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
+    }
 }

@@ -12,7 +12,10 @@ use tokio::time::Instant;
 use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::open_store;
-use crate::{Engine, EngineOptions, Faults, Members, Place, PlaceState, ShardStatus};
+use crate::{
+    Engine, EngineOptions, Faults, Layout, Members, Place, PlaceState, Replication, ShardStatus,
+    Slot,
+};
 
 /// One tenant in each of four ranges.
 const TENANTS: [u8; 4] = [7, 70, 140, 210];
@@ -21,7 +24,7 @@ const RANGES: usize = 4;
 /// Nodes that keep their ranges placed.
 struct Placed {
     cluster: Cluster,
-    places: watch::Sender<Arc<[Place]>>,
+    places: watch::Sender<Arc<Layout>>,
 }
 
 impl Deref for Placed {
@@ -68,15 +71,21 @@ impl Placed {
 
     fn set(&self, node: u64, state: PlaceState) {
         let node = NodeId(node);
-        self.places.send_modify(|places| {
-            let others = places.iter().filter(|place| place.node != node).cloned();
+        self.places.send_modify(|layout| {
+            let others = layout
+                .places()
+                .iter()
+                .filter(|place| place.node != node)
+                .cloned();
             let changed = Place {
-                node,
                 state,
                 is_reachable: state != PlaceState::Removed,
-                may_vote: true,
+                ..Place::active(node)
             };
-            *places = others.chain([changed]).collect();
+            *layout = Arc::new(Layout::new(
+                others.chain([changed]).collect(),
+                Replication::BySlice,
+            ));
         });
     }
 
@@ -98,6 +107,17 @@ impl Placed {
             let led = self.led();
             let is_there = led.iter().all(|status| status.members == expected);
             (led.len() == RANGES && is_there).then_some(())
+        })
+        .await;
+    }
+
+    /// Waits until each of these ranges has its three replicas, and no node has another one.
+    async fn until_sliced(&self, ranges: usize) {
+        until(|| {
+            let (layout, led) = (self.places.borrow(), self.led());
+            let replicas = self.nodes.values().flat_map(|node| node.store.shards());
+            let is_placed = led.len() == ranges && led.iter().all(|range| layout.is_placed(range));
+            (is_placed && replicas.count() == 3 * ranges).then_some(())
         })
         .await;
     }
@@ -163,6 +183,32 @@ fn a_node_that_leaves_gives_everything_away_also_if_it_voted_alone() {
         until(|| (left.shards().count() == 0).then_some(())).await;
         cluster.stop(1).await;
         cluster.assert_served(1).await;
+        cluster.cluster.end().await;
+    });
+}
+
+#[test]
+fn with_more_nodes_each_has_fewer_ranges_also_one_that_was_down_meanwhile() {
+    simulate(async {
+        let mut cluster = Placed::begin(68).await;
+        for node in 2..=3 {
+            cluster.join(node).await;
+        }
+        cluster.until_sliced(RANGES).await;
+        cluster.stop(3).await;
+        for node in 4..=6 {
+            cluster.join(node).await;
+        }
+        let is_without_it = |range: &ShardStatus| !range.members.contains(NodeId(3));
+        until(|| cluster.led().iter().any(is_without_it).then_some(())).await;
+        cluster.join(3).await;
+        cluster.until_sliced(8).await;
+        for tenant in TENANTS {
+            let servers = cluster.places.borrow().servers(Slot(tenant));
+            for node in servers {
+                assert_eq!(cluster.count(node.0, tenant, b"a").await, 1);
+            }
+        }
         cluster.cluster.end().await;
     });
 }

@@ -13,7 +13,7 @@ use crate::disk::Storage;
 use crate::fence::Fence;
 use crate::recover::ClosedEngine;
 use crate::{
-    Engine, Missing, OpenError, RecoverError, Recovered, StoreKind, Workers, recover_alone,
+    Engine, Lost, Missing, OpenError, RecoverError, Recovered, StoreKind, Workers, recover_alone,
 };
 
 /// One tenant in each of two ranges.
@@ -22,13 +22,21 @@ const TENANTS: [u8; 2] = [7, 210];
 impl Cluster {
     /// Lets a stopped node go on alone.
     async fn recover(&mut self, node: u64) -> Result<Recovered, RecoverError> {
+        self.recover_without(node, Lost::AllOthers).await
+    }
+
+    async fn recover_without(
+        &mut self,
+        node: u64,
+        lost: Lost<'_>,
+    ) -> Result<Recovered, RecoverError> {
         let closed = ClosedEngine {
             folder: self.options(node).folder,
             storage: Storage::Other(Arc::new(self.disk(node))),
             workers: Workers::Tasks,
             fence: Fence::new(),
         };
-        closed.recover_alone(&[StoreKind::Inbox]).await
+        closed.recover_alone(&[StoreKind::Inbox], lost).await
     }
 
     async fn add_everywhere(&self, node: u64, names: std::ops::Range<u64>) {
@@ -87,6 +95,21 @@ fn the_last_of_three_nodes_goes_on_with_its_data_and_becomes_three_again() {
         cluster.stop(3).await;
         cluster.add_everywhere(4, 40..60).await;
         cluster.assert_has(5, 0..60).await;
+        cluster.end().await;
+    });
+}
+
+#[test]
+fn with_named_nodes_lost_only_ranges_without_a_majority_go_on_alone() {
+    simulate(async {
+        let mut cluster = Cluster::with_one_left(89).await;
+        for (lost, ranges) in [([1, 4], 0), ([1, 2], 2)] {
+            let lost = lost.map(NodeId);
+            let recovered = cluster.recover_without(3, Lost::Nodes(&lost)).await;
+            assert_eq!(recovered.unwrap().ranges.len(), ranges);
+        }
+        cluster.start(3).await;
+        cluster.assert_has(3, 0..20).await;
         cluster.end().await;
     });
 }
@@ -266,13 +289,13 @@ async fn open_whole(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_a_closed_engine_with_data_can_be_recovered() {
     let temp = tempfile::tempdir().unwrap();
-    let nothing = recover_alone(temp.path()).await;
+    let nothing = recover_alone(temp.path(), Lost::AllOthers).await;
     assert!(matches!(nothing, Err(RecoverError::Empty { .. })));
     assert_eq!(std::fs::read_dir(temp.path()).unwrap().count(), 0);
 
     let (engine, store) = open_whole(temp.path(), 1).await;
     assert_eq!(add(&store, tenant(1), b"a").await, 1);
-    let running = recover_alone(temp.path()).await;
+    let running = recover_alone(temp.path(), Lost::AllOthers).await;
     assert!(matches!(
         running,
         Err(RecoverError::Open(OpenError::Locked { .. }))
@@ -281,7 +304,7 @@ async fn only_a_closed_engine_with_data_can_be_recovered() {
     drop(store);
     engine.shutdown().await;
 
-    let recovered = recover_alone(temp.path()).await.unwrap();
+    let recovered = recover_alone(temp.path(), Lost::AllOthers).await.unwrap();
     assert_eq!(recovered.node, options(temp.path(), 1).node);
     assert_eq!(missing(&recovered), [Missing::Nothing; 6]);
     let (engine, store) = open_whole(temp.path(), 2).await;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use tessera_api::{CertificateFiles, ControlOptions, TlsOptions};
 
-use super::process::ProcessArgs;
+use super::process::{ProcessArgs, notify_ready};
 
 /// Runs a control plane.
 #[derive(Debug, clap::Args)]
@@ -60,6 +60,6 @@ impl ControlArgs {
             server_key_file: key_file(self.server_key_file, "server.key"),
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
         };
-        tessera_api::run(options, shutdown).await
+        tessera_api::run(options, notify_ready, shutdown).await
     }
 }

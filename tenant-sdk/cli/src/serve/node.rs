@@ -8,10 +8,13 @@ use std::path::PathBuf;
 use anyhow::{Context as _, bail, ensure};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
-use tessera_node::{Carrier, CertificateFiles, ClusterOptions, JoinOptions, ListenOn, NodeOptions};
+use tessera_node::{
+    Carrier, CertificateFiles, ClusterLevel, ClusterOptions, JoinOptions, ListenOn, NodeOptions,
+    Role,
+};
 
 use super::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text};
-use super::process::{ProcessArgs, read_key};
+use super::process::{ProcessArgs, notify_ready, read_key};
 
 /// Stands below the options in the help.
 const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
@@ -99,6 +102,14 @@ struct Flags {
     /// The file with the token to join with. `tessera cluster token` makes one.
     #[arg(long, value_name = "FILE")]
     join_token_file: Option<PathBuf>,
+    /// What this member of a cluster may do, separated by commas: serve `devices`, and vote for routes (`dist`), sessions
+    /// (`inbox`) or retained messages (`retain`). Default: all of it.
+    #[arg(long, value_name = "ROLES", value_delimiter = ',', value_parser = role_named)]
+    roles: Vec<Role>,
+    /// The highest level of the cluster at which this node works. At level 1, every node has all data. Default: the highest
+    /// that this version knows.
+    #[arg(long, value_name = "LEVEL")]
+    cluster_level_max: Option<u16>,
     /// The number of key ranges in a new cluster, for each kind of store.
     #[arg(long, value_name = "RANGES", default_value_t = NodeOptions::INITIAL_RANGES_DEFAULT)]
     initial_ranges: usize,
@@ -154,7 +165,7 @@ impl NodeArgs {
             log: holding.log.clone().unwrap_or_default(),
         };
         let shutdown = process.begin()?;
-        Ok(tessera_node::run(node_options(holding)?, shutdown).await?)
+        Ok(tessera_node::run(node_options(holding)?, notify_ready, shutdown).await?)
     }
 
     /// What the command line and the file say together.
@@ -187,6 +198,10 @@ impl NodeArgs {
             held.join = flags.join;
         }
         held.join_token_file = flags.join_token_file.or(held.join_token_file);
+        if !flags.roles.is_empty() {
+            held.roles = flags.roles;
+        }
+        held.cluster_level_max = flags.cluster_level_max.or(held.cluster_level_max);
         held.data_dir = flags.data_dir.or(held.data_dir);
         held.tls_certificate_file = flags.tls_certificate_file.or(held.tls_certificate_file);
         held.tls_key_file = flags.tls_key_file.or(held.tls_key_file);
@@ -255,6 +270,10 @@ fn cluster_options(holding: &NodeFile) -> anyhow::Result<Option<ClusterOptions>>
             holding.join.is_empty(),
             "to join a cluster, a node needs --cluster-listen"
         );
+        ensure!(
+            holding.roles.is_empty(),
+            "a node without --cluster-listen is alone, and has all roles"
+        );
         return Ok(None);
     };
     let advertise = match &holding.cluster_advertise {
@@ -274,11 +293,33 @@ fn cluster_options(holding: &NodeFile) -> anyhow::Result<Option<ClusterOptions>>
             token_file: required(token_file.clone(), "join-token-file")?,
         }),
     };
+    let level_max = holding
+        .cluster_level_max
+        .map_or(ClusterLevel::LATEST, ClusterLevel);
+    ensure!(
+        (ClusterLevel::FIRST..=ClusterLevel::LATEST).contains(&level_max),
+        "cluster-level-max is {}: this version knows 1 to {}",
+        level_max.0,
+        ClusterLevel::LATEST.0
+    );
+    let roles = if holding.roles.is_empty() {
+        &Role::ALL
+    } else {
+        &holding.roles[..]
+    };
     Ok(Some(ClusterOptions {
         listen,
         advertise,
         join,
+        roles: roles.to_vec(),
+        level_max,
+        version: crate::VERSION,
     }))
+}
+
+fn role_named(name: &str) -> Result<Role, String> {
+    let role = Role::ALL.into_iter().find(|role| role.name() == name);
+    role.ok_or_else(|| format!("the roles are {}", Role::ALL.map(Role::name).join(", ")))
 }
 
 fn required<T>(value: Option<T>, name: &str) -> anyhow::Result<T> {

@@ -10,7 +10,7 @@ use anyhow::Context as _;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tessera_node::{
-    CertificateFiles, ClientCertificates, IpNet, ListenOn, ListenerOptions, SettingsSource,
+    CertificateFiles, ClientCertificates, IpNet, ListenOn, ListenerOptions, Role, SettingsSource,
     WebhookOptions,
 };
 
@@ -37,6 +37,9 @@ pub(super) struct NodeFile {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) join: Vec<String>,
     pub(super) join_token_file: Option<PathBuf>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) roles: Vec<Role>,
+    pub(super) cluster_level_max: Option<u16>,
     pub(super) exit_with_parent: Option<bool>,
     pub(super) log: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

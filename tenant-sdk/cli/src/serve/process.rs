@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::io::IsTerminal as _;
+use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::str::FromStr;
 
@@ -57,6 +58,16 @@ impl ProcessArgs {
                 () = parent_ended(parent) => {}
             }
         })
+    }
+}
+
+/// Tells systemd that the server is ready, if systemd has started it.
+pub(super) fn notify_ready() {
+    let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else {
+        return;
+    };
+    if let Err(error) = UnixDatagram::unbound().and_then(|own| own.send_to(b"READY=1", &socket)) {
+        tracing::warn!(%error, ?socket, "systemd was not told that the server is ready");
     }
 }
 

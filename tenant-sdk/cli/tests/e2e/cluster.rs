@@ -34,7 +34,7 @@ pub(crate) fn logins(dev: &Dev) -> Vec<Login> {
 }
 
 /// Publishes as devices do: whatever happens, it connects again and sends again until the message is acknowledged.
-async fn publish(login: &Login, topic: &str) {
+pub(crate) async fn publish(login: &Login, topic: &str) {
     let mut options = MqttOptions::new(topic, "127.0.0.1", login.port);
     options.set_credentials(&login.username, &login.password);
     let (client, mut events) = AsyncClient::new(options, 1);
@@ -113,6 +113,17 @@ async fn a_node_that_was_alone_becomes_a_cluster_of_three_and_keeps_its_data() {
     for other in ["kept/together", "kept/will"] {
         assert!(received.iter().any(|topic| topic == other), "{received:?}");
     }
+    until("the acknowledgements are stored", async || {
+        let listed = place.tessera("client list demo -o json").await;
+        let clients: Vec<Value> = serde_json::from_slice(&listed.stdout).unwrap_or_default();
+        let keeper = clients
+            .iter()
+            .find(|client| client["client_id"] == "keeper");
+        keeper.is_some_and(|keeper| {
+            keeper["queued_messages"] == 0 && keeper["address"] == "127.0.0.1"
+        })
+    })
+    .await;
     drop(keeper);
     dev.stop().await;
 

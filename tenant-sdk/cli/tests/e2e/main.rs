@@ -7,6 +7,7 @@
 
 mod clients;
 mod cluster;
+mod cluster_page;
 mod database;
 mod deletion;
 mod dev;

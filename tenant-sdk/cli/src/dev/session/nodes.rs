@@ -24,8 +24,8 @@ impl Session<'_> {
     /// Starts the nodes that have never joined, and waits until all are ready.
     pub(super) async fn join_nodes(&mut self, ports: Ports) -> anyhow::Result<()> {
         let node = self.folder.place(Role::Node.to_string());
-        if let Some(key) = MemberFolder::new(&node).key()? {
-            let token = JoinToken::new(&key, TOKEN_LASTS)?;
+        if let Some(keys) = MemberFolder::new(&node).keys()? {
+            let token = JoinToken::new(keys.used(), TOKEN_LASTS)?;
             let file = self.launch(ports).join_token_file();
             private_file::replace(&file, token.to_string().as_bytes())
                 .context("writing the join token")?;

@@ -1,17 +1,16 @@
-//! What the members of the cluster mean for this node: where replicas go, and how large its part of the tenants'
-//! limits is.
+//! Turns the list of members into the layout of the cluster.
 
 use std::collections::HashMap;
-use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
-use tessera_frontend::Frontend;
-use tessera_shard::{Place, PlaceState};
+use tessera_shard::{Layout, Place, PlaceState, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
+
+use super::facts::{ClusterLevel, Disk, Facts};
 
 /// A member that is down for this time loses its votes to others. Most are back earlier.
 const REPLACED_AFTER: Duration = Duration::from_mins(15);
@@ -19,7 +18,7 @@ const REPLACED_AFTER: Duration = Duration::from_mins(15);
 const LOOK_EVERY: Duration = Duration::from_mins(1);
 
 /// Whether a member stays in the cluster.
-pub(crate) const fn place_state(member: &MemberStatus) -> PlaceState {
+pub(super) const fn place_state(member: &MemberStatus) -> PlaceState {
     match member.member.standing {
         Standing::Member {
             is_leaving: false, ..
@@ -35,7 +34,7 @@ struct DownTimes(HashMap<NodeId, Instant>);
 
 impl DownTimes {
     /// Where replicas may be.
-    fn places(&mut self, members: &[MemberStatus], now: Instant) -> Arc<[Place]> {
+    fn places(&mut self, members: &[MemberStatus], now: Instant) -> Vec<Place> {
         let is_down = |member: &&MemberStatus| {
             member.member.standing != Standing::Removed && !member.is_reachable
         };
@@ -45,87 +44,61 @@ impl DownTimes {
             .map(|member| (member.node, *former.get(&member.node).unwrap_or(&now)))
             .collect();
         // If so many are down, it is more likely that the network is.
-        let are_replaced = self.0.len() * 3 <= members.len();
+        let present = members
+            .iter()
+            .filter(|member| place_state(member) != PlaceState::Removed);
+        let are_replaced = self.0.len() * 3 <= present.count();
         let places = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
+            let (facts, state) = (Facts::of(&member.member), place_state(member));
+            let is_gone = state == PlaceState::Removed || (is_down_for_long && are_replaced);
             Place {
                 node: member.node,
-                // A node that leaves needs its replicas as long as it serves devices.
-                state: match place_state(member) {
-                    PlaceState::Leaving => PlaceState::Active,
-                    state @ (PlaceState::Active | PlaceState::Removed) => state,
-                },
+                state,
                 is_reachable: member.is_reachable,
-                may_vote: place_state(member) == PlaceState::Active
-                    && !(is_down_for_long && are_replaced),
+                roles: if is_gone { Vec::new() } else { facts.roles },
+                may_lead: matches!(facts.disk, Disk::Ok | Disk::NearlyFull),
+                ready: facts.ready,
+                in_use: if is_gone { Slots::NONE } else { facts.in_use },
             }
         });
         places.collect()
     }
 }
 
-/// Tells the engine where replicas may be, for as long as it wants to know.
-pub(crate) async fn announce(membership: Membership, places: watch::Sender<Arc<[Place]>>) {
+/// The level of the cluster with these members.
+pub(super) fn level_of(members: &[MemberStatus]) -> ClusterLevel {
+    ClusterLevel::of(members.iter().map(|status| &status.member)).unwrap_or_default()
+}
+
+/// Keeps the layout up to date, for as long as anybody wants to know it.
+pub(super) async fn announce(membership: Membership, layout: watch::Sender<Arc<Layout>>) {
     let mut members = membership.members();
     let mut down = DownTimes::default();
     let mut look = interval(LOOK_EVERY);
     loop {
         let current = members.borrow_and_update().clone();
-        places.send_replace(down.places(&current, Instant::now()));
+        let places = down.places(&current, Instant::now());
+        layout.send_replace(Arc::new(Layout::new(
+            places,
+            level_of(&current).replication(),
+        )));
         tokio::select! {
             changed = members.changed() => if changed.is_err() { return },
             _at = look.tick() => {}
-            () = places.closed() => return,
-        }
-    }
-}
-
-/// Gives the front end its part of the tenants' limits: the nodes that can be reached share them.
-pub(crate) async fn share_limits(membership: Membership, frontend: Frontend) {
-    let mut members = membership.members();
-    loop {
-        let reachable = members
-            .borrow_and_update()
-            .iter()
-            .filter(|member| member.is_reachable)
-            .count();
-        let nodes = u32::try_from(reachable).ok().and_then(NonZeroU32::new);
-        frontend.share_limits(nodes.unwrap_or(NonZeroU32::MIN));
-        if members.changed().await.is_err() {
-            return;
+            () = layout.closed() => return,
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tessera_cluster::{Life, Member, Record};
-
+    use super::super::facts::tests::members;
     use super::*;
 
-    fn members(reachable: &[bool]) -> Vec<MemberStatus> {
-        let members = (1..)
-            .zip(reachable)
-            .map(|(node, is_reachable)| MemberStatus {
-                node: NodeId(node),
-                member: Member {
-                    record: Record {
-                        life: Life::default(),
-                        address: String::new(),
-                    },
-                    standing: Standing::Member {
-                        orders: 0,
-                        is_leaving: false,
-                    },
-                },
-                is_reachable: *is_reachable,
-            });
-        members.collect()
-    }
-
     fn without_vote(places: &[Place]) -> Vec<u64> {
-        let places = places.iter().filter(|place| !place.may_vote);
+        let places = places.iter().filter(|place| place.roles.is_empty());
         places.map(|place| place.node.0).collect()
     }
 

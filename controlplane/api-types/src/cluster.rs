@@ -1,0 +1,124 @@
+//! A cluster of several nodes, and the orders that operators give it.
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{ClusterOrder, NodeId};
+use utoipa::ToSchema;
+
+/// The members of a cluster and its key ranges.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Cluster {
+    /// What all members must be able to do. 1: every node has all data. 2: a node has only the data of its tenants.
+    pub level: u16,
+    /// Whether all members answer, none leaves, and all data is where it should be. Wait for it before you stop a node.
+    pub is_settled: bool,
+    /// All nodes that belong to the cluster, or did.
+    pub members: Vec<ClusterMember>,
+    /// The ranges of which a member that answers has a replica.
+    pub ranges: Vec<ClusterRange>,
+}
+
+/// A member of a cluster. Its figures are 0 if it does not answer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ClusterMember {
+    /// Its id: a number of 64 bits, as text.
+    pub node: String,
+    /// Where other nodes reach it.
+    pub address: String,
+    /// Whether it stays.
+    pub state: MemberState,
+    /// Whether it has answered.
+    pub is_reachable: bool,
+    /// The version of its program.
+    pub version: String,
+    /// The highest level at which it can work.
+    pub level_max: u16,
+    /// What it may do: `devices`, `dist`, `inbox`, `retain`.
+    pub roles: Vec<String>,
+    /// `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead.
+    pub disk: String,
+    /// Devices that it serves.
+    pub connections: u64,
+    /// Devices that are connected to it, and that another node serves.
+    pub connections_passed_on: u64,
+    /// Ranges of which it has a replica.
+    pub replicas: u64,
+    /// Approximate bytes of their keys and values.
+    pub bytes: u64,
+    /// Committed log entries that it has not applied, in the range where these are most.
+    pub entries_behind: u64,
+}
+
+/// Whether a node belongs to its cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum MemberState {
+    /// It belongs to the cluster.
+    Active,
+    /// It hands over its data and its devices. Then it is removed, and its process ends.
+    Leaving,
+    /// It never comes back.
+    Removed,
+}
+
+impl MemberState {
+    /// The order that gives a node this state.
+    pub const fn order_for(self, node: NodeId) -> ClusterOrder {
+        match self {
+            Self::Active => ClusterOrder::Stay { node },
+            Self::Leaving => ClusterOrder::Leave { node },
+            Self::Removed => ClusterOrder::Remove { node },
+        }
+    }
+}
+
+/// A range of keys of one store. Each is a Raft group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ClusterRange {
+    /// 16 hexadecimal digits.
+    pub id: String,
+    /// `dist`, `inbox` or `retain`.
+    pub store: String,
+    /// Where it begins, in hexadecimal digits.
+    pub first_key: String,
+    /// The node that leads it; null if there is none that a majority answers.
+    pub leader: Option<String>,
+    /// The nodes that vote.
+    pub voters: Vec<String>,
+    /// The nodes that have a replica and do not vote.
+    pub learners: Vec<String>,
+    /// Approximate bytes of its keys and values; null for a moment after a split.
+    pub bytes: Option<u64>,
+    /// Whether it has the members that it should have. If not, it is moving.
+    pub is_placed: bool,
+}
+
+/// What is to become of a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"state": "leaving"})))]
+pub struct MemberStatePut {
+    /// The new state.
+    pub state: MemberState,
+}
+
+/// Who is to lead a range.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"node": "1234567890"})))]
+pub struct RangeLeaderPut {
+    /// The id of one of its voters.
+    pub node: String,
+}
+
+/// The level that a cluster is to have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"level": 2})))]
+pub struct ClusterLevelPut {
+    /// At most the `level_max` of every member.
+    #[schema(maximum = 65535)]
+    pub level: u16,
+}

@@ -1,0 +1,147 @@
+//! `/v1/platform/cluster`: only the nodes know it. Any member carries out an order.
+
+use axum::http::StatusCode;
+use axum::response::Json;
+use serde_json::Value;
+use tessera_api_types::{Cluster, ClusterLevelPut, ErrorCode, MemberStatePut, RangeLeaderPut};
+use tessera_domain::Scope;
+use tessera_tenancy::{Answer, Ask, ClusterOrder, NodeId};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::extract::{At, Body};
+use crate::read::Read;
+use crate::resource::{Resource, text_schema};
+
+pub(crate) fn resource() -> Resource {
+    let operations = OpenApiRouter::new()
+        .routes(routes!(get_cluster))
+        .routes(routes!(put_member_state))
+        .routes(routes!(put_range_leader))
+        .routes(routes!(put_cluster_level))
+        .routes(routes!(replace_cluster_key));
+    Resource::new(operations)
+        .with_path_part("node", text_schema("[0-9]+", 20, "1234567890"))
+        .with_path_part("range", text_schema("[0-9a-f]{16}", 16, "0200000000000001"))
+}
+
+/// Gets the members of the cluster and its key ranges, with leaders, lag and disks.
+///
+/// This also shows how far an order is. 404 if the node of this installation is alone.
+#[utoipa::path(get, path = "/v1/platform/cluster", tag = "cluster",
+    responses((status = 200, body = Cluster, description = "The cluster")))]
+async fn get_cluster(read: Read) -> Result<Json<Cluster>, ApiError> {
+    read.caller.require(Scope::PlatformRead)?;
+    let status = ask_member(&read.app, ClusterOrder::Status).await?;
+    serde_json::from_value(status).map(Json).map_err(|error| {
+        ApiError::new(
+            ErrorCode::NodesUnavailable,
+            format!("the answer of a node cannot be read: {error}"),
+        )
+    })
+}
+
+/// Lets a node leave the cluster, takes that back, or removes a node that is gone for ever.
+///
+/// `leaving` is refused if too few nodes would be left, and can be taken back with `active` for 10 seconds. `removed` is
+/// refused while the node answers.
+#[utoipa::path(put, path = "/v1/platform/cluster/members/{node}/state", tag = "cluster",
+    params(("node" = String, Path, description = "Its id")), request_body = MemberStatePut,
+    responses((status = 204, description = "The cluster has begun to move its data")))]
+async fn put_member_state(
+    read: Read,
+    At(node): At<String>,
+    body: Body<MemberStatePut>,
+) -> Result<StatusCode, ApiError> {
+    let order = node_named(&node).map(|node| body.value.state.order_for(node));
+    carry_out(&read, order).await
+}
+
+/// Lets another voter lead a range. It stays the leader while it runs and its disk is well.
+#[utoipa::path(put, path = "/v1/platform/cluster/ranges/{range}/leader", tag = "cluster",
+    params(("range" = String, Path, description = "Its id")), request_body = RangeLeaderPut,
+    responses((status = 204, description = "The node leads it")))]
+async fn put_range_leader(
+    read: Read,
+    At(range): At<String>,
+    body: Body<RangeLeaderPut>,
+) -> Result<StatusCode, ApiError> {
+    let range =
+        u64::from_str_radix(&range, 16).map_err(|_no_id| ApiError::no_such("range", &range));
+    let order = range.and_then(|range| {
+        Ok(ClusterOrder::MoveLeader {
+            range,
+            node: node_named(&body.value.node)?,
+        })
+    });
+    carry_out(&read, order).await
+}
+
+/// Raises the level of the cluster. Versions that do not know this level cannot be started any more.
+#[utoipa::path(put, path = "/v1/platform/cluster/level", tag = "cluster", request_body = ClusterLevelPut,
+    responses((status = 204, description = "The cluster has this level")))]
+async fn put_cluster_level(
+    read: Read,
+    body: Body<ClusterLevelPut>,
+) -> Result<StatusCode, ApiError> {
+    carry_out(
+        &read,
+        Ok(ClusterOrder::RaiseLevel {
+            level: body.value.level,
+        }),
+    )
+    .await
+}
+
+/// Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
+///
+/// The members agree on a new key first, so devices notice nothing. All members must answer.
+#[utoipa::path(delete, path = "/v1/platform/cluster/key", tag = "cluster",
+    responses((status = 204, description = "No member accepts the old key any more")))]
+async fn replace_cluster_key(read: Read) -> Result<StatusCode, ApiError> {
+    carry_out(&read, Ok(ClusterOrder::RotateKey)).await
+}
+
+fn node_named(id: &str) -> Result<NodeId, ApiError> {
+    id.parse()
+        .map(NodeId)
+        .map_err(|_no_id| ApiError::no_such("node", id))
+}
+
+/// A caller that may give no orders does not learn what is wrong with one.
+async fn carry_out(
+    read: &Read,
+    order: Result<ClusterOrder, ApiError>,
+) -> Result<StatusCode, ApiError> {
+    read.caller.require(Scope::TenantsManage)?;
+    ask_member(&read.app, order?).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Gives the order to the member that answers first.
+async fn ask_member(app: &App, order: ClusterOrder) -> Result<Value, ApiError> {
+    let greet = Ask::Cluster {
+        order: ClusterOrder::Greet,
+    };
+    let mut greeted = app.ask(None, greet, Some).await?.answers.into_iter();
+    let member = greeted.find(|(_, answer)| matches!(answer, Answer::Cluster { .. }));
+    let alone = || {
+        ApiError::new(
+            ErrorCode::NotFound,
+            "no node belongs to a cluster: start one with --cluster-listen",
+        )
+    };
+    let (node, _) = member.ok_or_else(alone)?;
+    match app.ask_one(None, node, Ask::Cluster { order }).await? {
+        Answer::Cluster { status } => Ok(status),
+        Answer::Refused { reason } => Err(ApiError::new(ErrorCode::ClusterRefuses, reason)),
+        Answer::Absent
+        | Answer::Clients(_)
+        | Answer::Subscriptions(_)
+        | Answer::Done
+        | Answer::Unavailable
+        | Answer::Unknown => Err(alone()),
+    }
+}

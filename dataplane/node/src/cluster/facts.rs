@@ -1,0 +1,153 @@
+//! What each member tells all others about itself, and the level of the cluster.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tessera_cluster::{Member, Membership};
+use tessera_shard::{Replication, Role, Slots};
+
+/// What all members of a cluster must be able to do. It only grows, when an operator says so. A version does nothing
+/// that needs a higher level, so the version before can be started again until then.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ClusterLevel(pub u16);
+
+impl ClusterLevel {
+    /// Every node has all data.
+    pub const FIRST: Self = Self(1);
+    /// A node has only the data of its tenants, and passes other connections on.
+    const SLICES: Self = Self(2);
+    /// The highest level that this version knows.
+    pub const LATEST: Self = Self::SLICES;
+
+    /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
+    pub(super) fn of<'m>(members: impl Iterator<Item = &'m Member>) -> Option<Self> {
+        members.map(|member| Facts::of(member).level).max()
+    }
+
+    pub(super) fn replication(self) -> Replication {
+        if self >= Self::SLICES {
+            Replication::BySlice
+        } else {
+            Replication::Everywhere
+        }
+    }
+}
+
+/// The state of a member's disk.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Disk {
+    #[default]
+    Ok,
+    NearlyFull,
+    Full,
+    Slow,
+}
+
+/// They travel as JSON, so that later versions can add fields. New values of an enum need a new level.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Facts {
+    /// The version of its program.
+    pub(super) version: String,
+    /// The level of the cluster, as far as it knows.
+    pub(super) level: ClusterLevel,
+    /// The highest level at which it can work.
+    pub(super) level_max: ClusterLevel,
+    pub(super) roles: Vec<Role>,
+    pub(super) disk: Disk,
+    /// See [`Place::ready`](tessera_shard::Place::ready).
+    pub(super) ready: Slots,
+    /// See [`Place::in_use`](tessera_shard::Place::in_use).
+    pub(super) in_use: Slots,
+}
+
+impl Facts {
+    /// A member whose facts cannot be read has no roles, and so gets no work.
+    pub(super) fn of(member: &Member) -> Self {
+        serde_json::from_slice(&member.record.facts).unwrap_or_default()
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        // These types can always be encoded.
+        serde_json::to_vec(self).unwrap_or_default()
+    }
+}
+
+/// The facts of this node. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(super) struct OwnFacts {
+    facts: Arc<Mutex<Facts>>,
+    membership: Membership,
+}
+
+impl OwnFacts {
+    pub(super) fn new(facts: Facts, membership: Membership) -> Self {
+        Self {
+            facts: Arc::new(Mutex::new(facts)),
+            membership,
+        }
+    }
+
+    /// Changes them, and tells the other members if they differ.
+    pub(super) fn change(&self, change: impl FnOnce(&mut Facts)) {
+        let mut facts = self.facts.lock();
+        change(&mut facts);
+        self.membership.set_facts(facts.encode());
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use tessera_cluster::{Life, MemberStatus, Record, Standing};
+    use tessera_tenancy::NodeId;
+
+    use super::*;
+
+    /// Members with all roles, numbered from 1.
+    pub(in crate::cluster) fn members(reachable: &[bool]) -> Vec<MemberStatus> {
+        let facts = Facts {
+            level: ClusterLevel::FIRST,
+            level_max: ClusterLevel::LATEST,
+            roles: Role::ALL.to_vec(),
+            ..Facts::default()
+        };
+        let record = Record {
+            life: Life::default(),
+            changes: 0,
+            address: String::new(),
+            facts: facts.encode(),
+        };
+        let member = Member {
+            record,
+            standing: Standing::Member {
+                orders: 0,
+                is_leaving: false,
+            },
+        };
+        let members = (1..)
+            .zip(reachable)
+            .map(|(node, is_reachable)| MemberStatus {
+                node: NodeId(node),
+                member: member.clone(),
+                is_reachable: *is_reachable,
+            });
+        members.collect()
+    }
+
+    #[test]
+    fn facts_of_a_later_version_are_read_as_far_as_they_are_known() {
+        let mut member = members(&[true]).remove(0).member;
+        member.record.facts =
+            br#"{"level":2,"level_max":9,"roles":["inbox"],"disk":"slow","zone":"a"}"#.to_vec();
+        let expected = Facts {
+            level: ClusterLevel(2),
+            level_max: ClusterLevel(9),
+            roles: vec![Role::Inbox],
+            disk: Disk::Slow,
+            ..Facts::default()
+        };
+        assert_eq!(Facts::of(&member), expected);
+    }
+}

@@ -1,0 +1,53 @@
+//! How a node leaves its cluster, without a loss and without a rush of devices to the others.
+
+use std::time::Duration;
+
+use tessera_cluster::{Membership, Order};
+use tessera_shard::Slots;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tracing::info;
+
+use super::serving::Serving;
+
+/// How long load balancers have to notice that the node is not ready.
+const NOTICE: Duration = Duration::from_secs(10);
+/// How often the node looks how far it is.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+/// Waits until an operator orders this node to leave, and until it has handed over everything. Then it can be removed.
+/// Cancels `ports` on the way.
+pub(super) async fn until_left(
+    serving: &Serving,
+    membership: &Membership,
+    ports: &CancellationToken,
+) {
+    let view = &serving.view;
+    let mut leaving_for = Duration::ZERO;
+    while leaving_for <= NOTICE {
+        sleep(LOOK_EVERY).await;
+        // The order may be taken back.
+        leaving_for = if view.is_leaving() {
+            leaving_for + LOOK_EVERY
+        } else {
+            Duration::ZERO
+        };
+    }
+    info!("this node leaves the cluster: it hands over what it has");
+    ports.cancel();
+    view.draining.cancel();
+    while has_work(serving) {
+        if !view.is_leaving() {
+            info!("this node cannot stay any more: its ports are closed");
+            membership.order(view.node, Order::Leave);
+        }
+        sleep(LOOK_EVERY).await;
+    }
+    info!("this node has handed over everything");
+}
+
+fn has_work(serving: &Serving) -> bool {
+    let metrics = serving.frontend.metrics();
+    let connections = metrics.connections.get() + metrics.connections_passed_on.get();
+    connections > 0 || serving.voting_slots() != Slots::NONE
+}

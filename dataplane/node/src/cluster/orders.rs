@@ -1,0 +1,259 @@
+//! Carries out the orders of operators. Any member takes one, and asks the others for their parts.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, join_all};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tessera_cluster::{
+    ClusterKey, KeyStep, Link, MemberFolder, MemberStatus, Membership, Order, Service,
+};
+use tessera_shard::{Lane, ShardId};
+use tessera_tenancy::{ClusterOrder, NodeId};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+use super::facts::ClusterLevel;
+use super::rules::{Refused, check_level, check_order, present};
+use super::serving::Serving;
+use super::status::{MemberReport, ReplicaReport, Status};
+
+/// How long a member has for its report.
+const REPORT_MAX: Duration = Duration::from_millis(1_500);
+
+/// What a member is asked. JSON, so that later versions can add to it. No `Debug`: it may hold a key.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Request {
+    /// From an operator.
+    Order(ClusterOrder),
+    /// The answer is a [`MemberReport`].
+    Report,
+    ChooseLeader {
+        shard: u64,
+        leader: NodeId,
+    },
+    KeyStep {
+        step: KeyStep,
+        key: String,
+    },
+}
+
+/// What was asked for, or why it was refused.
+pub(super) type Answer = Result<Value, String>;
+
+/// See the module.
+#[derive(Debug)]
+pub(crate) struct Orders {
+    pub(super) link: Link,
+    pub(super) membership: Membership,
+    pub(super) folder: MemberFolder,
+    pub(super) serving: Serving,
+    /// Its one permit is taken while this node leads a replacement of the key.
+    pub(super) replacing_key: Semaphore,
+    /// Held while the keys of this node are changed.
+    pub(super) changing_keys: Mutex<()>,
+}
+
+impl Orders {
+    /// Returns the status if that was asked for, otherwise null.
+    pub(crate) async fn follow(self: &Arc<Self>, order: ClusterOrder) -> Answer {
+        self.handle(Request::Order(order))
+            .await
+            .map_err(|refused| refused.to_string())
+    }
+
+    /// Answers an encoded [`Request`].
+    pub(super) async fn answer(self: &Arc<Self>, request: &[u8]) -> Bytes {
+        let answer: Answer = match serde_json::from_slice(request) {
+            Ok(request) => self
+                .handle(request)
+                .await
+                .map_err(|refused| refused.to_string()),
+            Err(_unknown) => Err("the member does not know this request".to_owned()),
+        };
+        json!(answer).to_string().into()
+    }
+
+    /// Boxed, because an order asks this node for its own part.
+    fn handle<'a>(self: &'a Arc<Self>, request: Request) -> BoxFuture<'a, Result<Value, Refused>> {
+        async move {
+            match request {
+                Request::Order(order) => return self.carry_out(order).await,
+                Request::Report => return Ok(json!(self.report())),
+                Request::ChooseLeader { shard, leader } => {
+                    let chosen = self
+                        .serving
+                        .engine
+                        .choose_leader(ShardId::from_u64(shard), leader);
+                    chosen.await.map_err(Refused::failed)?;
+                }
+                Request::KeyStep { step, key } => {
+                    let this = Arc::clone(self);
+                    let taken = tokio::task::spawn_blocking(move || this.take_key_step(step, &key));
+                    taken.await.map_err(Refused::failed)??;
+                }
+            }
+            Ok(Value::Null)
+        }
+        .boxed()
+    }
+
+    async fn carry_out(self: &Arc<Self>, order: ClusterOrder) -> Result<Value, Refused> {
+        match order {
+            ClusterOrder::Greet => return Ok(Value::Null),
+            ClusterOrder::Status => return Ok(json!(self.status().await)),
+            ClusterOrder::Leave { node } => self.change_member(node, Order::Leave)?,
+            ClusterOrder::Stay { node } => self.change_member(node, Order::Stay)?,
+            ClusterOrder::Remove { node } => match self.report_of(node).await {
+                Some(_report) => return Err(Refused::Answers),
+                None => self.change_member(node, Order::Remove)?,
+            },
+            ClusterOrder::MoveLeader { range, node } => self.move_leader(range, node).await?,
+            ClusterOrder::RaiseLevel { level } => {
+                check_level(&self.members(), ClusterLevel(level))?;
+                self.serving
+                    .facts
+                    .change(|facts| facts.level = facts.level.max(ClusterLevel(level)));
+            }
+            ClusterOrder::RotateKey => self.rotate_key().await?,
+            ClusterOrder::Unknown => {
+                return Err(Refused::failed("the member does not know this order"));
+            }
+        }
+        tracing::info!(?order, "an order of an operator was carried out");
+        Ok(Value::Null)
+    }
+
+    async fn status(self: &Arc<Self>) -> Status {
+        let members = self.members();
+        let asking = self
+            .nodes()
+            .into_iter()
+            .map(async |node| Some((node, self.report_of(node).await?)));
+        let reports = join_all(asking).await.into_iter().flatten().collect();
+        Status::new(&members, &reports, &self.serving.view.layout())
+    }
+
+    async fn report_of(self: &Arc<Self>, node: NodeId) -> Option<MemberReport> {
+        let report = timeout(REPORT_MAX, self.ask(node, Request::Report)).await;
+        serde_json::from_value(report.ok()?.ok()?).ok()
+    }
+
+    fn report(&self) -> MemberReport {
+        let (metrics, layout) = (self.serving.frontend.metrics(), self.serving.view.layout());
+        let shards = self.serving.engine.shards();
+        MemberReport {
+            connections: metrics.connections.get().unsigned_abs(),
+            connections_passed_on: metrics.connections_passed_on.get().unsigned_abs(),
+            replicas: shards
+                .iter()
+                .map(|shard| ReplicaReport::new(shard, &layout))
+                .collect(),
+        }
+    }
+
+    fn change_member(&self, node: NodeId, order: Order) -> Result<(), Refused> {
+        check_order(&self.members(), node, order)?;
+        self.membership.order(node, order);
+        Ok(())
+    }
+
+    async fn move_leader(self: &Arc<Self>, shard: u64, leader: NodeId) -> Result<(), Refused> {
+        let id = ShardId::from_u64(shard).to_string();
+        let range = self
+            .status()
+            .await
+            .ranges
+            .into_iter()
+            .find(|range| range.id == id);
+        let range = range.ok_or(Refused::NoRange(id))?;
+        if !range.voters.contains(&leader.to_string()) {
+            return Err(Refused::NoVoter(leader));
+        }
+        let former = self
+            .nodes()
+            .into_iter()
+            .find(|node| Some(node.to_string()) == range.leader);
+        // The new leader must know first, or it might hand the range back.
+        for node in [leader, former.ok_or(Refused::NoLeader)?] {
+            self.ask(node, Request::ChooseLeader { shard, leader })
+                .await?;
+        }
+        Ok(())
+    }
+
+    async fn rotate_key(self: &Arc<Self>) -> Result<(), Refused> {
+        if let Some(down) = present(&self.members()).find(|member| !member.is_reachable) {
+            return Err(Refused::NoAnswer(down.node));
+        }
+        // Only the member with the lowest id does it, so that the steps of two replacements never cross.
+        if let Some(first) = self
+            .nodes()
+            .first()
+            .filter(|first| **first != self.link.node())
+        {
+            return self
+                .ask(*first, Request::Order(ClusterOrder::RotateKey))
+                .await
+                .map(drop);
+        }
+        let replacing = self.replacing_key.try_acquire();
+        let _replacing =
+            replacing.map_err(|_taken| Refused::failed("the key is being replaced already"))?;
+        let key = ClusterKey::generate().map_err(Refused::failed)?.to_pem();
+        for step in KeyStep::ALL {
+            let take = |node| {
+                self.ask(
+                    node,
+                    Request::KeyStep {
+                        step,
+                        key: key.clone(),
+                    },
+                )
+            };
+            let taken = join_all(self.nodes().into_iter().map(take)).await;
+            taken.into_iter().try_for_each(|taken| taken.map(drop))?;
+        }
+        Ok(())
+    }
+
+    /// Blocks.
+    fn take_key_step(&self, step: KeyStep, key: &str) -> Result<(), Refused> {
+        let _changing = self.changing_keys.lock();
+        let key = ClusterKey::from_pem(key).map_err(Refused::failed)?;
+        let keys = self.link.keys().after(step, key);
+        let keys =
+            keys.ok_or_else(|| Refused::failed("it has missed a step towards the new key"))?;
+        self.folder.write_keys(&keys).map_err(Refused::failed)?;
+        self.link.set_keys(keys).map_err(Refused::failed)
+    }
+
+    async fn ask(self: &Arc<Self>, node: NodeId, request: Request) -> Result<Value, Refused> {
+        if node == self.link.node() {
+            return self.handle(request).await;
+        }
+        let request = json!(request).to_string().into();
+        let answer = self
+            .link
+            .call(node, Lane::Log, Service::Operators, request)
+            .await;
+        let answer = answer
+            .ok()
+            .and_then(|answer| serde_json::from_slice::<Answer>(&answer).ok());
+        let answer = answer.ok_or(Refused::NoAnswer(node))?;
+        answer.map_err(|why| Refused::Failed(format!("node {node}: {why}")))
+    }
+
+    fn members(&self) -> Arc<[MemberStatus]> {
+        Arc::clone(&self.membership.members().borrow())
+    }
+
+    fn nodes(&self) -> Vec<NodeId> {
+        present(&self.members()).map(|member| member.node).collect()
+    }
+}

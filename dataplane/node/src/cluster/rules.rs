@@ -1,0 +1,138 @@
+//! Which orders of operators a cluster refuses. No I/O.
+
+use tessera_cluster::{MemberStatus, Order};
+use tessera_shard::{NODES_PER_SLICE, PlaceState, Role};
+use tessera_tenancy::NodeId;
+
+use super::facts::{ClusterLevel, Facts};
+use super::places::{level_of, place_state};
+
+/// Why an order is not carried out.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Refused {
+    #[error("the cluster has no member {0}")]
+    NoMember(NodeId),
+    #[error("node {0} was removed, and cannot come back")]
+    Removed(NodeId),
+    #[error("only {left} nodes would be left with the role {}: too few to keep everything when one of them fails. Add another node first", role.name())]
+    TooFewNodes { role: Role, left: usize },
+    #[error("the node answers: let it leave, so that it hands over what it has")]
+    Answers,
+    #[error("the cluster has level {}, and a level is never lowered", .0.0)]
+    LevelIsHigher(ClusterLevel),
+    #[error("node {node} can work at level {} at most: upgrade or remove it first", level_max.0)]
+    LevelUnknown {
+        node: NodeId,
+        level_max: ClusterLevel,
+    },
+    #[error("the cluster has no range {0}")]
+    NoRange(String),
+    #[error("node {0} does not vote for this range, so it cannot lead it")]
+    NoVoter(NodeId),
+    #[error("the range has no leader that could hand it over")]
+    NoLeader,
+    #[error("node {0} does not answer. Repeat the order when it is back, or remove it")]
+    NoAnswer(NodeId),
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl Refused {
+    pub(super) fn failed(error: impl std::fmt::Display) -> Self {
+        Self::Failed(error.to_string())
+    }
+}
+
+/// The members that were not removed, by id.
+pub(super) fn present(members: &[MemberStatus]) -> impl Iterator<Item = &MemberStatus> {
+    members
+        .iter()
+        .filter(|member| place_state(member) != PlaceState::Removed)
+}
+
+pub(super) fn check_order(
+    members: &[MemberStatus],
+    node: NodeId,
+    order: Order,
+) -> Result<(), Refused> {
+    let member = members.iter().find(|member| member.node == node);
+    let member = member.ok_or(Refused::NoMember(node))?;
+    match (order, place_state(member)) {
+        (Order::Remove, PlaceState::Removed) => Ok(()),
+        (Order::Leave | Order::Stay, PlaceState::Removed) => Err(Refused::Removed(node)),
+        (Order::Remove | Order::Stay, _) => Ok(()),
+        (Order::Leave, _) => {
+            let mut roles = Facts::of(&member.member).roles.into_iter();
+            roles.try_for_each(|role| check_others_take(members, node, role))
+        }
+    }
+}
+
+/// A role that three nodes have must stay with three, because voters never become fewer.
+fn check_others_take(members: &[MemberStatus], node: NodeId, role: Role) -> Result<(), Refused> {
+    let with_role =
+        || present(members).filter(|member| Facts::of(&member.member).roles.contains(&role));
+    let takes_over = |other: &&MemberStatus| {
+        other.node != node && other.is_reachable && place_state(other) == PlaceState::Active
+    };
+    let left = with_role().filter(takes_over).count();
+    let has_three_voters = role != Role::Devices && with_role().count() >= NODES_PER_SLICE;
+    if left == 0 || (has_three_voters && left < NODES_PER_SLICE) {
+        return Err(Refused::TooFewNodes { role, left });
+    }
+    Ok(())
+}
+
+pub(super) fn check_level(members: &[MemberStatus], level: ClusterLevel) -> Result<(), Refused> {
+    if level < level_of(members) {
+        return Err(Refused::LevelIsHigher(level_of(members)));
+    }
+    let mut highest =
+        present(members).map(|status| (status.node, Facts::of(&status.member).level_max));
+    match highest.find(|(_, level_max)| *level_max < level) {
+        Some((node, level_max)) => Err(Refused::LevelUnknown { node, level_max }),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::facts::tests::members;
+    use super::*;
+
+    fn change(member: &mut MemberStatus, change: impl FnOnce(&mut Facts)) {
+        let mut facts = Facts::of(&member.member);
+        change(&mut facts);
+        member.member.record.facts = facts.encode();
+    }
+
+    #[test]
+    fn a_node_may_leave_only_if_others_can_take_each_of_its_roles() {
+        let leave = |members: &[MemberStatus]| check_order(members, NodeId(1), Order::Leave);
+        let may_leave = [1, 2, 3, 4].map(|count| leave(&members(&vec![true; count])).is_ok());
+        assert_eq!(may_leave, [false, true, false, true]);
+        assert!(leave(&members(&[true, true, false])).is_err());
+        let mut four = members(&[true; 4]);
+        change(&mut four[3], |facts| {
+            facts.roles.retain(|role| *role != Role::Inbox);
+        });
+        assert_eq!(
+            leave(&four),
+            Err(Refused::TooFewNodes {
+                role: Role::Inbox,
+                left: 2
+            })
+        );
+    }
+
+    #[test]
+    fn the_level_rises_only_if_every_member_knows_it_also_one_that_is_down() {
+        let mut members = members(&[true, false]);
+        assert_eq!(check_level(&members, ClusterLevel::LATEST), Ok(()));
+        assert!(check_level(&members, ClusterLevel(0)).is_err());
+        change(&mut members[1], |facts| {
+            facts.level_max = ClusterLevel::FIRST;
+        });
+        assert!(check_level(&members, ClusterLevel::LATEST).is_err());
+    }
+}

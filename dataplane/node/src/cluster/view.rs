@@ -1,0 +1,61 @@
+//! What the layout of the cluster means for this node.
+
+use std::sync::Arc;
+
+use tessera_shard::{Layout, Place, PlaceState, Slot, Slots};
+use tessera_tenancy::NodeId;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// See the module. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(crate) struct ClusterView {
+    pub(super) node: NodeId,
+    pub(super) layouts: watch::Receiver<Arc<Layout>>,
+    /// Cancelled when this node leaves and takes no more devices.
+    pub(super) draining: CancellationToken,
+}
+
+impl ClusterView {
+    /// Why load balancers should send no devices to this node.
+    pub(crate) fn obstacle(&self) -> Option<&'static str> {
+        if self.is_leaving() {
+            return Some("the node leaves its cluster");
+        }
+        // If only some tenants have lost their nodes, every node must go on for the others.
+        let is_ready = self.own_place_is(|own| own.ready != Slots::NONE);
+        (!is_ready).then_some("the majority of the cluster's nodes cannot be reached")
+    }
+
+    /// The present layout.
+    pub(crate) fn layout(&self) -> Arc<Layout> {
+        Arc::clone(&self.layouts.borrow())
+    }
+
+    /// Waits until the layout is as wanted.
+    pub(super) async fn until(&self, mut is_wanted: impl FnMut(&Layout) -> bool) {
+        // The sender lives as long as any receiver.
+        drop(
+            self.layouts
+                .clone()
+                .wait_for(|layout| is_wanted(layout))
+                .await,
+        );
+    }
+
+    pub(super) fn is_leaving(&self) -> bool {
+        self.own_place_is(|own| own.state == PlaceState::Leaving)
+    }
+
+    /// Whether this node takes new connections of the tenants in a slot.
+    pub(super) fn serves(&self, slot: Slot) -> bool {
+        // A node that leaves keeps its devices while its ports are open. They might only come back to it.
+        let keeps = |own: &Place| own.state == PlaceState::Leaving && own.ready.contains(slot);
+        !self.draining.is_cancelled()
+            && (self.layout().servers(slot).contains(&self.node) || self.own_place_is(keeps))
+    }
+
+    fn own_place_is(&self, is: impl FnOnce(&Place) -> bool) -> bool {
+        self.layout().place(self.node).is_some_and(is)
+    }
+}

@@ -1,0 +1,310 @@
+//! Which nodes should have which tenants. Every node computes the same from the same list of members.
+//!
+//! The slots are divided into equal **slices**, about one for each node. For each slice, three nodes serve its devices,
+//! and three vote in each store. With equal roles these are the same three nodes.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::NodeId;
+
+use crate::range::{StoreKind, mix};
+use crate::slots::{SLOTS, Slot, Slots};
+
+/// How many nodes have each role for a slice. While fewer nodes can vote, only one does: two voters would both be needed
+/// for every command.
+pub const NODES_PER_SLICE: usize = 3;
+
+/// What a node may do for tenants.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    /// It serves devices.
+    Devices,
+    /// It votes for routes.
+    Dist,
+    /// It votes for sessions.
+    Inbox,
+    /// It votes for retained messages.
+    Retain,
+}
+
+impl Role {
+    /// Every role.
+    pub const ALL: [Self; 4] = [Self::Devices, Self::Dist, Self::Inbox, Self::Retain];
+
+    /// The name in options and messages.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Devices => "devices",
+            Self::Dist => "dist",
+            Self::Inbox => "inbox",
+            Self::Retain => "retain",
+        }
+    }
+}
+
+impl From<StoreKind> for Role {
+    fn from(kind: StoreKind) -> Self {
+        match kind {
+            StoreKind::Dist => Self::Dist,
+            StoreKind::Inbox => Self::Inbox,
+            StoreKind::Retain => Self::Retain,
+        }
+    }
+}
+
+/// A node of the cluster, and whether it may have replicas.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Place {
+    /// The node.
+    pub node: NodeId,
+    /// Whether it belongs to the cluster.
+    pub state: PlaceState,
+    /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no more of them.
+    pub is_reachable: bool,
+    /// What it may do. Use none for a node that has been down for long: others replace it, if there are enough of them.
+    pub roles: Vec<Role>,
+    /// Whether it should lead ranges. Use `false` if its disk is slow or full.
+    pub may_lead: bool,
+    /// The slots for which it has all that it needs to serve devices and to lead.
+    pub ready: Slots,
+    /// The slots whose replicas it still uses. They stay, also if it should not have them any more.
+    pub in_use: Slots,
+}
+
+impl Place {
+    /// A node that answers, may do everything, and can give up any replica at once.
+    pub fn active(node: NodeId) -> Self {
+        Self {
+            node,
+            state: PlaceState::Active,
+            is_reachable: true,
+            roles: Role::ALL.to_vec(),
+            may_lead: true,
+            ready: Slots::ALL,
+            in_use: Slots::NONE,
+        }
+    }
+
+    /// Whether it should get work of this role.
+    pub fn takes(&self, role: Role) -> bool {
+        self.state == PlaceState::Active && self.roles.contains(&role)
+    }
+}
+
+/// Whether a node belongs to the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PlaceState {
+    /// It has replicas.
+    Active,
+    /// It gives its replicas away, and then has none.
+    Leaving,
+    /// It never comes back. Its replicas are replaced.
+    Removed,
+}
+
+/// Which nodes have a replica of a range.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Replication {
+    /// All of them.
+    Everywhere,
+    /// Those that have a role for its slice.
+    BySlice,
+}
+
+/// See the module.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Layout {
+    places: Vec<Place>,
+    replication: Replication,
+    slots_per_slice: usize,
+    /// For each role and slice, all nodes that take the role. The first three should have it.
+    rankings: [Vec<Vec<NodeId>>; Role::ALL.len()],
+}
+
+impl Layout {
+    /// `places` are all nodes of the cluster.
+    pub fn new(places: Vec<Place>, replication: Replication) -> Self {
+        let members = places
+            .iter()
+            .filter(|place| place.state != PlaceState::Removed);
+        let slices = match members.count() {
+            0..=NODES_PER_SLICE => 1,
+            nodes => nodes.next_power_of_two().min(SLOTS),
+        };
+        let rankings = Role::ALL.map(|role| {
+            let nodes = places.iter().filter(|place| place.takes(role));
+            rank(&nodes.map(|place| place.node).collect::<Vec<_>>(), slices)
+        });
+        Self {
+            places,
+            replication,
+            slots_per_slice: SLOTS / slices,
+            rankings,
+        }
+    }
+
+    /// All nodes of the cluster.
+    pub fn places(&self) -> &[Place] {
+        &self.places
+    }
+
+    /// One node of the cluster.
+    pub fn place(&self, node: NodeId) -> Option<&Place> {
+        self.places.iter().find(|place| place.node == node)
+    }
+
+    /// The nodes that serve the devices of a slot now: those that should, as far as they are ready. Until one of them is,
+    /// the nodes that did it before go on.
+    pub fn servers(&self, slot: Slot) -> Vec<NodeId> {
+        let able = self.places.iter().filter(|place| {
+            place.state != PlaceState::Removed
+                && place.is_reachable
+                && place.roles.contains(&Role::Devices)
+                && place.ready.contains(slot)
+        });
+        let wanted = self.wanted_servers(slot);
+        let (wanted, former): (Vec<_>, _) = able
+            .map(|place| place.node)
+            .partition(|node| wanted.contains(node));
+        if wanted.is_empty() { former } else { wanted }
+    }
+
+    /// The nodes that should serve the devices of a slot.
+    pub fn wanted_servers(&self, slot: Slot) -> &[NodeId] {
+        match self.replication {
+            Replication::Everywhere => self.ranking(Role::Devices, slot),
+            Replication::BySlice => self.chosen(Role::Devices, slot),
+        }
+    }
+
+    /// Whether a node should have the replicas of a slot. One role is enough for those of all three stores: the leader of
+    /// sessions needs routes and retained messages to publish wills.
+    pub fn should_have(&self, place: &Place, slot: Slot) -> bool {
+        let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&place.node);
+        match self.replication {
+            Replication::Everywhere => place.state == PlaceState::Active,
+            Replication::BySlice => Role::ALL.iter().any(is_chosen),
+        }
+    }
+
+    /// Where a range with these slots has to be split, because they belong to several slices.
+    pub(super) fn boundary_within(&self, slots: Slots) -> Option<Slot> {
+        let begins_slice = |slot: &Slot| usize::from(slot.0).is_multiple_of(self.slots_per_slice);
+        let boundaries: Vec<_> = slots.iter().skip(1).filter(begins_slice).collect();
+        let middle = boundaries.get(boundaries.len() / 2).copied();
+        middle.filter(|_| self.replication == Replication::BySlice)
+    }
+
+    /// All nodes that take a role, the most wanted for this slot first.
+    pub(super) fn ranking(&self, role: Role, slot: Slot) -> &[NodeId] {
+        &self.rankings[role as usize][usize::from(slot.0) / self.slots_per_slice]
+    }
+
+    fn chosen(&self, role: Role, slot: Slot) -> &[NodeId] {
+        let ranking = self.ranking(role, slot);
+        ranking.get(..NODES_PER_SLICE).unwrap_or(ranking)
+    }
+}
+
+impl Default for Layout {
+    /// No node is known.
+    fn default() -> Self {
+        Self::new(Vec::new(), Replication::Everywhere)
+    }
+}
+
+/// Orders the nodes for each slice, by rendezvous hashing: most slices keep their nodes when one comes or goes. With so
+/// few slices, chance alone would give some nodes twice the work of others. So a node that has its share waits until no
+/// other one can take a slice.
+fn rank(nodes: &[NodeId], slices: usize) -> Vec<Vec<NodeId>> {
+    let of_slice = |slice| (0..nodes.len()).map(move |at| (slice, at));
+    let mut pairs: Vec<(usize, usize)> = (0..slices).flat_map(of_slice).collect();
+    pairs.sort_by_cached_key(|(slice, at)| {
+        let first_slot = (slice * SLOTS / slices) as u64;
+        Reverse(mix(nodes[*at].0 ^ mix(first_slot)))
+    });
+    let (mut rankings, mut loads) = (vec![Vec::new(); slices], vec![0; nodes.len()]);
+    let share = slices * NODES_PER_SLICE / nodes.len().max(1);
+    for load_max in [share, share + 1, usize::MAX] {
+        pairs.retain(|&(slice, at)| {
+            let fits = rankings[slice].len() < NODES_PER_SLICE && loads[at] < load_max;
+            if fits {
+                rankings[slice].push(nodes[at]);
+                loads[at] += 1;
+            }
+            !fits
+        });
+    }
+    for (slice, at) in pairs {
+        rankings[slice].push(nodes[at]);
+    }
+    rankings
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn sliced(nodes: impl IntoIterator<Item = u64>) -> Layout {
+        let places = nodes.into_iter().map(NodeId).map(Place::active);
+        Layout::new(places.collect(), Replication::BySlice)
+    }
+
+    fn slots_of(layout: &Layout, place: &Place) -> Slots {
+        Slot::all()
+            .filter(|slot| layout.should_have(place, *slot))
+            .collect()
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(32))]
+
+        #[test]
+        fn each_slot_has_three_nodes_and_each_node_about_its_share(
+            nodes in prop::collection::btree_set(any::<u64>(), 3..20),
+        ) {
+            let layout = sliced(nodes.iter().copied());
+            for slot in Slot::all() {
+                prop_assert_eq!(layout.servers(slot).len(), NODES_PER_SLICE);
+            }
+            let share = SLOTS * NODES_PER_SLICE / nodes.len();
+            for place in layout.places() {
+                let slots = slots_of(&layout, place).iter().count();
+                prop_assert!((1..=share + 2 * layout.slots_per_slice).contains(&slots));
+            }
+            prop_assert_eq!(&sliced(nodes.into_iter().rev()).rankings, &layout.rankings);
+        }
+    }
+
+    #[test]
+    fn most_replicas_stay_when_a_node_joins() {
+        let (before, after) = (sliced(1..=10), sliced(1..=11));
+        let kept = |place| {
+            (slots_of(&before, place) & slots_of(&after, place))
+                .iter()
+                .count()
+        };
+        let kept: usize = before.places().iter().map(kept).sum();
+        assert!(kept * 4 >= SLOTS * NODES_PER_SLICE * 3, "{kept}");
+    }
+
+    #[test]
+    fn the_former_nodes_serve_a_slot_until_a_wanted_one_is_ready() {
+        let (mut layout, slot) = (sliced(1..=4), Slot(0));
+        let wanted = layout.servers(slot);
+        for place in layout
+            .places
+            .iter_mut()
+            .filter(|place| wanted.contains(&place.node))
+        {
+            place.ready = Slots::NONE;
+        }
+        let former = (1..=4).map(NodeId).filter(|node| !wanted.contains(node));
+        assert_eq!(layout.servers(slot), former.collect::<Vec<_>>());
+    }
+}

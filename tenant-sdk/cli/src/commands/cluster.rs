@@ -1,0 +1,195 @@
+//! `tessera cluster`: shows a cluster of several data nodes, and gives it orders.
+
+#[cfg(feature = "server")]
+mod folder;
+mod tables;
+
+use std::num::ParseIntError;
+use std::time::{Duration, Instant};
+
+use anyhow::ensure;
+use tessera_api_types::{Cluster, MemberState};
+use tessera_sdk::rest::{Client, Error};
+use tessera_tenancy::{ClusterOrder, NodeId};
+
+use crate::access::ApiArgs;
+use crate::output::{Format, note, print};
+
+/// How often `wait` asks.
+const ASK_EVERY: Duration = Duration::from_millis(500);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct ClusterArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    /// The data folder of a member. With it, the command talks to the nodes directly, and needs no control plane.
+    #[cfg(feature = "server")]
+    #[arg(long, global = true, value_name = "FOLDER")]
+    data_dir: Option<std::path::PathBuf>,
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// Lists the nodes, with their roles, disks and lag, and says what needs attention.
+    Status,
+    /// Lists the key ranges, with their leaders and voters.
+    Ranges,
+    /// Waits until all nodes answer and all data is where it should be. Shows the progress.
+    Wait {
+        /// Fails after this time.
+        #[arg(long, value_name = "SECONDS", default_value_t = 3_600)]
+        timeout: u64,
+    },
+    /// Lets a node hand over its data and its devices, and then end.
+    ///
+    /// The node is not ready from now on, so that load balancers send devices to others. After 10 seconds it disconnects
+    /// its devices, within one minute. Its process ends when others have all of its data. `tessera cluster wait` shows
+    /// how far it is.
+    #[command(visible_alias = "drain")]
+    Leave {
+        /// The id of the node.
+        node: u64,
+    },
+    /// Takes back the order to leave, within 10 seconds.
+    Stay {
+        /// The id of the node.
+        node: u64,
+    },
+    /// Removes a node that is gone for ever, for example because its disk has failed. It cannot come back.
+    Remove {
+        /// The id of the node.
+        node: u64,
+        /// Confirms the command.
+        #[arg(long, required = true)]
+        yes: bool,
+    },
+    /// Lets another voter lead a range.
+    MoveLeader {
+        /// The id of the range.
+        #[arg(value_parser = range_id)]
+        range: u64,
+        /// The id of the node.
+        node: u64,
+    },
+    /// Lets the cluster use what a new version can do. Older versions cannot be started afterwards.
+    RaiseLevel {
+        /// The new level.
+        level: u16,
+        /// Confirms the command.
+        #[arg(long, required = true)]
+        yes: bool,
+    },
+    /// Gives all members a new key. The old one and all join tokens end. Devices notice nothing.
+    RotateKey,
+    #[cfg(feature = "server")]
+    #[command(flatten)]
+    InFolder(folder::FolderAction),
+}
+
+impl ClusterArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let format = self.api.output;
+        match self.action {
+            Action::Status => {
+                let cluster = self.status().await?;
+                print(format, &cluster, || tables::members(&cluster))?;
+                if format == Format::Table {
+                    tables::advice(&cluster)
+                        .iter()
+                        .for_each(|advice| note(advice));
+                }
+                Ok(())
+            }
+            Action::Ranges => {
+                let ranges = self.status().await?.ranges;
+                print(format, &ranges, || tables::ranges(&ranges))
+            }
+            Action::Wait { timeout } => self.wait(Duration::from_secs(timeout)).await,
+            Action::Leave { node } => self.set_state(NodeId(node), MemberState::Leaving).await,
+            Action::Stay { node } => self.set_state(NodeId(node), MemberState::Active).await,
+            Action::Remove { node, yes: _ } => {
+                self.set_state(NodeId(node), MemberState::Removed).await
+            }
+            Action::MoveLeader { range, node } => {
+                let order = ClusterOrder::MoveLeader {
+                    range,
+                    node: NodeId(node),
+                };
+                let (range, node) = (format!("{range:016x}"), node.to_string());
+                self.ask(order, async |api| api.move_leader(&range, &node).await)
+                    .await
+            }
+            Action::RaiseLevel { level, yes: _ } => {
+                self.ask(ClusterOrder::RaiseLevel { level }, async |api| {
+                    api.raise_cluster_level(level).await
+                })
+                .await
+            }
+            Action::RotateKey => {
+                self.ask(ClusterOrder::RotateKey, Client::replace_cluster_key)
+                    .await
+            }
+            #[cfg(feature = "server")]
+            Action::InFolder(action) => action.run(self.data_dir).await,
+        }
+    }
+
+    async fn wait(&self, timeout: Duration) -> anyhow::Result<()> {
+        let (begun, mut shown) = (Instant::now(), String::new());
+        loop {
+            // An order that was given just before has to reach all members first.
+            tokio::time::sleep(ASK_EVERY).await;
+            let progress = match self.status().await {
+                Ok(cluster) if cluster.is_settled => break,
+                Ok(cluster) => tables::progress(&cluster),
+                Err(error) if shown.is_empty() => return Err(error),
+                // The member that was asked may be the one that leaves.
+                Err(error) => format!("{error:#}"),
+            };
+            ensure!(
+                begun.elapsed() < timeout,
+                "the cluster is not settled after {timeout:?}: {progress}"
+            );
+            if progress != shown {
+                note(&progress);
+                shown = progress;
+            }
+        }
+        note("settled: all nodes answer, and all data is where it should be");
+        Ok(())
+    }
+
+    async fn status(&self) -> anyhow::Result<Cluster> {
+        self.ask(ClusterOrder::Status, Client::cluster).await
+    }
+
+    async fn set_state(&self, node: NodeId, state: MemberState) -> anyhow::Result<()> {
+        let by_api = async |api: &Client| api.set_member_state(&node.to_string(), state).await;
+        self.ask(state.order_for(node), by_api).await
+    }
+
+    /// Gives the order to the nodes directly if a data folder was named. Otherwise makes the same request of the API.
+    async fn ask<T: serde::de::DeserializeOwned>(
+        &self,
+        #[cfg_attr(
+            not(feature = "server"),
+            expect(unused_variables, reason = "only the API can be asked")
+        )]
+        order: ClusterOrder,
+        by_api: impl AsyncFnOnce(&Client) -> Result<T, Error>,
+    ) -> anyhow::Result<T> {
+        #[cfg(feature = "server")]
+        if let Some(data_dir) = &self.data_dir {
+            return Ok(serde_json::from_value(
+                tessera_node::order_cluster(data_dir, order).await?,
+            )?);
+        }
+        Ok(by_api(&self.api.client()?).await?)
+    }
+}
+
+fn range_id(text: &str) -> Result<u64, ParseIntError> {
+    u64::from_str_radix(text, 16)
+}

@@ -1,0 +1,117 @@
+//! A cluster in words and tables.
+
+use tessera_api_types::{Cluster, ClusterMember, ClusterRange, MemberState};
+
+use crate::output::Table;
+
+pub(super) fn members(cluster: &Cluster) -> Table {
+    let mut table = Table::new(&[
+        "node", "address", "state", "version", "roles", "devices", "ranges", "votes", "leads",
+        "behind", "bytes", "disk",
+    ]);
+    for member in &cluster.members {
+        let node = &member.node;
+        let votes = cluster
+            .ranges
+            .iter()
+            .filter(|range| range.voters.contains(node));
+        let leads = cluster
+            .ranges
+            .iter()
+            .filter(|range| range.leader.as_ref() == Some(node));
+        table.row([
+            node.clone(),
+            member.address.clone(),
+            state(member).to_owned(),
+            member.version.clone(),
+            member.roles.join(","),
+            member.connections.to_string(),
+            member.replicas.to_string(),
+            votes.count().to_string(),
+            leads.count().to_string(),
+            member.entries_behind.to_string(),
+            member.bytes.to_string(),
+            member.disk.clone(),
+        ]);
+    }
+    table
+}
+
+pub(super) fn ranges(ranges: &[ClusterRange]) -> Table {
+    let mut table = Table::new(&[
+        "range", "store", "from", "bytes", "state", "leader", "voters", "learners",
+    ]);
+    for range in ranges {
+        table.row([
+            range.id.clone(),
+            range.store.clone(),
+            range.first_key.clone(),
+            range
+                .bytes
+                .map(|bytes| bytes.to_string())
+                .unwrap_or_default(),
+            if range.is_placed { "placed" } else { "moving" }.to_owned(),
+            range.leader.clone().unwrap_or_default(),
+            range.voters.join(","),
+            range.learners.join(","),
+        ]);
+    }
+    table
+}
+
+/// What the cluster still waits for.
+pub(super) fn progress(cluster: &Cluster) -> String {
+    let placed = cluster
+        .ranges
+        .iter()
+        .filter(|range| range.is_placed && range.leader.is_some());
+    let mut parts = vec![format!(
+        "{} of {} ranges are in place",
+        placed.count(),
+        cluster.ranges.len()
+    )];
+    let is_well =
+        |member: &&ClusterMember| member.state == MemberState::Active && member.is_reachable;
+    let others = present(cluster).filter(|member| !is_well(member));
+    parts.extend(others.map(|member| format!("node {} is {}", member.node, state(member))));
+    parts.join("; ")
+}
+
+/// What an operator should know or do.
+pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
+    let mut advice = Vec::new();
+    if !cluster.is_settled {
+        advice.push(format!("Not settled: {}.", progress(cluster)));
+    }
+    if cluster.ranges.iter().any(|range| range.leader.is_none()) {
+        let text = "Some ranges have no leader. Their tenants wait until most of the voting nodes answer again.";
+        advice.push(text.to_owned());
+    }
+    if cluster.ranges.iter().any(|range| range.voters.len() == 1) {
+        let text = "Some ranges have a single vote: their tenants wait while that node is down. With three nodes, any one may fail.";
+        advice.push(text.to_owned());
+    }
+    let possible = present(cluster).map(|member| member.level_max).min();
+    if let Some(level) = possible.filter(|level| *level > cluster.level) {
+        advice.push(format!(
+            "All nodes can work at level {level}: see `tessera cluster raise-level`."
+        ));
+    }
+    advice
+}
+
+fn present(cluster: &Cluster) -> impl Iterator<Item = &ClusterMember> {
+    cluster
+        .members
+        .iter()
+        .filter(|member| member.state != MemberState::Removed)
+}
+
+const fn state(member: &ClusterMember) -> &'static str {
+    match (member.state, member.is_reachable) {
+        (MemberState::Active, true) => "active",
+        (MemberState::Active | MemberState::Leaving, false) => "down",
+        (MemberState::Leaving, true) => "leaving",
+        (MemberState::Removed, _) => "removed",
+    }
+}
