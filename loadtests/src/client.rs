@@ -155,16 +155,42 @@ impl Client {
         topic: &str,
         payload: &str,
     ) -> anyhow::Result<()> {
+        self.publish_burst(topic, payload.as_bytes(), 1).await
+    }
+
+    /// Sends equal messages at QoS 1 with one write, and waits for all PUBACKs.
+    pub(crate) async fn publish_burst(
+        &mut self,
+        topic: &str,
+        payload: &[u8],
+        count: u16,
+    ) -> anyhow::Result<()> {
         let mut message = Message::new(TopicName::try_from(topic)?, payload.to_owned());
         message.qos = Qos::AtLeastOnce;
-        self.send(&Packet::Publish(Publish::new(message, PacketId::new(1))))
-            .await?;
-        let answer = self.receiver.packet().await?;
-        ensure!(
-            matches!(answer, Packet::PubAck(_)),
-            "PUBLISH was answered with {answer:?}"
-        );
+        let mut out = BytesMut::new();
+        for id in 1..=count {
+            encode(
+                &Packet::Publish(Publish::new(message.clone(), PacketId::new(id))),
+                VERSION,
+                &mut out,
+            )?;
+        }
+        self.sender.write_all(&out).await?;
+        for _ in 0..count {
+            let answer = self.receiver.packet().await?;
+            ensure!(
+                matches!(answer, Packet::PubAck(_)),
+                "PUBLISH was answered with {answer:?}"
+            );
+        }
         Ok(())
+    }
+
+    /// Leaves an offline session that has subscribed to this filter at QoS 1.
+    pub(crate) async fn leave_subscription(target: &Target, filter: &str) -> anyhow::Result<()> {
+        let (mut keeper, _) = Self::resume(target, "keeper").await?;
+        keeper.subscribe(filter, Qos::AtLeastOnce).await?;
+        keeper.disconnect().await
     }
 
     /// Sends a PINGREQ. Returns the message that comes before the PINGRESP, if there is one.

@@ -7,9 +7,8 @@
 //! idle. At the end, the whole history is checked. The clients are those of [`tessera_sim::devices`], as in the
 //! simulation. Both tenants have clients and topics with the same names.
 
-mod cut;
 mod tcp;
-mod tenants;
+pub(crate) mod tenants;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -22,10 +21,9 @@ use rustix::process::Signal;
 use serde::Serialize;
 use tessera_sim::Counts;
 use tessera_sim::contract::{Clause, Event, History, Micros, Node, Rules, Tenant, Verdict, check};
-use tessera_sim::devices::{self, Dialed, IdleState, Phase, Phases, Recorder, Rng};
+use tessera_sim::devices::{self, DeviceError, Dialed, IdleState, Phase, Phases, Recorder, Rng};
 use tokio::task::JoinSet;
 
-use cut::Cut;
 use tcp::Tcp;
 use tenants::Access;
 
@@ -41,13 +39,13 @@ const QUIET: Duration = Duration::from_millis(1_000);
 const STABLE_AFTER: Duration = Duration::from_millis(5_100);
 /// Clients of each tenant.
 const DEVICES: u32 = 7;
+/// Number of tenants.
+const TENANTS: usize = 2;
 /// Mean pause of a client between two actions.
 const PAUSE_MS: u64 = 10;
 /// How long nodes need until they speak to each other again: TCP waits longer and longer before it sends again.
 const REUNITED_AFTER: Duration = Duration::from_secs(5);
-/// In so many of 1,000 rounds, nodes are cut off from each other, if that was asked for.
-const CUTS_PER_MILLE: u64 = 600;
-/// In so many of the other rounds, a node of a cluster is stopped for a while instead of killed.
+/// In so many of 1,000 rounds, a node of a cluster is stopped for a while instead of killed.
 const PAUSES_PER_MILLE: u64 = 300;
 /// The rules that a run is checked with. They allow the known weaknesses of the service, and delays of a busy machine.
 const RULES: Rules = Rules {
@@ -87,10 +85,6 @@ pub(crate) struct ContractOptions {
     /// Seed for the actions of the clients and the times of the kills
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Also cut nodes of a cluster off from each other, with nftables. Only in a network namespace of its own:
-    /// see loadtests/README.md
-    #[arg(long)]
-    cut: bool,
     /// Write the history to this file, one entry per line
     #[arg(long)]
     history: Option<PathBuf>,
@@ -185,77 +179,147 @@ impl World {
     }
 }
 
-/// Runs all rounds.
-pub(crate) async fn run(ready: &Path, options: &ContractOptions) -> anyhow::Result<ContractReport> {
-    let world = Arc::new(World {
-        seed: options.seed,
-        addresses: TargetOptions::from_ready_file(ready)?.addresses,
-        tenants: tenants::make(ready).await?,
-        recorder: Recorder::default(),
-        phases: Phases::default(),
-    });
-    let (mut clients, mut idle_states) = (JoinSet::new(), Vec::new());
-    for tenant in world.tenants.keys() {
-        tokio::time::timeout(SERVE_MAX, devices::set_sentinel(&world, *tenant))
-            .await
-            .context("the node does not accept clients of the new tenants")??;
-        idle_states.extend(devices::start(&world, *tenant, DEVICES, |task| {
-            clients.spawn(task);
-        }));
-    }
-    let rounds = Rounds {
-        world: Arc::clone(&world),
-        ready: ready.to_owned(),
-        rng: Rng::of_part(options.seed, 0),
-        idle_states,
-        cuts: options.cut,
-        started: Instant::now(),
-    };
-    let done = tokio::select! {
-        done = rounds.run(options.rounds) => done,
-        ended = clients.join_next() => Err(anyhow!("a client ended too early: {ended:?}")),
-    };
-    let history = world.recorder.take();
-    if let Some(path) = &options.history {
-        write_history(path, &history)?;
-    }
-    done?;
-    while let Some(ended) = clients.join_next().await {
-        ended??;
-    }
-    Ok(judge(&history, options, world.rules()))
+/// The clients of a run, and what they have seen.
+#[derive(Debug)]
+pub(crate) struct Clients {
+    world: Arc<World>,
+    idle_states: Vec<Arc<IdleState>>,
 }
 
-struct Rounds {
-    world: Arc<World>,
-    ready: PathBuf,
+impl Clients {
+    /// Starts clients on the nodes at these addresses, runs `rounds` beside them, and checks what they have seen. `rounds`
+    /// returns their number.
+    pub(crate) async fn check_during(
+        (ready, addresses): (&Path, Vec<String>),
+        (seed, history_file): (u64, Option<&Path>),
+        rounds: impl AsyncFnOnce(&Self) -> anyhow::Result<u32>,
+    ) -> anyhow::Result<ContractReport> {
+        let tenants = (1..)
+            .map(Tenant)
+            .zip(tenants::make(ready, "contract", TENANTS).await?)
+            .collect();
+        let world = World {
+            seed,
+            addresses,
+            tenants,
+            recorder: Recorder::default(),
+            phases: Phases::default(),
+        };
+        let mut tasks = JoinSet::new();
+        let clients = Self::start(Arc::new(world), &mut tasks).await?;
+        let all_rounds = async {
+            let count = rounds(&clients).await?;
+            clients.end().await.map(|()| count)
+        };
+        let done = tokio::select! {
+            done = all_rounds => done,
+            ended = tasks.join_next() => Err(anyhow!("a client ended too early: {ended:?}")),
+        };
+        let history = clients.world.recorder.take();
+        if let Some(path) = history_file {
+            write_history(path, &history)?;
+        }
+        let rounds = done?;
+        while let Some(ended) = tasks.join_next().await {
+            ended??;
+        }
+        Ok(ContractReport {
+            seed,
+            rounds,
+            ..judge(&history, clients.world.rules())
+        })
+    }
+
+    async fn start(
+        world: Arc<World>,
+        tasks: &mut JoinSet<Result<(), DeviceError>>,
+    ) -> anyhow::Result<Self> {
+        let mut idle_states = Vec::new();
+        for tenant in world.tenants.keys() {
+            tokio::time::timeout(SERVE_MAX, devices::set_sentinel(&world, *tenant))
+                .await
+                .context("the node does not accept clients of the new tenants")??;
+            idle_states.extend(devices::start(&world, *tenant, DEVICES, |task| {
+                tasks.spawn(task);
+            }));
+        }
+        Ok(Self { world, idle_states })
+    }
+
+    /// Lets the clients do random actions.
+    pub(crate) fn work(&self) {
+        self.world.phases.set(Phase::Work);
+    }
+
+    /// Call it right before a node is killed. A client that connects in between would seem to belong to the next process.
+    pub(crate) fn node_ends(&self, node: usize) {
+        self.world.recorder.node_ends(self.world.name(node));
+    }
+
+    /// Some nodes do not hear each other for this time.
+    pub(crate) fn cut_off_for(&self, lasts: Duration) {
+        self.world.recorder.cut_off_for(lasts + REUNITED_AFTER);
+    }
+
+    /// Waits until the clients are idle.
+    pub(crate) async fn settle(&self) -> anyhow::Result<()> {
+        Ok(devices::settle(&*self.world, &self.idle_states, QUIET).await?)
+    }
+
+    /// Waits until the last wills are published, then ends the clients.
+    async fn end(&self) -> anyhow::Result<()> {
+        self.settle().await?;
+        let rules = self.world.rules();
+        let wills = rules.will_grace.0 + rules.will_late.0 + 2_000_000;
+        tokio::time::sleep(Duration::from_micros(wills)).await;
+        self.settle().await?;
+        self.world.phases.set(Phase::Over);
+        Ok(())
+    }
+}
+
+/// Runs all rounds.
+pub(crate) async fn run(ready: &Path, options: &ContractOptions) -> anyhow::Result<ContractReport> {
+    let addresses = TargetOptions::from_ready_file(ready)?.addresses;
+    let rounds = async |clients: &Clients| {
+        let mut rounds = Rounds {
+            clients,
+            ready,
+            rng: Rng::of_part(options.seed, 0),
+            started: Instant::now(),
+        };
+        for round in 0..options.rounds {
+            rounds
+                .round()
+                .await
+                .with_context(|| format!("round {round}"))?;
+        }
+        Ok(options.rounds)
+    };
+    Clients::check_during(
+        (ready, addresses),
+        (options.seed, options.history.as_deref()),
+        rounds,
+    )
+    .await
+}
+
+struct Rounds<'a> {
+    clients: &'a Clients,
+    ready: &'a Path,
     rng: Rng,
-    idle_states: Vec<Arc<IdleState>>,
-    /// Whether nodes are also cut off from each other.
-    cuts: bool,
     /// When the node started, or when this was noticed.
     started: Instant,
 }
 
-impl Rounds {
-    /// Runs all rounds, then ends the clients.
-    async fn run(mut self, rounds: u32) -> anyhow::Result<()> {
-        for round in 0..rounds {
-            let done = self.round().await;
-            done.with_context(|| format!("round {round}"))?;
-        }
-        self.last_quiet().await?;
-        self.world.phases.set(Phase::Over);
-        Ok(())
-    }
-
+impl Rounds<'_> {
     async fn round(&mut self) -> anyhow::Result<()> {
-        self.world.phases.set(Phase::Work);
+        self.clients.work();
         let work = self.rng.millis(300, 2_000);
         tokio::time::sleep(work).await;
         // Sometimes the node is killed while the clients finish their work, when it only delivers messages.
         if self.rng.chance(250) {
-            self.world.phases.set(Phase::Settle);
+            self.clients.world.phases.set(Phase::Settle);
             let work = self.rng.millis(0, 100);
             tokio::time::sleep(work).await;
         }
@@ -263,46 +327,39 @@ impl Rounds {
         if uptime < STABLE_AFTER {
             tokio::time::sleep(STABLE_AFTER.saturating_sub(uptime)).await;
         }
-        let nodes = self.world.addresses.len();
-        if self.cuts && self.rng.chance(CUTS_PER_MILLE) {
-            let lasts = self.rng.millis(1_000, 10_000);
-            self.world.recorder.cut_off_for(lasts + REUNITED_AFTER);
-            let cut = Cut::new(nodes, &mut self.rng)?;
-            tokio::time::sleep(lasts).await;
-            cut.end()?;
-        } else if nodes > 1 && self.rng.chance(PAUSES_PER_MILLE) {
+        let nodes = self.clients.world.addresses.len();
+        if nodes > 1 && self.rng.chance(PAUSES_PER_MILLE) {
             self.pause().await?;
         } else {
             self.kill().await?;
         }
-        self.world.phases.set(Phase::Work);
+        self.clients.work();
         let work = self.rng.millis(100, 1_000);
         tokio::time::sleep(work).await;
-        self.settle().await
+        self.clients.settle().await
     }
 
     /// Stops a node for longer than its lease lasts.
     async fn pause(&mut self) -> anyhow::Result<()> {
-        let pids = TargetOptions::from_ready_file(&self.ready)?.pids;
+        let pids = TargetOptions::from_ready_file(self.ready)?.pids;
         let pid = pids.get(self.rng.index(pids.len())).copied();
         let pid = pid.context("the ready file names no node")?;
         let lasts = self.rng.millis(1_000, 8_000);
-        self.world.recorder.cut_off_for(lasts + REUNITED_AFTER);
+        self.clients.cut_off_for(lasts);
         send_signal(pid, Signal::STOP)?;
         tokio::time::sleep(lasts).await;
         send_signal(pid, Signal::CONT)
     }
 
     async fn kill(&mut self) -> anyhow::Result<()> {
-        let pids = TargetOptions::from_ready_file(&self.ready)?.pids;
+        let pids = TargetOptions::from_ready_file(self.ready)?.pids;
         let node = self.rng.index(pids.len());
         let pid = *pids.get(node).context("the ready file names no node")?;
-        // Kill right after the entry. A client that connects in between would seem to belong to the next process.
-        self.world.recorder.node_ends(self.world.name(node));
+        self.clients.node_ends(node);
         kill(pid)?;
         let deadline = Instant::now() + RESTART_MAX;
         while Instant::now() < deadline {
-            if TargetOptions::from_ready_file(&self.ready)
+            if TargetOptions::from_ready_file(self.ready)
                 .is_ok_and(|target| !target.pids.contains(&pid))
             {
                 self.started = Instant::now();
@@ -312,22 +369,9 @@ impl Rounds {
         }
         bail!("the node did not start again within {RESTART_MAX:?}")
     }
-
-    async fn settle(&self) -> anyhow::Result<()> {
-        Ok(devices::settle(&*self.world, &self.idle_states, QUIET).await?)
-    }
-
-    /// Waits until the clients are idle and the last wills are published.
-    async fn last_quiet(&self) -> anyhow::Result<()> {
-        self.settle().await?;
-        let rules = self.world.rules();
-        let wills = rules.will_grace.0 + rules.will_late.0 + 2_000_000;
-        tokio::time::sleep(Duration::from_micros(wills)).await;
-        self.settle().await
-    }
 }
 
-fn judge(history: &History, options: &ContractOptions, rules: Rules) -> ContractReport {
+fn judge(history: &History, rules: Rules) -> ContractReport {
     let begun = Instant::now();
     let found = check(history, &rules);
     let strict = check(history, &strict(rules))
@@ -338,8 +382,6 @@ fn judge(history: &History, options: &ContractOptions, rules: Rules) -> Contract
     let events = history.entries().iter().map(|entry| &entry.event);
     let kills = events.filter(|event| matches!(event, Event::NodeEnded { .. }));
     let mut report = ContractReport {
-        seed: options.seed,
-        rounds: options.rounds,
         kills: kills.count(),
         connections: counts.connections,
         published: counts.published,

@@ -8,7 +8,8 @@
 //! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
 //!   received.
-//! - `failover`: kills nodes of a cluster, and measures for how long publishers wait.
+//! - `cluster_rounds`: the same with a cluster and all kinds of faults. `cluster_cost`: what each node of a cluster
+//!   costs. `machines`: the cluster of both.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
@@ -22,6 +23,8 @@
 //! itself.
 
 mod client;
+mod cluster_cost;
+mod cluster_rounds;
 mod compare;
 mod contract_rounds;
 mod cost;
@@ -29,10 +32,10 @@ mod cpu;
 mod engine_host;
 mod engine_rounds;
 mod engine_wire;
-mod failover;
 mod fan_out;
 mod interruption;
 mod kill_rounds;
+mod machines;
 mod memory;
 mod pairs;
 mod read_your_subscribe;
@@ -70,8 +73,11 @@ enum Scenario {
     KillRounds(kill_rounds::KillOptions),
     /// Kills the node of a running `tessera dev` while clients do everything that MQTT allows, and checks ten rules
     ContractRounds(contract_rounds::ContractOptions),
-    /// Kills the nodes of a running `tessera dev --nodes 3`, and measures for how long publishers get no acknowledgement
-    Failover(failover::FailoverOptions),
+    /// Starts a cluster, kills its nodes and disturbs their network and disks. Checks ten rules, and measures for how long
+    /// publishers wait. Needs root, nftables and strace
+    ClusterRounds(cluster_rounds::ClusterOptions),
+    /// Measures CPU time, disk and memory of each node, in clusters of different sizes with the same work. Needs root
+    ClusterCost(cluster_cost::ClusterCostOptions),
     /// Kills a process with shard engines under load, and looks for writes that are missing, applied twice or were
     /// never sent
     EngineRounds(engine_rounds::RoundsOptions),
@@ -117,14 +123,13 @@ async fn main() -> anyhow::Result<()> {
             );
             Ok(())
         }
-        Scenario::Failover(options) => {
-            let ready = arguments
-                .target
-                .ready_file()
-                .context("failover needs --ready-file")?;
-            report::print_json(&failover::run(&ready, &options).await?);
+        Scenario::ClusterRounds(options) => {
+            let report = cluster_rounds::run(&options).await?;
+            report::print_json(&report);
+            ensure!(report.contract.is_clean(), "the contract does not hold");
             Ok(())
         }
+        Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
         Scenario::ContractRounds(options) => {
             let ready = arguments
                 .target

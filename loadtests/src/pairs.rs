@@ -46,6 +46,9 @@ pub(crate) struct PairsOptions {
     /// Use one shared subscription with this number of members, instead of one subscriber per publisher
     #[arg(long)]
     shared_members: Option<usize>,
+    /// Publishers connect to the last node of a cluster, and subscribers to the first one
+    #[arg(long)]
+    across_nodes: bool,
     /// Subscribers have persistent sessions
     #[arg(long)]
     stored: bool,
@@ -82,7 +85,11 @@ pub(crate) async fn run(target: &Target, options: &PairsOptions) -> anyhow::Resu
     ensure!(options.payload_bytes >= 8, "a payload has at least 8 bytes");
     let qos = Qos::try_from(options.qos)?;
     let subscribers = connect_subscribers(target, options, qos).await?;
-    let publishers = connect_publishers(target, options).await?;
+    let mut of_publishers = target.clone();
+    if let Some(last) = target.addresses.last().filter(|_| options.across_nodes) {
+        of_publishers.address.clone_from(last);
+    }
+    let publishers = connect_publishers(&of_publishers, options).await?;
     let warm_up = Duration::from_secs(options.warm_up_seconds);
     let run = Arc::new(Run {
         begin: Instant::now(),

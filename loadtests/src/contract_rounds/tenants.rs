@@ -1,4 +1,4 @@
-//! Creates two tenants for the run, through the API.
+//! Creates tenants for the run, through the API.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,16 +7,27 @@ use anyhow::Context as _;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, Wait};
 use tessera_sdk::types::{CredentialCreate, TenantEnsure};
-use tessera_sim::contract::Tenant;
 
-/// Number of tenants.
-const TENANTS: u16 = 2;
+use crate::target::Target;
 
 /// The credential that a tenant's clients connect with.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Access {
     pub(crate) username: String,
     pub(crate) password: String,
+}
+
+impl Access {
+    /// This tenant on the node at an address.
+    pub(crate) fn at(&self, address: String) -> Target {
+        Target {
+            addresses: vec![address.clone()],
+            address,
+            username: Some(self.username.clone()),
+            password: Some(self.password.clone()),
+            pids: Vec::new(),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -25,24 +36,31 @@ struct ReadyFile {
     platform_api_key: String,
 }
 
-/// Creates the tenants and their credentials.
-pub(crate) async fn make(ready: &Path) -> anyhow::Result<BTreeMap<Tenant, Access>> {
+/// The API of an installation, for its administrator.
+pub(crate) fn api(ready: &Path) -> anyhow::Result<Client> {
     let text = std::fs::read(ready).with_context(|| format!("reading {}", ready.display()))?;
     let file: ReadyFile =
         serde_json::from_slice(&text).context("the ready file has no API URL or no API key")?;
-    let client = Client::builder(file.api_url)
+    Ok(Client::builder(file.api_url)
         .api_key(file.platform_api_key)
-        .build()?;
+        .build()?)
+}
+
+/// Creates tenants, with a credential each.
+pub(crate) async fn make(ready: &Path, name: &str, count: usize) -> anyhow::Result<Vec<Access>> {
+    let client = api(ready)?;
     let run = std::process::id();
-    let mut found = BTreeMap::new();
-    for number in 1..=TENANTS {
-        let slug = format!("contract-{run}-{number}");
+    let mut found = Vec::new();
+    for number in 1..=count {
+        let slug = format!("{name}-{run}-{number}");
         let ensure = TenantEnsure {
             plan: "dev".to_owned(),
             organization: Some("demo".to_owned()),
             labels: BTreeMap::new(),
         };
-        client.ensure_tenant(&slug, &ensure, Wait::Applied).await?;
+        client
+            .ensure_tenant(&slug, &ensure, Wait::Committed)
+            .await?;
         let tenant = client.tenant(slug);
         let create = CredentialCreate {
             username: "device".to_owned(),
@@ -53,7 +71,7 @@ pub(crate) async fn make(ready: &Path) -> anyhow::Result<BTreeMap<Tenant, Access
             username: made.credential.mqtt_username,
             password: made.secret.expose().to_owned(),
         };
-        found.insert(Tenant(number), access);
+        found.push(access);
     }
     Ok(found)
 }

@@ -56,6 +56,11 @@ impl Child {
         Ok(())
     }
 
+    /// Waits until the process ends by itself.
+    pub(crate) async fn ended(mut self) -> anyhow::Result<()> {
+        Ok(self.process.wait().await.map(drop)?)
+    }
+
     /// Stops the process, and waits until it has ended.
     pub(crate) async fn stop(mut self) -> anyhow::Result<()> {
         signal(self.pid, Signal::TERM)?;

@@ -122,6 +122,11 @@ impl Tessera {
         })
     }
 
+    /// The ready file of the installation.
+    pub(crate) fn ready_file(&self) -> &Path {
+        &self.ready_file
+    }
+
     /// The data folder of a `tessera dev` that was started here.
     pub(crate) fn data_folder(&self) -> PathBuf {
         data_folder(&self.folder)

@@ -1,0 +1,224 @@
+//! What is done to the nodes. After each round, the cluster is whole again.
+
+use std::fs::File;
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use rustix::process::Signal;
+use serde::Serialize;
+use tessera_sdk::types::MemberState;
+use tokio::time::sleep;
+
+use super::network::{self, Relays};
+use super::probes::Probes;
+use crate::compare::programs::Child;
+use crate::contract_rounds::Clients;
+use crate::machines::Machines;
+use crate::target::send_signal;
+
+pub(super) const NODES: usize = 3;
+/// The nodes of a cluster that has grown.
+pub(super) const NODES_MAX: usize = 5;
+/// With this option, a node does only what a version does that knows no higher level.
+pub(super) const OLD_VERSION: &[&str] = &["--cluster-level-max=1"];
+/// How long a fault lasts: longer than every lease and time-out of the cluster.
+const LASTS: Duration = Duration::from_secs(10);
+
+/// What happens in a round.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Fault {
+    /// Each node is restarted as a new version, as the old one, and as the new one again. Then the level is raised
+    Upgrade,
+    /// A process is killed, and stays away until all publishers go on
+    Kill,
+    /// The same, but the other nodes get no reset from its machine
+    PowerOff,
+    /// A process stands still
+    Pause,
+    /// A node is cut off from both others
+    Isolate,
+    /// Two nodes are cut off from each other, and both reach the third
+    CutPair,
+    /// The packets of a node do not reach the others
+    OneWay,
+    /// Everything between nodes takes 50 ms longer in each direction
+    Delay,
+    /// 5 % of the packets between nodes are lost
+    Loss,
+    /// Each sync of a node's disk takes 1.5 s
+    SlowDisk,
+    /// Another program fills the disk of a node
+    FullDisk,
+    /// The syncs of a node's disk fail
+    BrokenDisk,
+    /// All nodes are killed at once
+    Blackout,
+    /// The cluster gets a new key
+    RotateKey,
+    /// A node loses its disk, and a new one takes its place
+    Replace,
+    /// Two nodes join, get their tenants, and leave again
+    Grow,
+}
+
+/// One round.
+pub(super) struct Round<'a> {
+    pub(super) machines: &'a mut Machines,
+    pub(super) relays: &'a Relays,
+    pub(super) clients: &'a Clients,
+    pub(super) probes: &'a Probes,
+    /// The node that is concerned, if only one is.
+    pub(super) node: usize,
+}
+
+impl Round<'_> {
+    pub(super) async fn run(mut self, fault: Fault) -> anyhow::Result<()> {
+        let [node, next, last] = [0, 1, 2].map(|step| (self.node + step) % NODES);
+        let isolated = [(node, next), (node, last), (next, node), (last, node)];
+        match fault {
+            Fault::Upgrade => self.upgrade().await?,
+            Fault::Kill => self.kill().await?,
+            Fault::PowerOff => {
+                network::cut(&isolated).await?;
+                self.kill().await?;
+                network::heal().await?;
+            }
+            Fault::Pause => self.pause().await?,
+            Fault::Isolate => self.disturb(network::cut(&isolated)).await?,
+            Fault::CutPair => {
+                self.disturb(network::cut(&[(node, next), (next, node)]))
+                    .await?;
+            }
+            Fault::OneWay => {
+                self.disturb(network::cut(&[(node, next), (node, last)]))
+                    .await?;
+            }
+            Fault::Delay => self.relays.delay(Duration::from_millis(50), LASTS).await,
+            Fault::Loss => self.disturb(network::lose(5)).await?,
+            Fault::SlowDisk => self.slow_disk().await?,
+            Fault::FullDisk => self.fill_disk().await?,
+            Fault::BrokenDisk => self.break_disk().await?,
+            Fault::Blackout => self.blackout().await?,
+            Fault::RotateKey => {
+                self.machines.api.replace_cluster_key().await?;
+                sleep(LASTS).await;
+            }
+            Fault::Replace => self.replace().await?,
+            Fault::Grow => self.grow().await?,
+        }
+        self.machines.start_up_to(NODES).await.map(drop)
+    }
+
+    async fn upgrade(&mut self) -> anyhow::Result<()> {
+        for version in [&[], OLD_VERSION, &[]] {
+            self.machines.options = version;
+            for node in 0..NODES {
+                self.clients.node_ends(node);
+                self.machines.take(node)?.stop().await?;
+                self.machines.start_up_to(NODES).await?;
+            }
+        }
+        Ok(self.machines.api.raise_cluster_level(2).await?)
+    }
+
+    async fn kill(&mut self) -> anyhow::Result<()> {
+        self.clients.node_ends(self.node);
+        self.machines.kill(self.node).await?;
+        self.probes.until_all_go_on().await
+    }
+
+    async fn pause(&self) -> anyhow::Result<()> {
+        let pid = self.machines.pid(self.node)?;
+        self.clients.cut_off_for(LASTS);
+        send_signal(pid, Signal::STOP)?;
+        sleep(LASTS).await;
+        send_signal(pid, Signal::CONT)
+    }
+
+    async fn disturb(&self, begin: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+        self.clients.cut_off_for(LASTS);
+        begin.await?;
+        sleep(LASTS).await;
+        network::heal().await
+    }
+
+    async fn slow_disk(&self) -> anyhow::Result<()> {
+        // Its replicas fall behind, as if it were cut off.
+        self.clients.cut_off_for(LASTS);
+        let mut strace = self.change_syncs("delay_enter=1500ms")?;
+        sleep(LASTS).await;
+        strace.check()?;
+        strace.stop().await
+    }
+
+    async fn break_disk(&mut self) -> anyhow::Result<()> {
+        let _strace = self.change_syncs("error=EIO")?;
+        self.machines.take(self.node)?.ended().await?;
+        self.clients.node_ends(self.node);
+        self.probes.until_all_go_on().await
+    }
+
+    /// Has strace change what happens when the node syncs a file, for as long as strace runs.
+    fn change_syncs(&self, how: &str) -> anyhow::Result<Child> {
+        let (pid, inject) = (
+            self.machines.pid(self.node)?.to_string(),
+            format!("--inject=fsync,fdatasync:{how}"),
+        );
+        let log = self.machines.disk(self.node).with_extension("strace");
+        Child::start(
+            Path::new("strace"),
+            &["-f", "--trace=fsync,fdatasync", &inject, "-p", &pid],
+            log,
+        )
+    }
+
+    async fn fill_disk(&self) -> anyhow::Result<()> {
+        let path = self.machines.disk(self.node).join("filler");
+        let mut file = File::create(&path)?;
+        let filling = tokio::task::spawn_blocking(move || io::copy(&mut io::repeat(0), &mut file));
+        match filling.await? {
+            Err(error) if error.kind() != io::ErrorKind::StorageFull => return Err(error.into()),
+            Ok(_) | Err(_) => sleep(LASTS).await,
+        }
+        Ok(std::fs::remove_file(path)?)
+    }
+
+    async fn blackout(&mut self) -> anyhow::Result<()> {
+        for node in 0..NODES {
+            self.clients.node_ends(node);
+            self.machines.kill(node).await?;
+        }
+        Ok(())
+    }
+
+    async fn replace(&mut self) -> anyhow::Result<()> {
+        let id = self.machines.id(self.node).await?;
+        self.kill().await?;
+        std::fs::remove_dir_all(self.machines.data_folder(self.node))?;
+        Ok(self
+            .machines
+            .api
+            .set_member_state(&id, MemberState::Removed)
+            .await?)
+    }
+
+    async fn grow(&mut self) -> anyhow::Result<()> {
+        self.machines.start_up_to(NODES_MAX).await?;
+        let mut leaving = Vec::new();
+        for node in NODES..NODES_MAX {
+            let id = self.machines.id(node).await?;
+            self.machines
+                .api
+                .set_member_state(&id, MemberState::Leaving)
+                .await?;
+            leaving.push((self.machines.take(node)?, self.machines.disk(node)));
+        }
+        for (process, disk) in leaving {
+            process.ended().await?;
+            std::fs::remove_dir_all(disk)?;
+        }
+        Ok(())
+    }
+}
