@@ -1,0 +1,62 @@
+package api
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+)
+
+func clientOf(t *testing.T, handler http.HandlerFunc) *Client {
+	t.Helper()
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	client, err := New(server.URL, "key", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client
+}
+
+func TestThe404OfAProxyIsNoMissingResource(t *testing.T) {
+	_, err := clientOf(t, http.NotFound).Get(t.Context(), "/", nil)
+	if err == nil || IsNotFound(err) {
+		t.Fatalf("got %v", err)
+	}
+}
+
+func TestARedirectedWriteFails(t *testing.T) {
+	client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/old" {
+			http.Redirect(w, r, "/new", http.StatusMovedPermanently)
+		}
+	})
+	if _, err := client.Write(t.Context(), Request{Method: http.MethodDelete, Path: "/old"}, nil); err == nil {
+		t.Fatal("the write counts as done")
+	}
+}
+
+func TestAWriteSendsItsETagAndReportsALateNode(t *testing.T) {
+	client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.RawQuery != "wait=applied" || r.Header.Get("If-Match") != `"7"` {
+			t.Errorf("got %v with %v", r.URL, r.Header)
+		}
+		w.WriteHeader(http.StatusAccepted)
+	})
+	applied, err := client.Write(t.Context(), Request{Method: http.MethodPut, Path: "/", IfMatch: `"7"`}, nil)
+	if applied || err != nil {
+		t.Fatalf("got %v, %v", applied, err)
+	}
+}
+
+func TestAListHasAllPages(t *testing.T) {
+	pages := map[string]string{"": `{"data":[1,2],"next_cursor":"a+b"}`, "a+b": `{"data":[3],"next_cursor":null}`}
+	client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, pages[r.URL.Query().Get("cursor")])
+	})
+	items, err := List[int](t.Context(), client, "/")
+	if err != nil || !slices.Equal(items, []int{1, 2, 3}) {
+		t.Fatalf("got %v, %v", items, err)
+	}
+}

@@ -1,0 +1,99 @@
+package provider
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"reflect"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+
+	"terraform-provider-tessera/internal/api"
+)
+
+type settings struct {
+	TenantID string `tfsdk:"tenant_id"`
+	// Values is JSON, because only the server knows the names and types of settings.
+	Values string `tfsdk:"values"`
+}
+
+func (*settings) schema() schema.Schema {
+	return schema.Schema{
+		Description: "Some settings of a tenant. One that is removed from here gets its default again.",
+		Attributes: map[string]schema.Attribute{
+			"tenant_id": tenantReference(),
+			"values":    schema.StringAttribute{Description: "The settings by name: jsonencode({ … }).", Required: true},
+		},
+	}
+}
+
+// decode leaves out null values: in Terraform, null means that something is not set.
+func (s *settings) decode() (api.Object, error) {
+	var values api.Object
+	if err := json.Unmarshal([]byte(s.Values), &values); err != nil || values == nil {
+		return nil, errors.New("values must be a JSON object")
+	}
+	maps.DeleteFunc(values, func(_ string, value any) bool { return value == nil })
+	return values, nil
+}
+
+func (s *settings) encode(values api.Object) error {
+	text, err := json.Marshal(values)
+	s.Values = string(text)
+	return err
+}
+
+// identify takes all settings, because the API does not say which ones were set.
+func (s *settings) identify(ctx context.Context, op operation, id string) error {
+	owner, _, err := getTenant(ctx, op.client, id)
+	if err != nil {
+		return err
+	}
+	s.TenantID = owner.ID
+	return s.encode(owner.Settings)
+}
+
+func (s *settings) read(ctx context.Context, op operation) (string, error) {
+	known, err := s.decode()
+	if err != nil {
+		return "", err
+	}
+	owner, etag, err := getTenant(ctx, op.client, s.TenantID)
+	if err != nil {
+		return "", err
+	}
+	maps.DeleteFunc(owner.Settings, func(name string, _ any) bool { return known[name] == nil })
+	// Equal values keep their text, so that white space is no change.
+	if reflect.DeepEqual(known, owner.Settings) {
+		return etag, nil
+	}
+	return etag, s.encode(owner.Settings)
+}
+
+func (s *settings) create(ctx context.Context, op operation) error {
+	return s.update(ctx, op, settings{Values: "{}"}, "")
+}
+
+func (s *settings) update(ctx context.Context, op operation, before settings, etag string) error {
+	former, err := before.decode()
+	if err != nil {
+		return err
+	}
+	values, err := s.decode()
+	if err != nil {
+		return err
+	}
+	return op.write(ctx, api.Request{
+		Method:  http.MethodPatch,
+		Path:    api.Path("tenants", s.TenantID),
+		Body:    api.Object{"settings": mergePatch(former, values)},
+		IfMatch: etag,
+	}, nil)
+}
+
+func (s *settings) delete(ctx context.Context, op operation) error {
+	none := settings{TenantID: s.TenantID, Values: "{}"}
+	return none.update(ctx, op, *s, "")
+}
