@@ -1,0 +1,53 @@
+# shellcheck shell=bash
+# Installs programs for the tests of infra/ and docs/. The current folder must be the repository's root.
+
+# Kept between runs.
+cache=$PWD/target/infra
+mkdir -p "$cache"
+as_root=()
+[ "$(id -u)" -eq 0 ] || as_root=(sudo -n --preserve-env=PATH)
+
+fail() {
+    echo "$*" >&2
+    exit 1
+}
+
+need_debian() {
+    local package missing=()
+    for package; do
+        [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+    done
+    [ "${#missing[@]}" -gt 0 ] || return 0
+    echo "installing ${missing[*]} through apt-get"
+    "${as_root[@]}" apt-get update -qq
+    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends "${missing[@]}" >/dev/null
+}
+
+# Only unpacks the packages, because installing them would start servers.
+need_debian_servers() {
+    local servers=$cache/$1
+    if [ ! -d "$servers" ]; then
+        "${as_root[@]}" apt-get update -qq
+        mkdir -p "$servers.new"
+        (cd "$servers.new" && apt-get download -qq "$@" && printf '%s\n' ./*.deb | xargs -I{} dpkg-deb --extract {} .)
+        mv "$servers.new" "$servers"
+    fi
+    PATH=$servers/usr/bin:$PATH
+}
+
+# Sets $conda to the folder that has the packages.
+need_conda() {
+    conda=$cache/conda-$(cksum <<<"$*" | cut -d' ' -f1)
+    if [ ! -e "$conda/installed" ]; then
+        command -v micromamba >/dev/null || fail "install micromamba: it is needed for $*"
+        rm -rf "$conda"
+        micromamba create --quiet --yes --prefix "$conda" --override-channels --channel conda-forge "$@"
+        touch "$conda/installed"
+    fi
+    PATH=$conda/bin:$PATH
+}
+
+need_terraform_and_helm() {
+    need_conda terraform=1.15 kubernetes-helm=4 terraform-provider-helm=3
+    export CHECKPOINT_DISABLE=1 TF_IN_AUTOMATION=1 TF_INPUT=0 TF_CLI_CONFIG_FILE=/dev/null
+}

@@ -1,0 +1,14 @@
+# MQTT over TLS with client certificates, and WebSocket over TLS on port 443.
+image: images.example.com/tessera:0.1.0
+node:
+  options:
+    device-domain: mqtt.example.com
+listeners:
+  mqtts:
+    options:
+      client-certificates: { demand: optional }
+  wss:
+    scheme: wss
+    containerPort: 8084
+    port: 443
+    serviceType: LoadBalancer

@@ -1,0 +1,69 @@
+{{/* Takes the root and a component. */}}
+{{- define "tessera.labels" -}}
+app.kubernetes.io/name: tessera
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* Takes the root and the values of a component. */}}
+{{- define "tessera.pod" -}}
+automountServiceAccountToken: false
+{{- /* Kubernetes would set variables such as TESSERA_MQTT_PORT, which the command line reads. */}}
+enableServiceLinks: false
+imagePullSecrets: {{ toJson (first .).Values.imagePullSecrets }}
+nodeSelector: {{ toJson (last .).nodeSelector }}
+tolerations: {{ toJson (last .).tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 7880
+  runAsGroup: 7880
+  fsGroup: 7880
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- end }}
+
+{{/* Takes the root and the values of a component. */}}
+{{- define "tessera.container" -}}
+image: {{ required "set image" (first .).Values.image | quote }}
+resources: {{ toJson (last .).resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- /* No liveness probe: a process ends by itself if it cannot go on, and a start may take any time. */}}
+readinessProbe:
+  httpGet: { path: /readyz, port: http }
+  periodSeconds: 2
+  timeoutSeconds: 2
+{{- end }}
+
+{{/* Takes the root and a size. */}}
+{{- define "tessera.dataVolume" -}}
+volumeClaimTemplates:
+  - metadata:
+      name: data
+    spec:
+      accessModes: [ReadWriteOnce]
+      {{- with (first .).Values.storageClassName }}
+      storageClassName: {{ quote . }}
+      {{- end }}
+      resources:
+        requests: { storage: {{ quote (last .) }} }
+{{- end }}
+
+{{- define "tessera.nodeDomain" -}}
+{{ .Release.Name }}-node.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{/* A value as TOML. toToml would write whole numbers of a values file as 4.0. */}}
+{{- define "tessera.toml" -}}
+{{- if kindIs "map" . }}
+  {{- $pairs := list }}
+  {{- range $key, $value := . }}
+    {{- $pairs = append $pairs (printf "%s = %s" $key (include "tessera.toml" $value)) }}
+  {{- end }}
+  {{- printf "{ %s }" (join ", " $pairs) }}
+{{- else }}
+  {{- toJson . }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,42 @@
+{{- if and .Values.node.initCluster (ne (int .Values.node.replicas) 1) }}
+  {{- fail "node.initCluster needs node.replicas=1: each pod would begin a cluster of its own" }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{- include "tessera.labels" (list . "node") | nindent 4 }}
+data:
+  node.toml: |
+    data-dir = "/var/lib/tessera"
+    control-url = "http://{{ .Release.Name }}-control.{{ .Release.Namespace }}.svc:7880"
+    push-key-file = "/etc/tessera/keys/push.key"
+    server-key-file = "/etc/tessera/keys/server.key"
+    admin-listen = "0.0.0.0:7881"
+    cluster-listen = "0.0.0.0:7882"
+    {{- if .Values.secrets.tls }}
+    tls-certificate-file = "/etc/tessera/tls/tls.crt"
+    tls-key-file = "/etc/tessera/tls/tls.key"
+    {{- end }}
+    {{- if .Values.node.initCluster }}
+    init-cluster = true
+    {{- else }}
+    {{- /* Always the first three, so that another number of replicas restarts no pod. */}}
+    join = [
+      {{- range until 3 }}
+      "{{ $.Release.Name }}-node-{{ . }}.{{ include "tessera.nodeDomain" $ }}:7882",
+      {{- end }}
+    ]
+    join-token-file = "/etc/tessera/join/token"
+    {{- end }}
+    {{- range $key, $value := .Values.node.options }}
+    {{ $key }} = {{ include "tessera.toml" $value }}
+    {{- end }}
+    {{- range .Values.listeners }}
+
+    [[listener]]
+    on = "{{ required "a listener needs scheme" .scheme }}://0.0.0.0:{{ required "a listener needs containerPort" .containerPort }}"
+    {{- range $key, $value := .options }}
+    {{ $key }} = {{ include "tessera.toml" $value }}
+    {{- end }}
+    {{- end }}

@@ -1,0 +1,80 @@
+{{- $labels := include "tessera.labels" (list . "node") -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{- $labels | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-node
+  replicas: {{ .Values.node.replicas }}
+  # After all pods were down, the first one cannot become ready alone. Updates still take one pod at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- $labels | nindent 8 }}
+      annotations:
+        checksum/config: {{ include (print .Template.BasePath "/node-config.yaml") . | sha256sum | quote }}
+        {{- with .Values.node.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      {{- include "tessera.pod" (list . .Values.node) | nindent 6 }}
+      terminationGracePeriodSeconds: {{ add .Values.node.drainSeconds 60 }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ .Values.node.topologyKey }}
+              labelSelector:
+                matchLabels: {{- $labels | nindent 18 }}
+      containers:
+        - name: node
+          {{- include "tessera.container" (list . .Values.node) | nindent 10 }}
+          args:
+            - node
+            - --config=/etc/tessera/config/node.toml
+            - --cluster-advertise=$(POD_NAME).{{ include "tessera.nodeDomain" . }}:7882
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+          ports:
+            - { name: http, containerPort: 7881 }
+            - { name: cluster, containerPort: 7882 }
+            {{- range $name, $listener := .Values.listeners }}
+            - { name: {{ $name }}, containerPort: {{ $listener.containerPort }} }
+            {{- end }}
+          {{- with .Values.node.drainSeconds }}
+          lifecycle:
+            preStop:
+              sleep: { seconds: {{ . }} }
+          {{- end }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/tessera }
+            - { name: config, mountPath: /etc/tessera/config }
+            - { name: keys, mountPath: /etc/tessera/keys }
+            - { name: join, mountPath: /etc/tessera/join }
+            {{- if .Values.secrets.tls }}
+            - { name: tls, mountPath: /etc/tessera/tls }
+            {{- end }}
+      volumes:
+        - { name: config, configMap: { name: {{ .Release.Name }}-node } }
+        - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
+        - { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
+        {{- with .Values.secrets.tls }}
+        - { name: tls, secret: { secretName: {{ quote . }} } }
+        {{- end }}
+  {{- include "tessera.dataVolume" (list . .Values.node.storage) | nindent 2 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{- $labels | nindent 4 }}
+spec:
+  # Three nodes vote for a key range, however many there are.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}

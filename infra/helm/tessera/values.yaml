@@ -1,0 +1,49 @@
+# Required: an image that was built from infra/packages/Containerfile, with its tag or digest.
+image: ""
+imagePullSecrets: []
+# Empty: the default class.
+storageClassName: ""
+
+# The names of Secrets that you create.
+secrets:
+  # Has push.key and server.key.
+  keys: tessera-keys
+  # Has url, the address of PostgreSQL.
+  database: tessera-database
+  # Has tls.crt and tls.key for devices. Leave it empty if no listener uses TLS.
+  tls: tessera-tls
+  # Has token. Needed only while nodes join.
+  join: tessera-join
+
+control:
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+
+node:
+  replicas: 3
+  # Begins a new cluster. Set it for the first installation only, with replicas: 1.
+  initCluster: false
+  storage: 20Gi
+  # No two nodes run where this label has the same value.
+  topologyKey: kubernetes.io/hostname
+  # How long a pod goes on serving after it was taken out of its Services, so that load balancers notice in time.
+  drainSeconds: 10
+  # Further keys of node.toml, for example device-domain.
+  options: {}
+  podAnnotations: {}
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+
+# The ports for devices, by name. Each gets a Service. Set one to null to remove it.
+listeners:
+  mqtts:
+    # mqtt, mqtts, ws or wss
+    scheme: mqtts
+    containerPort: 8883
+    port: 8883
+    serviceType: LoadBalancer
+    serviceAnnotations: {}
+    # Further keys of its [[listener]], for example proxies.
+    options: {}
