@@ -1,0 +1,43 @@
+variables {
+  control_url = "https://api.example.com:7443"
+  private_ip  = "fd00::1"
+}
+
+run "cloud_init_writes_the_configuration" {
+  assert {
+    condition     = yamldecode(module.node.cloud_init).write_files[0].content == output.node_toml
+    error_message = "cloud-init writes something else."
+  }
+}
+
+run "ipv6_without_tls" {
+  module {
+    source = "../../modules/node-config"
+  }
+  variables {
+    listeners = [{ on = "mqtt://[::]:1883" }]
+  }
+
+  assert {
+    condition     = output.cluster_address == "[fd00::1]:7882"
+    error_message = "The IPv6 address has no brackets."
+  }
+
+  assert {
+    condition     = !strcontains(output.node_toml, "tls-")
+    error_message = "The node needs a certificate although no port has TLS."
+  }
+}
+
+run "refuses_a_host_name_and_init_cluster" {
+  command = plan
+  module {
+    source = "../../modules/node-config"
+  }
+  variables {
+    private_ip = "node.example.com"
+    options    = { init-cluster = true }
+  }
+
+  expect_failures = [var.private_ip, var.options]
+}
