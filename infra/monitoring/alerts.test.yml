@@ -1,0 +1,108 @@
+# In each test, one alert fires for the instance "a", and none for the others.
+rule_files:
+  - alerts.yml
+
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{instance="a", job="tessera-node"}', values: "0x30" }
+      - { series: 'up{instance="b", job="tessera-node"}', values: "1x30" }
+    promql_expr_test:
+      - expr: &fired group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="TesseraScrapeFails", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'probe_success{instance="a", job="tessera-ready", component="node"}', values: "0x30" }
+      - { series: 'probe_success{instance="b", job="tessera-ready", component="node"}', values: "0 1x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="TesseraNodeNotReady", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'probe_success{instance="a", job="tessera-ready", component="control"}', values: "0x30" }
+      - { series: 'probe_success{instance="b", job="tessera-ready", component="control"}', values: "0 1x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="TesseraControlPlaneNotReady", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_disk_state{instance="a"}', values: "1x30" }
+      - { series: 'tessera_disk_state{instance="b"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="TesseraDiskNearlyFull", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_disk_state{instance="a"}', values: "2x30" }
+      - { series: 'tessera_disk_state{instance="b"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="TesseraDiskFull", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_config_revision{instance="a"}', values: "5x30" }
+      - { series: 'tessera_config_revision{instance="b"}', values: "9+10x30" }
+      - { series: 'tessera_config_revision{instance="slightly late"}', values: "8+10x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="TesseraConfigurationLate", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_mqtt_connects_refused_total{instance="a"}', values: "0+600x30" }
+      - { series: 'tessera_mqtt_connects_refused_total{instance="b"}', values: "0+600x30" }
+      - { series: 'tessera_mqtt_connects_accepted_total{instance="a"}', values: "0+60x30" }
+      - { series: 'tessera_mqtt_connects_accepted_total{instance="b"}', values: "0+6000x30" }
+      - { series: 'tessera_mqtt_connects_refused_total{instance="idle"}', values: "0+1x30" }
+      - { series: 'tessera_mqtt_connects_accepted_total{instance="idle"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="TesseraMostConnectionsRefused", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_tls_handshakes_failed_total{instance="a", reason="server_certificate"}', values: "0+60x30" }
+      - { series: 'tessera_tls_handshakes_failed_total{instance="b", reason="server_certificate"}', values: "0+1x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraCertificateRejected", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_mqtt_messages_dropped_total{instance="a", reason="queue_full"}', values: "0+1x30" }
+      - { series: 'tessera_mqtt_messages_dropped_total{instance="b", reason="queue_full"}', values: "0 9x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="TesseraQueuesOverflow", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_events_dropped_total{instance="a"}', values: "0+1x30" }
+      - { series: 'tessera_events_dropped_total{instance="b"}', values: "0 9x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="TesseraEventsDropped", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_settings_failures_total{instance="a"}', values: "0+1x30" }
+      - { series: 'tessera_settings_failures_total{instance="b"}', values: "0 9x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraSettingsSourceFails", instance="a"}', value: 1 }]

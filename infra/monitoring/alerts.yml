@@ -1,0 +1,93 @@
+# For one installation in one Prometheus.
+groups:
+  - name: tessera
+    rules:
+      - alert: TesseraScrapeFails
+        expr: up{job=~"tessera-node|tessera-ready"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus gets no data about {{ $labels.instance }}.
+          runbook: docs/alerts.md#tesserascrapefails
+
+      - alert: TesseraNodeNotReady
+        expr: probe_success{job="tessera-ready", component="node"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The node {{ $labels.instance }} serves no devices.
+          runbook: docs/alerts.md#tesseranodenotready
+
+      - alert: TesseraControlPlaneNotReady
+        expr: probe_success{job="tessera-ready", component="control"} == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The REST API at {{ $labels.instance }} does not work.
+          runbook: docs/alerts.md#tesseracontrolplanenotready
+
+      - alert: TesseraDiskNearlyFull
+        expr: tessera_disk_state == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of {{ $labels.instance }} is nearly full.
+          runbook: docs/alerts.md#tesseradisknearlyfull
+
+      - alert: TesseraDiskFull
+        expr: tessera_disk_state == 2
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of {{ $labels.instance }} is full.
+          runbook: docs/alerts.md#tesseradiskfull
+
+      # Nodes are not scraped at the same moment. Without the offset, steady changes would look like a late node.
+      - alert: TesseraConfigurationLate
+        expr: tessera_config_revision < scalar(max(tessera_config_revision offset 1m))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The node {{ $labels.instance }} lacks changes that other nodes have.
+          runbook: docs/alerts.md#tesseraconfigurationlate
+
+      - alert: TesseraMostConnectionsRefused
+        expr: |
+          rate(tessera_mqtt_connects_refused_total[5m]) > 1
+          and rate(tessera_mqtt_connects_refused_total[5m]) > rate(tessera_mqtt_connects_accepted_total[5m])
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The node {{ $labels.instance }} refuses most connections.
+          runbook: docs/alerts.md#tesseramostconnectionsrefused
+
+      - alert: TesseraCertificateRejected
+        expr: rate(tessera_tls_handshakes_failed_total{reason="server_certificate"}[5m]) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Devices reject the certificate of {{ $labels.instance }}.
+          runbook: docs/alerts.md#tesseracertificaterejected
+
+      - alert: TesseraQueuesOverflow
+        expr: rate(tessera_mqtt_messages_dropped_total{reason="queue_full"}[5m]) > 0
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: Queues of sessions on {{ $labels.instance }} are full.
+          runbook: docs/alerts.md#tesseraqueuesoverflow
+
+      - alert: TesseraEventsDropped
+        expr: rate(tessera_events_dropped_total[5m]) > 0
+        for: 15m
+        labels: { severity: info }
+        annotations:
+          summary: Events from {{ $labels.instance }} do not reach a webhook.
+          runbook: docs/alerts.md#tesseraeventsdropped
+
+      - alert: TesseraSettingsSourceFails
+        expr: rate(tessera_settings_failures_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The source of tenant settings does not answer {{ $labels.instance }}.
+          runbook: docs/alerts.md#tesserasettingssourcefails

@@ -1,0 +1,27 @@
+# For one machine. For more, add their addresses to the targets. Alerts and dashboard need these job names.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files:
+  - alerts.yml
+
+scrape_configs:
+  - job_name: tessera-node
+    static_configs:
+      - targets: &nodes ["127.0.0.1:7881"]
+
+  # No metric says whether a process is ready, so the blackbox exporter asks /readyz.
+  - job_name: tessera-ready
+    metrics_path: /probe
+    params:
+      module: [http_2xx]
+    static_configs:
+      - targets: *nodes
+        labels: { component: node }
+      - targets: ["127.0.0.1:7880"]
+        labels: { component: control }
+    relabel_configs:
+      - { target_label: instance, source_labels: [__address__] }
+      - { target_label: __param_target, source_labels: [__address__], replacement: "$1/readyz" }
+      - { target_label: __address__, replacement: "127.0.0.1:9115" }
