@@ -5,6 +5,7 @@
 //! - [`problem`]: [`Problem`] (RFC 9457) and [`ErrorCode`], the fixed code of each refusal.
 //! - [`page`]: [`Page`], a list with its cursor, and [`Applied`], how many nodes have applied a write.
 //! - [`organizations`], [`plans`], [`tenants`], [`api_keys`], [`quotas`]: resources.
+//! - [`quota_details`]: usage of quotas, and versions of plans.
 //! - [`logins`]: credentials; [`credentials`]: the same as programs of the first release know them.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
 //! - [`clients`]: devices that are connected or have a stored session.
@@ -48,6 +49,7 @@ pub mod platform;
 pub mod policies;
 pub mod policy_tests;
 pub mod problem;
+pub mod quota_details;
 pub mod quotas;
 pub mod secret;
 pub mod tenants;
@@ -82,6 +84,10 @@ pub use policies::{
 };
 pub use policy_tests::{PolicyDecision, PolicyTest};
 pub use problem::{ErrorCode, FieldError, Problem};
+pub use quota_details::{
+    NearLimit, NewOverride, OverridesPatch, OverridesPut, PlanChange, PlanMove, PlanVersion,
+    QuotaDetails, TenantQuotas,
+};
 pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
 pub use secret::Secret;
 pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus};

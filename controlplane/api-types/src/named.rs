@@ -64,4 +64,6 @@ named! {
     QuotaOverrides;
     /// Overrides to set or to remove, by name of the quota.
     QuotaOverridesPatch;
+    /// What a plan grants, by name of the quota.
+    PlanQuotas;
 }

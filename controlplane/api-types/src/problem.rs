@@ -141,6 +141,8 @@ error_codes! {
         "This `Idempotency-Key` came with another request before: take a new one.";
     PreconditionRequired = "precondition_required", 428, "Precondition required",
         "Send `If-Match` with the `ETag` that you read, so that nobody's edit is lost.";
+    RateLimited = "rate_limited", 429, "Rate limited",
+        "The tenant is over its quota `api_requests_per_second`. Repeat after `Retry-After`.";
     Internal = "internal", 500, "Internal error",
         "A defect on our side. Repeat the request, and name its `request_id` to us if it stays.";
     StoreUnavailable = "store_unavailable", 503, "Store unavailable",

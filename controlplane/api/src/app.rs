@@ -13,6 +13,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::contract::Contract;
 use crate::push_source::StoreSource;
+use crate::request_rates::RequestRates;
 
 /// Requests that are handled at once. More are refused.
 pub(crate) const REQUESTS_MAX: usize = 256;
@@ -35,6 +36,7 @@ pub(crate) struct App {
     pub(crate) document: String,
     pub(crate) contract: Contract,
     pub(crate) requests: Arc<Semaphore>,
+    pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) streams: Arc<Semaphore>,
     pub(crate) stream_reads: Arc<Semaphore>,
@@ -60,6 +62,7 @@ impl App {
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
+            request_rates: RequestRates::default(),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stream_reads: Arc::new(Semaphore::new(STREAM_READS_MAX)),

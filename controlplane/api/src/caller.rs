@@ -63,6 +63,12 @@ impl FromRequestParts<Arc<App>> for Caller {
         about.api_key(row.id);
         if let Some(tenant) = row.tenant {
             about.tenant(tenant);
+            let admitting = app
+                .request_rates
+                .admit(&app.store, app.hub.head().newest, tenant);
+            tokio::time::timeout_at(database_deadline(parts), admitting)
+                .await
+                .map_err(|_| ApiError::unavailable())??;
         }
         Ok(Self {
             key: row.id,

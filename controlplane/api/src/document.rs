@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use serde_json::{Value, json};
-use tessera_api_types::{Problem, QuotaOverride};
+use tessera_api_types::{NewOverride, Problem};
 use utoipa::OpenApi as _;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -24,7 +24,7 @@ use crate::routes;
         description = "Multi-tenant MQTT as a service: tenants, credentials, quotas.",
         license(name = "Apache-2.0", identifier = "Apache-2.0")
     ),
-    components(schemas(Problem, QuotaOverride)),
+    components(schemas(Problem, NewOverride)),
     security(("api_key" = []))
 )]
 struct Frame;

@@ -143,7 +143,7 @@ impl Refusal {
 
     pub(crate) const fn retry_after(&self) -> Option<u32> {
         match self.code.status() {
-            503 => Some(RETRY_AFTER_SECONDS),
+            429 | 503 => Some(RETRY_AFTER_SECONDS),
             _ => None,
         }
     }

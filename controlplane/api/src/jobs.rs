@@ -1,4 +1,4 @@
-//! Background jobs: news from the database, reports of nodes, deleting expired rows.
+//! Background jobs: news from the database, reports of nodes, ending overrides, deleting expired rows.
 //!
 //! Every control plane runs all of them, without a leader: reading changes nothing, each saves only
 //! the reports that it received, and deleting an expired row twice does no harm.
@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use tessera_store::{NodeRow, StoreError};
 
 use crate::app::App;
+use crate::list::unix_now;
 use crate::push_source::head_of;
 
 /// How often the head is read without news, and reports of nodes are exchanged.
@@ -23,6 +24,7 @@ pub(crate) fn start(app: &Arc<App>) {
     spawn(app, follow_news(app.clone()));
     spawn(app, pulse(app.clone()));
     spawn(app, prune(app.clone()));
+    spawn(app, end_overrides(app.clone()));
 }
 
 /// Tells the hub at the start which nodes the database knows. While no control plane ran, or since
@@ -112,9 +114,29 @@ async fn exchange(app: &App) -> Result<(), StoreError> {
     Ok(())
 }
 
+async fn end_overrides(app: Arc<App>) {
+    loop {
+        tokio::time::sleep(PULSE).await;
+        if let Err(error) = end_overrides_once(&app).await {
+            tracing::debug!(%error, "ended overrides are removed later");
+        }
+    }
+}
+
+async fn end_overrides_once(app: &App) -> Result<(), StoreError> {
+    let now = unix_now();
+    for tenant in app.store.tenants_with_ended_overrides(now).await? {
+        if let Some(change) = app.store.remove_ended_overrides(tenant, now).await? {
+            app.hub.note_commit(change);
+        }
+    }
+    Ok(())
+}
+
 async fn prune(app: Arc<App>) {
     loop {
         tokio::time::sleep(PRUNE_EVERY).await;
+        app.request_rates.forget_idle(Instant::now());
         match prune_once(&app).await {
             Ok(0) => {}
             Ok(rows) => tracing::debug!(rows, "forgot what has run out"),

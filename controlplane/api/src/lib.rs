@@ -57,6 +57,7 @@ mod quote;
 mod random;
 mod read;
 mod request_log;
+mod request_rates;
 mod resource;
 mod routes;
 mod serve;

@@ -1,11 +1,17 @@
 //! From rows to the shapes of the API.
 
+use std::collections::BTreeMap;
+
 use tessera_api_types as shape;
 use tessera_domain::Role;
-use tessera_store::{ApiKeyRow, CredentialRow, OrganizationRow, PlanRow, QuotaRows, TenantRow};
-use tessera_tenancy::{
-    LIMITS, LimitRow, PasswordHash, Policy, Revision, Statements, TenantSlug, TenantStatus,
+use tessera_store::{
+    ApiKeyRow, CredentialRow, OrganizationRow, PlanRow, QuotaRows, TenantRow, UsageRow,
 };
+use tessera_tenancy::{
+    LIMITS, LimitCode, LimitRow, PasswordHash, Policy, Revision, Statements, TenantSlug,
+    TenantStatus,
+};
+use time::OffsetDateTime;
 
 pub(crate) fn organization(row: OrganizationRow, config: Option<Revision>) -> shape::Organization {
     shape::Organization {
@@ -18,16 +24,18 @@ pub(crate) fn organization(row: OrganizationRow, config: Option<Revision>) -> sh
     }
 }
 
-pub(crate) fn plan(row: PlanRow) -> shape::Plan {
+pub(crate) fn plan(row: PlanRow) -> shape::PlanVersion {
     let limits = LIMITS.iter().map(|limit| shape::PlanLimit {
         name: limit.name.to_owned(),
         limit: row.limits.get(limit.code),
         unit: limit.unit.to_owned(),
     });
-    shape::Plan {
+    let mut plan = shape::PlanVersion::from(shape::Plan {
         slug: row.slug,
         limits: limits.collect(),
-    }
+    });
+    plan.version = row.version;
+    plan
 }
 
 pub(crate) fn tenant(row: TenantRow) -> shape::Tenant {
@@ -102,14 +110,35 @@ pub(crate) fn api_key(row: ApiKeyRow, config: Option<Revision>) -> shape::ApiKey
     }
 }
 
-pub(crate) fn quotas(rows: &QuotaRows) -> shape::Quotas {
-    shape::Quotas {
+pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> shape::TenantQuotas {
+    let mut quotas = shape::TenantQuotas::from(shape::Quotas {
         data: LIMITS.iter().map(|limit| quota(rows, limit)).collect(),
         plan: rows.plan.clone(),
         revision: rows.revision,
         config_revision: rows.config_revision.0,
         applied: None,
+    });
+    quotas.plan_version = rows.plan_version;
+    for (quota, limit) in quotas.data.iter_mut().zip(&LIMITS) {
+        if let Some(to) = rows.overrides.get(limit.code) {
+            quota.observe = to.observe;
+            quota.ends_at = to
+                .ends_at
+                .and_then(|at| OffsetDateTime::from_unix_timestamp(at.try_into().ok()?).ok());
+        }
+        let used = usage.get(limit.name);
+        if limit.kind.is_measured() {
+            quota.usage = Some(used.map_or(0, |used| used.usage));
+            quota.peak = Some(used.map_or(0, |used| used.peak));
+        } else if limit.code == LimitCode::Credentials {
+            quota.usage = Some(rows.credentials);
+        }
+        if limit.kind.is_counted() {
+            quota.exceeded = Some(used.map_or(0, |used| used.exceeded));
+        }
+        quota.reported_at = used.map(|used| used.reported_at);
     }
+    quotas
 }
 
 pub(crate) const fn role(role: Role) -> shape::Role {
@@ -147,20 +176,23 @@ pub(crate) fn statements_of(statements: &Statements) -> Vec<shape::PolicyRule> {
 
 fn quota(rows: &QuotaRows, limit: &LimitRow) -> shape::Quota {
     let overridden = rows.overrides.get(limit.code);
+    let plan_limit = rows.granted.get(limit.code);
     shape::Quota {
         name: limit.name.to_owned(),
-        limit: rows.effective().get(limit.code),
+        limit: overridden.map_or(plan_limit, |to| {
+            to.limit.map(|value| value.min(limit.value_max))
+        }),
         unit: limit.unit.to_owned(),
-        scope: limit.scope.to_owned(),
+        scope: limit.kind.scope().to_owned(),
         source: match overridden {
             Some(_) => shape::QuotaSource::Override,
             None => shape::QuotaSource::Plan,
         },
-        plan_limit: rows.granted.get(limit.code),
+        plan_limit,
         reason: overridden.and_then(|to| to.reason.clone()),
         at_limit: shape::AtLimit {
-            v5: limit.at_limit_v5.to_owned(),
-            v3: limit.at_limit_v3.to_owned(),
+            v5: limit.at_limit.v5.to_owned(),
+            v3: limit.at_limit.v3.to_owned(),
         },
         description: limit.doc.to_owned(),
     }

@@ -2,43 +2,48 @@
 
 use std::collections::BTreeMap;
 
-use tessera_tenancy::{LIMITS, LimitCode, LimitValues, PlanDefaults};
+use tessera_tenancy::{LIMITS, LimitCode, LimitRow, LimitValues};
 
 use crate::text::{Violation, member};
+
+/// The longest time after which an override may end: ten years.
+pub const ENDS_AFTER_SECONDS_MAX: u64 = 10 * 365 * 24 * 60 * 60;
 
 /// A plan that every installation starts with.
 #[derive(Debug, Clone, Copy)]
 pub struct SeedPlan {
     /// Its slug.
     pub slug: &'static str,
-    /// What it takes of a limit's defaults.
-    pub pick: fn(&PlanDefaults) -> Option<u64>,
+    /// What it takes of a limit's row.
+    pub pick: fn(&LimitRow) -> Option<u64>,
 }
 
 /// The plans that every installation starts with.
 pub const PLANS: [SeedPlan; 4] = [
     SeedPlan {
         slug: "free",
-        pick: |defaults| defaults.free,
+        pick: |row| row.defaults.free,
     },
     SeedPlan {
         slug: "pro",
-        pick: |defaults| defaults.pro,
+        pick: |row| row.defaults.pro,
     },
     SeedPlan {
         slug: "enterprise",
-        pick: |defaults| defaults.enterprise,
+        pick: |row| row.defaults.enterprise,
     },
     SeedPlan {
         slug: "dev",
-        pick: |_unlimited| None,
+        pick: |row| row.if_unset,
     },
 ];
 
 impl SeedPlan {
     /// What it grants.
     pub fn limits(&self) -> LimitValues {
-        LimitValues::from_defaults(self.pick)
+        LIMITS.iter().fold(LimitValues::UNSET, |values, row| {
+            values.with(row.code, (self.pick)(row))
+        })
     }
 }
 
@@ -49,6 +54,10 @@ pub struct Override {
     pub limit: Option<u64>,
     /// Why, in the words of who did it.
     pub reason: Option<String>,
+    /// What exceeds the value is only counted.
+    pub observe: bool,
+    /// When the plan's value holds again, in Unix seconds.
+    pub ends_at: Option<u64>,
 }
 
 /// All overrides of a tenant, by name of the limit. One that this version does not know is kept.
@@ -76,10 +85,25 @@ impl Overrides {
         self.0.iter().map(|(name, value)| (name.as_str(), value))
     }
 
+    /// When the first one ends.
+    pub fn first_end(&self) -> Option<u64> {
+        self.0.values().filter_map(|to| to.ends_at).min()
+    }
+
+    /// Removes those that have ended by this time.
+    pub fn remove_ended(&mut self, now: u64) {
+        self.0
+            .retain(|_, to| to.ends_at.is_none_or(|end| end > now));
+    }
+
     /// What nodes enforce.
     pub fn effective(&self, plan: &LimitValues) -> LimitValues {
         self.iter().fold(plan.clone(), |values, (name, to)| {
-            values.with_named(name, to.limit)
+            match (to.observe, LimitCode::named(name).zip(to.limit)) {
+                (true, Some((code, value))) => values.observing(code, value),
+                (true, None) => values.with_named(name, None),
+                (false, _) => values.with_named(name, to.limit),
+            }
         })
     }
 }
@@ -117,6 +141,29 @@ pub fn check_value(code: LimitCode, limit: Option<u64>) -> Result<(), Violation>
     }
 }
 
+/// Only a limit whose usage nodes measure can be observed.
+pub fn check_observe(code: LimitCode, observe: bool) -> Result<(), Violation> {
+    if !observe || code.row().kind.is_measured() {
+        return Ok(());
+    }
+    let pointer = member(&member("/quotas", code.name()), "observe");
+    Err(Violation::new(
+        pointer,
+        "not_observable",
+        "only totals and rates of a whole tenant can be observed",
+    ))
+}
+
+/// A time after which an override may end.
+pub fn check_end(code: LimitCode, seconds: Option<u64>) -> Result<(), Violation> {
+    if seconds.is_none_or(|seconds| (1..=ENDS_AFTER_SECONDS_MAX).contains(&seconds)) {
+        return Ok(());
+    }
+    let pointer = member(&member("/quotas", code.name()), "ends_after_seconds");
+    let detail = format!("must be from 1 to {ENDS_AFTER_SECONDS_MAX}");
+    Err(Violation::new(pointer, "invalid_value", detail))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -126,6 +173,8 @@ mod tests {
         Override {
             limit,
             reason: None,
+            observe: false,
+            ends_at: None,
         }
     }
 
@@ -147,14 +196,14 @@ mod tests {
     #[test]
     fn an_override_that_a_newer_version_set_is_kept_and_told() {
         let plan = PLANS[0].limits();
-        let mut overrides: Overrides = [("sessions".to_owned(), limited(Some(7)))]
+        let mut overrides: Overrides = [("rooms".to_owned(), limited(Some(7)))]
             .into_iter()
             .collect();
         overrides.set(LimitCode::Connections, limited(Some(5)));
         let names: Vec<_> = overrides.iter().map(|(name, _)| name).collect();
-        assert_eq!(names, ["connections", "sessions"]);
+        assert_eq!(names, ["connections", "rooms"]);
         let told = overrides.effective(&plan);
-        assert_eq!(told.unknown().collect::<Vec<_>>(), ["sessions"]);
+        assert_eq!(told.unknown().collect::<Vec<_>>(), ["rooms"]);
     }
 
     #[test]

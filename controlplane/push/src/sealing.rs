@@ -125,6 +125,7 @@ mod tests {
                 settings: TenantSettings {
                     shared_subscription_strategy: SharedSubscriptionStrategy::Random,
                     queue_overflow: QueueOverflow::RefusePublisher,
+                    ..TenantSettings::default()
                 }
                 .into(),
             })),

@@ -7,7 +7,8 @@ use std::collections::HashSet;
 use tessera_domain::secrets::rotated;
 use tessera_tenancy::{
     CertificateFingerprint, ChangeBody, CredentialId, CredentialRecord, DeviceUsername, KeyId,
-    ObjectId, PasswordHash, Policy, Revision, ScramKeys, SecretDigest, Statements, TenantId,
+    LimitCode, ObjectId, PasswordHash, Policy, Revision, ScramKeys, SecretDigest, Statements,
+    TenantId,
 };
 
 use crate::convert::{id_bytes, signed, to_json};
@@ -15,9 +16,6 @@ use crate::credentials::{CredentialKeys, CredentialRow};
 use crate::error::StoreError;
 use crate::store::Tx;
 use crate::tenants::ALLOW_ALL;
-
-/// Credentials of one tenant: what the largest plan has.
-pub const CREDENTIALS_PER_TENANT_MAX: u32 = 2_000_000;
 
 /// A new credential.
 #[derive(Debug, Clone)]
@@ -92,8 +90,11 @@ pub enum WriteCredentialError {
         fingerprint: CertificateFingerprint,
     },
     /// The tenant has the largest number that is allowed.
-    #[error("the tenant may have {CREDENTIALS_PER_TENANT_MAX} credentials")]
-    TooMany,
+    #[error("the tenant may have {max} credentials")]
+    TooMany {
+        /// Its limit.
+        max: u64,
+    },
     /// The database failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -256,16 +257,21 @@ impl Tx {
         tenant: TenantId,
         more: usize,
     ) -> Result<(), WriteCredentialError> {
+        let max = self
+            .quotas(tenant)
+            .await?
+            .effective()
+            .at_most(LimitCode::Credentials);
         let statement = sqlx::query!(
             r#"update tenants set credential_count = credential_count + $2
             where tenant_id = $1 and credential_count + $2 <= $3"#,
             tenant.as_bytes(),
             i64::try_from(more).unwrap_or(i64::MAX),
-            i64::from(CREDENTIALS_PER_TENANT_MAX)
+            i64::try_from(max).unwrap_or(i64::MAX)
         );
         let counted = self.run(statement).await?;
         if counted == 0 {
-            return Err(WriteCredentialError::TooMany);
+            return Err(WriteCredentialError::TooMany { max });
         }
         Ok(())
     }

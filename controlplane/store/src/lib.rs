@@ -13,7 +13,7 @@
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`idempotency`]: stored answers; [`listen`]: notifications of changes.
 //! - [`nodes`]: what nodes have applied; [`reports`]: what else they report, each report counted once;
-//!   [`refused_connections`]: devices that could not connect.
+//!   [`refused_connections`]: devices that could not connect; [`usage`]: what tenants use of their limits.
 //!
 //! # Invariants
 //! - Every transaction first declares which rows it may see; without that it sees none. Row security holds for
@@ -51,6 +51,7 @@ pub mod snapshot;
 pub mod store;
 pub mod tenants;
 pub mod unknown_tenants;
+pub mod usage;
 
 mod convert;
 
@@ -78,3 +79,4 @@ pub use snapshot::SnapshotReader;
 pub use store::{Store, StoreOptions, Tx, View};
 pub use tenants::{CreateTenantError, TenantNew, TenantRef, TenantRow, TenantUpdate};
 pub use unknown_tenants::UnknownTenantRow;
+pub use usage::{NearLimitRow, UsageRow};

@@ -1,23 +1,26 @@
 //! Plans and what they grant.
 
 use tessera_domain::PLANS;
-use tessera_tenancy::{LimitValues, PlanSlug};
+use tessera_tenancy::{LimitCode, LimitValues, PlanSlug};
 
-use crate::convert::{from_json, parsed, to_json};
+use crate::convert::{from_json, parsed, signed, to_json, unsigned};
 use crate::error::StoreError;
 use crate::store::{Store, Tx, View};
 
-/// A plan.
+/// One version of a plan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlanRow {
     /// Its name.
     pub slug: PlanSlug,
+    /// 1, 2, 3, …
+    pub version: u64,
     /// What it grants.
     pub limits: LimitValues,
 }
 
 struct Row {
     slug: String,
+    version: i64,
     limits: serde_json::Value,
 }
 
@@ -41,17 +44,82 @@ impl Store {
 impl Tx {
     /// Every plan, by slug.
     pub async fn plans(&mut self) -> Result<Vec<PlanRow>, StoreError> {
-        let rows = sqlx::query_as!(Row, "select slug, limits from plans order by slug")
+        let rows = sqlx::query_as!(Row, "select slug, version, limits from plans order by slug")
             .fetch_all(&mut *self.sql)
             .await?;
         rows.into_iter().map(PlanRow::try_from).collect()
     }
 
-    /// One plan.
+    /// At most `limit` versions of a plan, from the version `from` on.
+    pub async fn plan_versions(
+        &mut self,
+        slug: &PlanSlug,
+        from: u64,
+        limit: u32,
+    ) -> Result<Vec<PlanRow>, StoreError> {
+        let rows = sqlx::query_as!(
+            Row,
+            r#"select slug as "slug!", version as "version!", limits as "limits!"
+            from (select slug, version, limits from plans
+                union all select plan, version, limits from former_plan_versions) versions
+            where slug = $1 and version >= $2 order by version limit $3"#,
+            slug.as_str(),
+            signed(from)?,
+            i64::from(limit)
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter().map(PlanRow::try_from).collect()
+    }
+
+    /// Adds a version that differs from the newest by these values, or creates the plan with them. If nothing differs, the
+    /// newest version stays. No tenant is changed.
+    pub async fn add_plan_version(
+        &mut self,
+        slug: &PlanSlug,
+        changes: &[(LimitCode, Option<u64>)],
+    ) -> Result<PlanRow, StoreError> {
+        let changed = |limits: LimitValues| {
+            changes
+                .iter()
+                .fold(limits, |limits, (code, to)| limits.with(*code, *to))
+        };
+        self.run(sqlx::query!(
+            "insert into plans (slug, limits) values ($1, $2) on conflict do nothing",
+            slug.as_str(),
+            to_json(&changed(LimitValues::UNSET))?
+        ))
+        .await?;
+        let newest = sqlx::query_as!(
+            Row,
+            "select slug, version, limits from plans where slug = $1 for no key update",
+            slug.as_str()
+        );
+        let newest = PlanRow::try_from(newest.fetch_one(&mut *self.sql).await?)?;
+        let limits = changed(newest.limits.clone());
+        if limits == newest.limits {
+            return Ok(newest);
+        }
+        self.run(sqlx::query!(
+            r#"with kept as (
+                insert into former_plan_versions select slug, version, limits from plans where slug = $1)
+            update plans set version = version + 1, limits = $2 where slug = $1"#,
+            slug.as_str(),
+            to_json(&limits)?
+        ))
+.await?;
+        Ok(PlanRow {
+            version: newest.version + 1,
+            limits,
+            ..newest
+        })
+    }
+
+    /// The newest version of one plan.
     pub async fn plan(&mut self, slug: &PlanSlug) -> Result<Option<PlanRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            "select slug, limits from plans where slug = $1",
+            "select slug, version, limits from plans where slug = $1",
             slug.as_str()
         )
         .fetch_optional(&mut *self.sql)
@@ -66,6 +134,7 @@ impl TryFrom<Row> for PlanRow {
     fn try_from(row: Row) -> Result<Self, StoreError> {
         Ok(Self {
             slug: parsed(&row.slug, "plan")?,
+            version: unsigned(row.version)?,
             limits: from_json(row.limits, "limits of a plan")?,
         })
     }

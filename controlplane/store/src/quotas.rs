@@ -4,19 +4,26 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tessera_domain::{Override, Overrides};
-use tessera_tenancy::{LimitValues, PlanSlug, Revision, TenantId};
+use tessera_tenancy::{HistoryPoint, LimitValues, PlanSlug, Revision, TenantId};
 
-use crate::convert::{from_json, revision, signed, to_json, unsigned};
+use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
 use crate::error::StoreError;
-use crate::store::Tx;
+use crate::store::{Store, Tx, View};
 use crate::tenants::TenantRow;
+
+/// Tenants with ended overrides that one call finds.
+const ENDED_MAX: i64 = 256;
 
 /// The quotas of a tenant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuotaRows {
     /// The tenant's plan.
     pub plan: PlanSlug,
-    /// What the plan grants.
+    /// The version of it that the tenant has.
+    pub plan_version: u64,
+    /// How many credentials it has.
+    pub credentials: u64,
+    /// What that version grants.
     pub granted: LimitValues,
     /// What overrides it.
     pub overrides: Overrides,
@@ -39,28 +46,101 @@ struct StoredOverride {
     limit: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    observe: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ends_at: Option<u64>,
+}
+
+impl Store {
+    /// Some tenants with an override that has ended by this time, in Unix seconds.
+    pub async fn tenants_with_ended_overrides(
+        &self,
+        now: u64,
+    ) -> Result<Vec<TenantId>, StoreError> {
+        let mut tx = self.begin(View::Platform).await?;
+        let ids = sqlx::query_scalar!(
+            "select tenant_id from tenants where override_ends_at <= $1 limit $2",
+            signed(now)?,
+            ENDED_MAX
+        )
+        .fetch_all(&mut *tx.sql)
+        .await?;
+        tx.commit().await?;
+        ids.iter()
+            .map(|id| id_bytes(id).map(TenantId::from_bytes))
+            .collect()
+    }
+
+    /// Removes those overrides of one tenant. Returns the change, unless another control plane was faster.
+    pub async fn remove_ended_overrides(
+        &self,
+        id: TenantId,
+        now: u64,
+    ) -> Result<Option<HistoryPoint>, StoreError> {
+        let mut tx = self.begin(View::Tenant(id)).await?;
+        if let Some(tenant) = tx.lock_tenant(id).await? {
+            let mut overrides = tx.quotas(id).await?.overrides;
+            if overrides.first_end().is_some_and(|end| end <= now) {
+                overrides.remove_ended(now);
+                tx.set_overrides(&tenant, &overrides).await?;
+            }
+        }
+        let recorded = tx.recorded();
+        tx.commit().await?;
+        Ok(recorded)
+    }
 }
 
 impl Tx {
     /// The quotas of a tenant. To change them, lock the tenant first.
-    pub async fn quotas(&mut self, tenant: &TenantRow) -> Result<QuotaRows, StoreError> {
-        let plan = self
-            .plan(&tenant.plan)
+    pub async fn quotas(&mut self, tenant: TenantId) -> Result<QuotaRows, StoreError> {
+        self.find_quotas(tenant)
             .await?
-            .ok_or(StoreError::Corrupt("plan"))?;
+            .ok_or(StoreError::Corrupt("tenant of these quotas"))
+    }
+
+    /// The same for a tenant that may have been deleted meanwhile.
+    pub async fn find_quotas(&mut self, tenant: TenantId) -> Result<Option<QuotaRows>, StoreError> {
         let row = sqlx::query!(
-            "select quotas_revision, quotas_config_revision, limits from tenants where tenant_id = $1",
-            tenant.id.as_bytes()
+            r#"select t.plan, plan_version, credential_count, quotas_revision, quotas_config_revision,
+                t.limits, coalesce(f.limits, p.limits) as "granted!"
+            from tenants t join plans p on p.slug = t.plan
+            left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
+            where tenant_id = $1"#,
+            tenant.as_bytes()
         )
-        .fetch_one(&mut *self.sql)
-        .await?;
-        Ok(QuotaRows {
-            plan: plan.slug,
-            granted: plan.limits,
+.fetch_optional(&mut *self.sql).await?;
+        let Some(row) = row else {
+            return Ok(None);
+        };
+        Ok(Some(QuotaRows {
+            plan: parsed(&row.plan, "plan")?,
+            plan_version: unsigned(row.plan_version)?,
+            credentials: unsigned(row.credential_count)?,
+            granted: from_json(row.granted, "limits of a plan")?,
             overrides: overrides_of(row.limits)?,
             revision: unsigned(row.quotas_revision)?,
             config_revision: revision(row.quotas_config_revision)?,
-        })
+        }))
+    }
+
+    /// Moves a tenant that this transaction has locked to a version of its plan that exists, and records the change for
+    /// the nodes.
+    pub async fn set_plan_version(
+        &mut self,
+        tenant: TenantId,
+        version: u64,
+    ) -> Result<QuotaRows, StoreError> {
+        let statement = sqlx::query!(
+            "update tenants set plan_version = $2 where tenant_id = $1 and plan_version <> $2",
+            tenant.as_bytes(),
+            signed(version)?
+        );
+        if self.run(statement).await? > 0 {
+            self.quotas_changed(tenant).await?;
+        }
+        self.quotas(tenant).await
     }
 
     /// Replaces all overrides of a tenant that this transaction has locked, and records the change for the nodes.
@@ -70,17 +150,23 @@ impl Tx {
         overrides: &Overrides,
     ) -> Result<QuotaRows, StoreError> {
         let stored = overrides.iter().map(|(name, to)| {
-            let (limit, reason) = (to.limit, to.reason.clone());
-            (name, StoredOverride { limit, reason })
+            let stored = StoredOverride {
+                limit: to.limit,
+                reason: to.reason.clone(),
+                observe: to.observe,
+                ends_at: to.ends_at,
+            };
+            (name, stored)
         });
         self.run(sqlx::query!(
-            "update tenants set limits = $2 where tenant_id = $1",
+            "update tenants set limits = $2, override_ends_at = $3 where tenant_id = $1",
             tenant.id.as_bytes(),
-            to_json(&stored.collect::<BTreeMap<_, _>>())?
+            to_json(&stored.collect::<BTreeMap<_, _>>())?,
+            overrides.first_end().map(signed).transpose()?
         ))
         .await?;
         self.quotas_changed(tenant.id).await?;
-        self.quotas(tenant).await
+        self.quotas(tenant.id).await
     }
 
     /// Gives a tenant's quotas a new revision, and records for the nodes what the tenant is now.
@@ -101,8 +187,13 @@ impl Tx {
 pub(crate) fn overrides_of(stored: serde_json::Value) -> Result<Overrides, StoreError> {
     let stored: BTreeMap<String, StoredOverride> = from_json(stored, "quota overrides")?;
     let overrides = stored.into_iter().map(|(name, to)| {
-        let (limit, reason) = (to.limit, to.reason);
-        (name, Override { limit, reason })
+        let read = Override {
+            limit: to.limit,
+            reason: to.reason,
+            observe: to.observe,
+            ends_at: to.ends_at,
+        };
+        (name, read)
     });
     Ok(overrides.collect())
 }

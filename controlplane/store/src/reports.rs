@@ -92,6 +92,10 @@ impl Tx {
                 self.note_refusals(refusals).await?;
                 Ok(Vec::new())
             }
+            Report::Usage { tenants } => {
+                self.note_usage(tenants).await?;
+                Ok(Vec::new())
+            }
             Report::Unknown => Ok(Vec::new()),
         }
     }

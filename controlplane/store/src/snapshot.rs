@@ -1,10 +1,7 @@
 //! The whole configuration at one revision, read in pages from one database snapshot.
 
-use std::collections::HashMap;
-
 use tessera_tenancy::{
-    Change, ChangeBody, CredentialId, CredentialRecord, LimitValues, ObjectId, PlanSlug, Policy,
-    TenantId, TenantRecord,
+    Change, ChangeBody, CredentialId, CredentialRecord, ObjectId, Policy, TenantId, TenantRecord,
 };
 
 use crate::changes::ConfigHeadRow;
@@ -20,7 +17,6 @@ use crate::tenants::status_of;
 pub struct SnapshotReader {
     tx: Tx,
     head: ConfigHeadRow,
-    plans: HashMap<PlanSlug, LimitValues>,
     stage: Stage,
 }
 
@@ -49,14 +45,9 @@ impl Store {
         };
         tx.set_view(View::Platform).await?;
         let head = tx.config_head().await?;
-        let plans = tx.plans().await?;
         Ok(SnapshotReader {
             tx,
             head,
-            plans: plans
-                .into_iter()
-                .map(|plan| (plan.slug, plan.limits))
-                .collect(),
             stage: Stage::Tenants { after: Vec::new() },
         })
     }
@@ -98,8 +89,11 @@ impl SnapshotReader {
 
     async fn tenants(&mut self, after: &[u8], limit: u32) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
-            r#"select tenant_id, slug, status, plan, limits, settings
-            from tenants where tenant_id > $1 order by tenant_id limit $2"#,
+            r#"select tenant_id, t.slug, status, t.plan, t.limits, settings,
+                coalesce(f.limits, p.limits) as "granted!"
+            from tenants t join plans p on p.slug = t.plan
+            left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
+            where tenant_id > $1 order by tenant_id limit $2"#,
             after,
             i64::from(limit)
         )
@@ -115,13 +109,12 @@ impl SnapshotReader {
         };
         rows.into_iter()
             .map(|row| {
-                let plan: PlanSlug = parsed(&row.plan, "plan")?;
-                let granted = self.plans.get(&plan).ok_or(StoreError::Corrupt("plan"))?;
+                let granted = from_json(row.granted, "limits of a plan")?;
                 let record = TenantRecord {
                     slug: parsed(&row.slug, "slug")?,
                     status: status_of(&row.status)?,
-                    limits: overrides_of(row.limits)?.effective(granted),
-                    plan,
+                    limits: overrides_of(row.limits)?.effective(&granted),
+                    plan: parsed(&row.plan, "plan")?,
                     settings: from_json(row.settings, "settings")?,
                 };
                 self.change(&row.tenant_id, ChangeBody::Tenant(record))

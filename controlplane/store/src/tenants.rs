@@ -175,8 +175,9 @@ impl Tx {
     /// Creates a tenant with its policy, and records the change for the nodes. Its plan exists.
     pub async fn create_tenant(&mut self, new: &TenantNew) -> Result<TenantRow, CreateTenantError> {
         let statement = sqlx::query!(
-            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels)
-            values ($1, $2, $3, $4, $5) on conflict (slug) do nothing"#,
+            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, plan_version)
+            values ($1, $2, $3, $4, $5, (select version from plans where slug = $3))
+            on conflict (slug) do nothing"#,
             new.id.as_bytes(),
             new.slug.as_str(),
             new.plan.as_str(),
@@ -204,6 +205,8 @@ impl Tx {
         }
         self.run(sqlx::query!(
             r#"update tenants set status = $2, plan = $3, labels = $4, settings = $5,
+            plan_version = case when plan = $3 then plan_version
+                else (select version from plans where slug = $3) end,
                 revision = nextval('resource_revisions'), updated_at = now() where tenant_id = $1"#,
             old.id.as_bytes(),
             status_text(update.status),
@@ -223,7 +226,7 @@ impl Tx {
     /// Records for the nodes what the tenant is now.
     pub(crate) async fn announce_tenant(&mut self, id: TenantId) -> Result<Revision, StoreError> {
         let tenant = self.known_tenant(id).await?;
-        let limits = self.quotas(&tenant).await?.effective();
+        let limits = self.quotas(id).await?.effective();
         let record = TenantRecord {
             slug: tenant.slug,
             status: tenant.status,

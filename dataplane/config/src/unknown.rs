@@ -77,8 +77,8 @@ mod tests {
     #[test]
     fn each_name_is_warned_of_once_and_only_so_many() {
         let mut names = UnknownNames::default();
-        let first = record(r#""connections":5,"sessions":7"#);
-        assert_eq!(names.new_in(&first), ["sessions", "color"]);
+        let first = record(r#""connections":5,"rooms":7"#);
+        assert_eq!(names.new_in(&first), ["rooms", "color"]);
         assert!(names.new_in(&first).is_empty());
         let many: Vec<_> = (0..100)
             .map(|number| format!(r#""limit_{number}":1"#))

@@ -82,6 +82,17 @@ pub enum Event {
         /// How often since the last event of this type.
         count: u64,
     },
+    /// The usage of a limit has risen to 80, 95 or 100 percent.
+    LimitUsage {
+        /// Its name, such as `connections`.
+        limit: &'static str,
+        /// Its value.
+        value: u64,
+        /// What is used of it.
+        usage: u64,
+        /// 80, 95 or 100.
+        percent: u16,
+    },
     /// Messages came from devices.
     MessagesReceived {
         /// How many since the last event of this type.
@@ -162,6 +173,7 @@ impl Event {
             Self::SubscriptionRefused { .. } => "tessera.subscription.refused.v1",
             Self::PublishRefused { .. } => "tessera.publish.refused.v1",
             Self::LimitReached { .. } => "tessera.limit.reached.v1",
+            Self::LimitUsage { .. } => "tessera.limit.usage.v1",
             Self::MessagesReceived { .. } => "tessera.messages.received.v1",
             Self::MessagesRetained { .. } => "tessera.messages.retained.v1",
             Self::MessagesDelivered { .. } => "tessera.messages.delivered.v1",
@@ -184,6 +196,7 @@ impl Event {
                 Some(&*refused.client_id).filter(|client_id| !client_id.is_empty())
             }
             Self::LimitReached { .. }
+            | Self::LimitUsage { .. }
             | Self::MessagesReceived { .. }
             | Self::MessagesRetained { .. }
             | Self::MessagesDelivered { .. }

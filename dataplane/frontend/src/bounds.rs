@@ -1,10 +1,12 @@
-//! How much may wait for one client, and what its publishers are told when that is full.
+//! How much may wait for one client or be stored for a tenant, and what its publishers are told when that is full.
 
 use std::fmt;
 
-use tessera_inbox::{OverflowPolicy, QueueBound, QueueBounds};
+use tessera_inbox::{OverflowPolicy, QueueBound, QueueBounds, TenantBounds};
+use tessera_limits::TenantLimits;
+use tessera_retain::RetainBounds;
 use tessera_session::OutboundBounds;
-use tessera_tenancy::QueueOverflow;
+use tessera_tenancy::{LimitCode, QueueOverflow};
 
 /// QoS 1 and 2 messages that a client may have without having acknowledged them. A client can ask for fewer, not
 /// for more.
@@ -30,67 +32,89 @@ pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     buffer_bytes_max: OUTBOX_BYTES_MAX,
 };
 
-/// What the stored queue of one persistent session may hold. For published messages the tenant's setting replaces
-/// `overflow`. For retained messages the oldest are dropped.
-pub(crate) const INBOX_BOUNDS: QueueBounds = QueueBounds {
-    messages_max: 100_000,
-    bytes_max: 64 * 1024 * 1024,
-    overflow: OverflowPolicy::DropOldest,
-};
+/// What the stored queue of one persistent session may hold.
+pub(crate) fn queue_bounds(limits: &TenantLimits, refusable: bool) -> QueueBounds {
+    limits.read(|values, settings| QueueBounds {
+        messages_max: values
+            .at_most(LimitCode::QueueMessages)
+            .try_into()
+            .unwrap_or(u32::MAX),
+        bytes_max: values.at_most(LimitCode::QueueBytes),
+        overflow: overflow_policy(settings.queue_overflow, refusable),
+    })
+}
 
-/// The bounds of a stored queue with the tenant's setting. If the publisher cannot be refused, the new message is
-/// dropped instead.
-pub(crate) const fn bounds_of(overflow: QueueOverflow, refusable: bool) -> QueueBounds {
-    let overflow = match overflow {
+/// What the tenant's setting means for a full queue. If the publisher cannot be refused, the new message is dropped
+/// instead.
+pub(crate) const fn overflow_policy(overflow: QueueOverflow, refusable: bool) -> OverflowPolicy {
+    match overflow {
         QueueOverflow::DropOldest => OverflowPolicy::DropOldest,
         QueueOverflow::RefusePublisher if refusable => OverflowPolicy::RefusePublisher,
         QueueOverflow::DropNewest | QueueOverflow::RefusePublisher => OverflowPolicy::DropNewest,
-    };
-    QueueBounds {
-        overflow,
-        ..INBOX_BOUNDS
     }
 }
 
-/// A full queue.
+/// What a tenant may have in the inbox.
+pub(crate) fn inbox_bounds(limits: &TenantLimits) -> TenantBounds {
+    limits.read(|values, _| TenantBounds {
+        connections: values.get(LimitCode::Connections),
+        sessions: values.get(LimitCode::Sessions),
+        subscriptions: values.get(LimitCode::Subscriptions),
+        share_members: values.get(LimitCode::ShareMembersMax),
+        queue_bytes: values.get(LimitCode::SessionBytes),
+    })
+}
+
+/// What a tenant may retain.
+pub(crate) fn retain_bounds(limits: &TenantLimits) -> RetainBounds {
+    limits.read(|values, _| RetainBounds {
+        messages_max: values.at_most(LimitCode::RetainedMessages),
+        bytes_max: values.at_most(LimitCode::RetainedBytes),
+    })
+}
+
+/// A full queue or store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Full {
     /// Which of its bounds is reached.
-    pub(crate) of: QueueBound,
+    pub(crate) of: LimitCode,
     /// The bound.
     pub(crate) max: u64,
 }
 
 impl Full {
-    /// For the stored queue of a persistent session.
-    pub(crate) fn stored(of: QueueBound) -> Self {
-        let max = match of {
-            QueueBound::Messages => INBOX_BOUNDS.messages_max.into(),
-            QueueBound::Bytes => INBOX_BOUNDS.bytes_max,
-        };
-        Self { of, max }
-    }
+    /// The queue in memory of a connected client has too many messages.
+    pub(crate) const CONNECTED_MESSAGES: Self = Self {
+        of: LimitCode::QueueMessages,
+        max: QUEUE_MESSAGES_MAX as u64,
+    };
+    /// It has too many bytes.
+    pub(crate) const CONNECTED_BYTES: Self = Self {
+        of: LimitCode::QueueBytes,
+        max: QUEUE_BYTES_MAX as u64,
+    };
 
-    /// For the queue in memory of a connected client.
-    pub(crate) const fn connected(of: QueueBound) -> Self {
-        let max = match of {
-            QueueBound::Messages => QUEUE_MESSAGES_MAX as u64,
-            QueueBound::Bytes => QUEUE_BYTES_MAX as u64,
-        };
-        Self { of, max }
-    }
-
-    /// The name of the bound in answers to publishers.
-    pub(crate) const fn name(self) -> &'static str {
-        match self.of {
-            QueueBound::Messages => "queue_messages",
-            QueueBound::Bytes => "queue_bytes",
+    /// A limit of the tenant refuses a message. That is counted.
+    pub(crate) fn at_limit(limits: &TenantLimits, of: LimitCode) -> Self {
+        Self {
+            of,
+            max: limits.refuse(of).value,
         }
+    }
+
+    /// The same for the stored queue of a persistent session.
+    pub(crate) fn stored(limits: &TenantLimits, bound: QueueBound) -> Self {
+        let of = match bound {
+            QueueBound::Messages => LimitCode::QueueMessages,
+            QueueBound::Bytes => LimitCode::QueueBytes,
+            QueueBound::TenantBytes => LimitCode::SessionBytes,
+        };
+        Self::at_limit(limits, of)
     }
 }
 
 impl fmt::Display for Full {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.name(), self.max)
+        write!(f, "{} {}", self.of, self.max)
     }
 }

@@ -5,6 +5,7 @@
 mod announce;
 mod catch_up;
 mod lease;
+mod rates;
 mod receive;
 
 use std::sync::Arc;
@@ -19,6 +20,7 @@ use crate::shared::Shared;
 
 pub(crate) use catch_up::RoutesNotShown;
 pub(crate) use lease::{end_overdue, renew};
+pub(crate) use rates::share_rates;
 
 /// Answers another front end.
 pub(crate) async fn handle(shared: &Arc<Shared>, request: &[u8]) -> Bytes {
@@ -63,5 +65,13 @@ async fn answer(shared: &Arc<Shared>, request: Request) -> Response {
             Response::Done
         }
         Request::Deliver(batch) => receive::deliver_batch(shared, batch).await,
+        Request::Spent {
+            node,
+            round,
+            tenants,
+        } => {
+            rates::hear(shared, NodeId(node), round, &tenants);
+            Response::Done
+        }
     }
 }

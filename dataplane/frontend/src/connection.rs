@@ -9,6 +9,7 @@
 //! SUBSCRIBE, becomes a [step](steps::Step). A step runs in a boxed future, so that the task of an idle connection stays
 //! small. An idle connection has no buffers.
 
+mod admit;
 mod close;
 mod completions;
 mod connect;
@@ -52,7 +53,6 @@ use self::session::Session;
 use self::steps::Step;
 use crate::buffers;
 use crate::outbox::{EndReason, Woken};
-use crate::route::submit_unsent;
 use crate::shared::Shared;
 use crate::stream::DeviceStream;
 use crate::turns::Place;
@@ -60,7 +60,7 @@ use crate::turns::Place;
 /// Bytes that may wait to be written to the client. Above this, nothing more is read from it.
 const UNWRITTEN_BYTES_MAX: usize = 256 * 1024;
 /// QoS 0 messages of the client that may wait to be stored. Above this, nothing more is read from it.
-const UNSTORED_QOS0_MAX: usize = 4_096;
+const UNSTORED_QOS0_MAX: u32 = 4_096;
 /// A connection is closed if the client takes no bytes for this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -306,13 +306,6 @@ impl<S: DeviceStream> Connection<S> {
         step
     }
 
-    /// Gives the stores the messages that were collected for them.
-    fn submit_unsent(&self) {
-        if let Some(session) = &self.session {
-            submit_unsent(&self.shared, &session.tenant);
-        }
-    }
-
     /// Takes the messages for the client and writes them, as far as the network takes them now.
     fn exchange(&mut self) -> Result<(), End> {
         loop {
@@ -423,7 +416,7 @@ impl<S: DeviceStream> Connection<S> {
             return Err(End::Lost);
         }
         self.turn.note_read(read);
-        if let Some(session) = &mut self.session {
+        if let Some(session) = &self.session {
             session.note_read(&self.shared, read);
         }
         Ok(())

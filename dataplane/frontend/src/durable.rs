@@ -18,8 +18,8 @@ const DURABLE_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum DurableError {
     /// The tenant has as many retained messages as it may have.
-    #[error("the tenant's retained messages are full")]
-    RetainedFull,
+    #[error("the tenant's retained messages are full: {0}")]
+    RetainedFull(Full),
     /// The queue of a receiver is full, and the tenant's setting says that the publisher is refused.
     #[error("a receiver's queue is full: {0}")]
     QueueFull(Full),
@@ -44,7 +44,7 @@ impl DurableError {
     /// Whether the message was refused because something is full. Then that receiver does not have it.
     pub(crate) const fn is_refusal(&self) -> bool {
         match self {
-            Self::RetainedFull | Self::QueueFull(_) | Self::DiskFull => true,
+            Self::RetainedFull(_) | Self::QueueFull(_) | Self::DiskFull => true,
             Self::Store(_) | Self::Timeout | Self::NoLease | Self::Link(_) => false,
         }
     }

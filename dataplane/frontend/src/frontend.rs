@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::background::Background;
+use crate::bounds::inbox_bounds;
 use crate::clock::{Clock, Seams};
 use crate::connection::Connection;
 use crate::counts::{AllCounts, TenantCounts};
@@ -31,8 +32,9 @@ use crate::stores::Stores;
 use crate::stream::DeviceStream;
 use crate::tenants::Tenants;
 use crate::turns::Turns;
+use crate::usage::UsageMeter;
 use crate::writers::Writers;
-use crate::{cluster, event_counts, system_topics, will};
+use crate::{cluster, connection_limits, event_counts, system_topics, will};
 
 /// How long connections may take to end at shutdown.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
@@ -96,6 +98,9 @@ impl Frontend {
         if let Some(peers) = shared.peers.clone() {
             shared
                 .tasks
+                .spawn(cluster::share_rates(Arc::clone(&shared), peers.clone()));
+            shared
+                .tasks
                 .spawn(cluster::renew(Arc::clone(&shared), peers));
             shared
                 .tasks
@@ -145,7 +150,7 @@ impl Frontend {
         }
     }
 
-    /// Says how many nodes serve devices. Each grants a tenant its part of the limits of connections and publishes.
+    /// Says how many nodes serve devices. Each may always spend an equal part of a tenant's rates.
     pub fn share_limits(&self, nodes: NonZeroU32) {
         self.shared.limits.share(nodes);
     }
@@ -160,6 +165,11 @@ impl Frontend {
             events: shared.events.clone(),
             seams: shared.seams.clone(),
         }
+    }
+
+    /// Measures what tenants use of their limits. A node needs one.
+    pub fn usage_meter(&self) -> UsageMeter {
+        UsageMeter::new(Arc::clone(&self.shared))
     }
 
     /// The counters of this front end.
@@ -214,16 +224,25 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         retain,
         transport,
     } = services.stores;
+    let limits = Arc::new(Directory::new());
+    let directory = Arc::clone(&limits);
+    inbox.limit_by(move |tenant| {
+        directory
+            .tenant(tenant)
+            .as_deref()
+            .map(inbox_bounds)
+            .unwrap_or_default()
+    });
     Shared {
         writers: Writers::new(services.config.clone()),
         login: Login::new(services.config.clone(), services.server_key, services.login),
         config: services.config,
-        limits: Directory::new(),
+        limits,
         dist,
         inbox,
         retain,
         peers: transport.map(Peers::new),
-        session_limits: Arc::default(),
+        session_limits: Arc::new(connection_limits::before_login()),
         decode_limits: DecodeLimits::default(),
         methods: Arc::default(),
         tenants: Tenants::default(),

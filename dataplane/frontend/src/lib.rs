@@ -7,6 +7,7 @@
 //! - `targets`: who receives a message. `route`: hands it to them.
 //! - `retaining`: which retained messages are being stored. `once`: who already has a publish that may come again.
 //! - `outbox`: the messages that wait for one client. `bounds`: how many may wait.
+//! - `connection_limits`: what a connection is allowed when it begins. `totals`, `usage`: what tenants use of their limits.
 //! - `writers`: whether what a device left may still be delivered.
 //! - `local`, `tenants`, `registry`, `counts`: what this node knows of its own connections.
 //! - `answers`: answers questions about clients. `clients`: tells what is known of them; `client_sessions`: ends their
@@ -50,6 +51,7 @@ mod clients;
 mod clock;
 mod cluster;
 mod connection;
+mod connection_limits;
 mod counts;
 mod dice;
 mod durable;
@@ -74,8 +76,10 @@ mod stream;
 mod system_topics;
 mod targets;
 mod tenants;
+mod totals;
 mod turns;
 mod unsent;
+mod usage;
 mod will;
 mod writers;
 
@@ -83,8 +87,9 @@ pub use answers::AnswerError;
 pub use background::Background;
 pub use clock::Seams;
 pub use frontend::{Frontend, Services, TenantLive};
-pub use metrics::{Counter, DropReason, Drops, Gauge, Metrics};
+pub use metrics::{Counter, DropReason, Drops, Gauge, LimitCounts, Metrics};
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::Events;
 pub use tessera_login::{LoginOptions, Peer, PeerDetails};
+pub use usage::{UsageMeter, UsageReports};

@@ -3,15 +3,18 @@
 //! They are only in memory: such a session ends with its connection. Other nodes learn about them from routes in
 //! `dist`: see [`crate::node_routes`].
 
+use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use tessera_dist::FilterMap;
+use tessera_limits::TenantLimits;
 use tessera_mqtt::{
     FilterSpec, Share, SubscriptionId, SubscriptionOptions, TopicFilter, TopicName,
 };
+use tessera_tenancy::LimitCode;
 
 use crate::outbox::{ConnectionId, Outbox};
 
@@ -29,6 +32,8 @@ pub(crate) struct Member {
 #[derive(Debug, Default)]
 pub(crate) struct LocalMembers {
     members: RwLock<FilterMap<Member>>,
+    /// How many members each shared subscription has. Locked after `members`.
+    shares: Mutex<HashMap<Arc<FilterSpec>, u64>>,
     generation: AtomicU64,
 }
 
@@ -43,12 +48,39 @@ impl LocalMembers {
         self.members.read().len()
     }
 
-    /// Adds members with their filters, or replaces their options.
-    pub(crate) fn insert<'a>(&self, members: impl Iterator<Item = (&'a FilterSpec, Member)>) {
+    /// Adds members with their filters, or replaces their options. `refused` gets an entry for each: the limit that has
+    /// no room for it, if any.
+    pub(crate) fn insert<'a>(
+        &self,
+        members: impl Iterator<Item = (&'a FilterSpec, Member)>,
+        limits: &TenantLimits,
+        refused: &mut Vec<Option<LimitCode>>,
+    ) {
+        const LIMITS: [LimitCode; 2] = [
+            LimitCode::TransientSubscriptions,
+            LimitCode::ShareMembersMax,
+        ];
+        let [all_max, share_max] = limits.read(|values, _| LIMITS.map(|code| values.at_most(code)));
         let mut all = self.members.write();
+        let mut shares = self.shares.lock();
         for (filter, member) in members {
             let name = name_of(filter.share.as_ref(), member.outbox.id());
-            all.insert(&filter.filter, &name, member);
+            let share = member.shared.clone();
+            let full = if all.len() as u64 >= all_max {
+                Some(LimitCode::TransientSubscriptions)
+            } else if share.is_some() && shares.get(filter).copied().unwrap_or(0) >= share_max {
+                Some(LimitCode::ShareMembersMax)
+            } else {
+                None
+            };
+            let full = full.filter(|_| all.get(&filter.filter, &name).is_none());
+            refused.push(full);
+            if full.is_none()
+                && all.insert(&filter.filter, &name, member).is_none()
+                && let Some(share) = share
+            {
+                *shares.entry(share).or_default() += 1;
+            }
         }
         self.generation.fetch_add(1, Ordering::AcqRel);
     }
@@ -61,7 +93,13 @@ impl LocalMembers {
     ) {
         let mut all = self.members.write();
         for filter in filters {
-            all.remove(&filter.filter, &name_of(filter.share.as_ref(), connection));
+            let member = all.remove(&filter.filter, &name_of(filter.share.as_ref(), connection));
+            if let Some(share) = member.and_then(|member| member.shared) {
+                let mut shares = self.shares.lock();
+                if let Some(count @ 2..) = shares.remove(&share) {
+                    shares.insert(share, count - 1);
+                }
+            }
         }
         self.generation.fetch_add(1, Ordering::AcqRel);
     }

@@ -1,6 +1,10 @@
 //! What the front end counts for all tenants together.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+use tessera_tenancy::LimitCode;
 
 /// A number that only grows.
 #[derive(Debug, Default)]
@@ -57,6 +61,25 @@ pub struct Metrics {
     pub bytes_received: Counter,
     /// Bytes written to devices.
     pub bytes_sent: Counter,
+    /// How often limits of tenants were exceeded, until usage was last measured.
+    pub limits_exceeded: LimitCounts,
+}
+
+/// A count for each limit.
+#[derive(Debug, Default)]
+pub struct LimitCounts(Mutex<BTreeMap<LimitCode, u64>>);
+
+impl LimitCounts {
+    /// The count of one limit.
+    pub fn get(&self, code: LimitCode) -> u64 {
+        self.0.lock().get(&code).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn add(&self, counts: &BTreeMap<LimitCode, u64>) {
+        for (code, more) in counts {
+            *self.0.lock().entry(*code).or_default() += more;
+        }
+    }
 }
 
 /// Why a message was dropped.

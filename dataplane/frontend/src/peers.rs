@@ -18,7 +18,8 @@ pub(crate) use link::{Link, LinkError, LinkSender};
 pub(crate) use nodes::cluster_nodes;
 pub(crate) use received::{BatchState, ReceivedStreams};
 pub(crate) use wire::{
-    Batch, Clocks, Item, Request, Response, WireMessage, WireOrigin, client_id, subscription_ids,
+    Batch, Clocks, Copies, Item, Request, Response, TenantDemand, WireMessage, WireOrigin,
+    client_id, subscription_ids,
 };
 
 /// How long a call may take before it is made again.

@@ -142,6 +142,18 @@ impl Registry {
         is_own.then(|| outbox.permit().find()).flatten()
     }
 
+    /// How many connections a principal has, counted up to `max`.
+    pub(crate) fn count_of(&self, tenant: TenantId, principal: PrincipalId, max: usize) -> usize {
+        self.find(tenant).map_or(0, |connections| {
+            connections
+                .lock()
+                .all
+                .range(span_of(principal))
+                .take(max)
+                .count()
+        })
+    }
+
     /// The latest connection of a client.
     pub(crate) fn client(&self, tenant: TenantId, client: &ListedClient) -> Option<Arc<Outbox>> {
         let connections = self.find(tenant)?;

@@ -44,6 +44,8 @@ pub(crate) struct Routed {
     pub(crate) durable: Vec<Durable>,
     /// The queue of a receiver is full, and the message waits for room.
     pub(crate) is_held: bool,
+    /// How many stored queues get the message, and 1 more if it is retained.
+    pub(crate) stored_copies: usize,
 }
 
 /// A message and its publisher.

@@ -34,7 +34,7 @@ use crate::writers::Writers;
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) config: Config,
-    pub(crate) limits: Directory,
+    pub(crate) limits: Arc<Directory>,
     pub(crate) dist: Dist,
     pub(crate) inbox: Inbox,
     pub(crate) retain: Retain,
@@ -91,6 +91,7 @@ impl Shared {
     pub(crate) fn begin_link(&self, tenant: TenantId, to: NodeSession) -> Option<Link> {
         let sender = LinkSender {
             peers: self.peers.clone()?,
+            limits: Arc::clone(&self.limits),
             dist: self.dist.clone(),
             clock: self.clock,
             shutdown: self.shutdown.clone(),

@@ -11,8 +11,9 @@ use tessera_inbox::InsertRequest;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::Walks;
-use tessera_tenancy::{SharedSubscriptionStrategy, TenantId};
+use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId};
 
+use crate::connection_limits::ConnectionLimits;
 use crate::counts::{AllCounts, TenantCounts};
 use crate::dice::Dice;
 use crate::durable::DurableError;
@@ -29,6 +30,9 @@ use crate::unsent::Unsent;
 pub(crate) struct Tenant {
     pub(crate) id: TenantId,
     pub(crate) limits: Arc<TenantLimits>,
+    pub(crate) connection_limits: ConnectionLimits,
+    /// For each credential, connections that its limit has let pass and that are not in the registry yet.
+    pub(crate) connecting: Mutex<BTreeMap<PrincipalId, usize>>,
     pub(crate) routes: Arc<TenantRoutes>,
     /// The transient sessions on this node.
     pub(crate) local: LocalMembers,
@@ -156,6 +160,8 @@ impl Tenants {
             id,
             limits,
             routes,
+            connection_limits: ConnectionLimits::default(),
+            connecting: Mutex::default(),
             local: LocalMembers::default(),
             node_routes: tokio::sync::Mutex::default(),
             counts: counts.ensure(id),

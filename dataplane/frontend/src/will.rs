@@ -144,7 +144,7 @@ async fn deliver(shared: &Arc<Shared>, will: &DueWill) -> Result<(), DurableErro
     }
     match outcome {
         // The tenant has too many retained messages. Nobody can be told, so the will is dropped.
-        Err(DurableError::RetainedFull) => Ok(()),
+        Err(DurableError::RetainedFull(_)) => Ok(()),
         other => other,
     }
 }

@@ -61,6 +61,8 @@ pub(crate) enum AttachOutcome {
     /// There is no session, and the command did not ask to make one.
     Absent,
     OtherPrincipal,
+    TooManyConnections,
+    TooManySessions,
     /// Another attach won the race; these are its numbers. If the connection is still open, send
     /// the command again with them.
     Changed(Attachment),
@@ -220,6 +222,8 @@ impl AttachOutcome {
             } => out.u8(0).varint(incarnation).varint(epoch).flag(resumed),
             Self::Absent => out.u8(1),
             Self::OtherPrincipal => out.u8(3),
+            Self::TooManyConnections => out.u8(6),
+            Self::TooManySessions => out.u8(7),
             Self::Changed(latest) => latest.write(out.u8(5)),
             Self::Elsewhere {
                 owner,
@@ -240,6 +244,8 @@ impl AttachOutcome {
             },
             1 => Self::Absent,
             3 => Self::OtherPrincipal,
+            6 => Self::TooManyConnections,
+            7 => Self::TooManySessions,
             5 => Self::Changed(Attachment::read(reader)?),
             4 => Self::Elsewhere {
                 owner: NodeSession {
@@ -278,6 +284,8 @@ impl Intent {
             Self::New => 0,
             Self::Known => 1,
             Self::Full => 2,
+            Self::TenantFull => 3,
+            Self::ShareFull => 4,
         }
     }
 
@@ -286,6 +294,8 @@ impl Intent {
             0 => Self::New,
             1 => Self::Known,
             2 => Self::Full,
+            3 => Self::TenantFull,
+            4 => Self::ShareFull,
             _ => return None,
         })
     }
@@ -329,6 +339,7 @@ const fn bound_byte(bound: QueueBound) -> u8 {
     match bound {
         QueueBound::Messages => 0,
         QueueBound::Bytes => 1,
+        QueueBound::TenantBytes => 2,
     }
 }
 
@@ -336,6 +347,7 @@ fn read_bound(reader: &mut Reader<'_>) -> Option<QueueBound> {
     Some(match reader.u8()? {
         0 => QueueBound::Messages,
         1 => QueueBound::Bytes,
+        2 => QueueBound::TenantBytes,
         _ => return None,
     })
 }

@@ -255,6 +255,10 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, Ro
             end,
         } => will::end_will(change, client, *number, *end),
         Command::ForgetWill { client, number } => will::forget(change, client, *number),
+        Command::Bounded(bounded) => {
+            change.bounds = bounded.0;
+            dispatch(change, &bounded.1)
+        }
         // Handled above.
         Command::Erase => Ok(Answer::Malformed),
     }

@@ -23,6 +23,7 @@ use crate::keys::shared_queue_name;
 use crate::queue::QueueBounds;
 use crate::rows::Mark;
 use crate::session::{SessionRef, WillEnd};
+use crate::tenant_bounds::TenantBounds;
 
 use fields::{
     read_inserts, read_will_end, write_detach, write_end_will, write_inserts, write_set_offline,
@@ -120,6 +121,8 @@ pub(crate) enum Command<'a> {
     /// Removes some rows of a deleted tenant. From the first such command on, other commands of the
     /// tenant are refused.
     Erase,
+    /// Another command, with the limits of its tenant.
+    Bounded(Box<(TenantBounds, Self)>),
 }
 
 /// The will of a CONNECT packet.
@@ -238,6 +241,7 @@ mod kind {
     pub(super) const REMOVE_ENDED: u8 = 30;
     pub(super) const ERASE: u8 = 32;
     pub(super) const INSERT_ALL: u8 = 33;
+    pub(super) const BOUNDED: u8 = 34;
 }
 
 impl<'a> Command<'a> {
@@ -271,6 +275,7 @@ impl<'a> Command<'a> {
             | Self::Erase => DiskUse::Frees,
             Self::Attach(_) | Self::StoreSession(_) | Self::Publishing { .. } => DiskUse::Serves,
             Self::Subscribe { .. } | Self::Insert(_) | Self::InsertAll(_) => DiskUse::Stores,
+            Self::Bounded(bounded) => bounded.1.disk_use(),
         }
     }
 
@@ -280,8 +285,13 @@ impl<'a> Command<'a> {
         if reader.u8()? != FORM {
             return None;
         }
-        let kind = reader.u8()?;
-        let command = read_fields(kind, &mut reader)?;
+        let command = match reader.u8()? {
+            kind::BOUNDED => {
+                let bounds = TenantBounds::read(&mut reader)?;
+                Self::Bounded(Box::new((bounds, read_fields(reader.u8()?, &mut reader)?)))
+            }
+            kind => read_fields(kind, &mut reader)?,
+        };
         reader.end(command)
     }
 
@@ -358,6 +368,10 @@ impl<'a> Command<'a> {
             }
             Self::Erase => {
                 out.u8(kind::ERASE);
+            }
+            Self::Bounded(bounded) => {
+                bounded.0.write(out.u8(kind::BOUNDED));
+                bounded.1.write(out);
             }
         }
     }

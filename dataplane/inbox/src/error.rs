@@ -12,6 +12,12 @@ pub enum AttachError {
     /// The client identifier belongs to another principal of the tenant.
     #[error("the client identifier belongs to another principal")]
     OtherPrincipal,
+    /// The tenant has as many connections as it may have.
+    #[error("the tenant has too many connections")]
+    TooManyConnections,
+    /// The tenant has as many stored sessions as it may have.
+    #[error("the tenant has too many sessions")]
+    TooManySessions,
     /// Too many connections want this client identifier at the same time.
     #[error("{waiting} connections wait for this client identifier")]
     Contended {

@@ -111,6 +111,7 @@ mod scan;
 mod service;
 mod session;
 mod shared_members;
+mod tenant_bounds;
 mod will;
 
 pub use bounds::SUBSCRIPTIONS_MAX;
@@ -128,5 +129,6 @@ pub use session::{
     SubscriptionState, TenantFigures, WillEnd,
 };
 pub use shared_members::SharedMembership;
+pub use tenant_bounds::TenantBounds;
 pub use tessera_rows::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
 pub use will::{DueWill, WillNumber};

@@ -88,6 +88,7 @@ pub(crate) fn figures(rows: &dyn Rows, tenant: TenantId) -> Result<TenantFigures
     };
     let row = decoded(TenantRow::decode(&value), "tenant")?;
     Ok(TenantFigures {
+        connections: row.registrations,
         sessions: row.sessions,
         subscriptions: row.subscriptions,
         queue_messages: row.queue_messages,

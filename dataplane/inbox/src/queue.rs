@@ -127,6 +127,8 @@ pub enum QueueBound {
     Messages,
     /// [`QueueBounds::bytes_max`].
     Bytes,
+    /// [`TenantBounds::queue_bytes`](crate::TenantBounds::queue_bytes).
+    TenantBytes,
 }
 
 /// What happened to the message for one target.

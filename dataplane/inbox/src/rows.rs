@@ -26,6 +26,8 @@ pub(crate) struct TenantRow {
     pub(crate) block_chunk: u32,
     /// The tenant was deleted. Its rows are being removed in steps.
     pub(crate) is_erased: bool,
+    /// Clients that are registered with a node.
+    pub(crate) registrations: u64,
 }
 
 impl TenantRow {
@@ -37,8 +39,11 @@ impl TenantRow {
         row.varint(self.queue_messages).varint(self.queue_bytes);
         row.varint(self.last_incarnation).varint(self.block_index);
         row.varint(u64::from(self.block_chunk));
-        if self.is_erased {
-            row.flag(true);
+        if self.is_erased || self.registrations > 0 {
+            row.flag(self.is_erased);
+        }
+        if self.registrations > 0 {
+            row.varint(self.registrations);
         }
         row.finish()
     }
@@ -56,6 +61,10 @@ impl TenantRow {
             is_erased: match row.rest() {
                 [] => false,
                 _ => row.flag()?,
+            },
+            registrations: match row.rest() {
+                [] => 0,
+                _ => row.varint()?,
             },
         };
         row.end(decoded)

@@ -14,8 +14,8 @@ mod wills;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
@@ -36,6 +36,7 @@ use crate::registration::{Nodes, Registration};
 use crate::registry::{Registry, SessionKey};
 use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
 use crate::shared_members::SharedMembers;
+use crate::tenant_bounds::TenantBounds;
 
 use expire::Round;
 
@@ -58,6 +59,7 @@ pub struct Inbox {
 
 struct Inner {
     store: Store<Machine>,
+    bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
     registry: Arc<Registry>,
     /// Members of shared subscriptions that are connected here.
     shared_members: Arc<SharedMembers>,
@@ -109,6 +111,7 @@ impl Inbox {
         memory.full_scan_due.store(true, Ordering::Release);
         let inner = Inner {
             store,
+            bounds_of: OnceLock::new(),
             registry: memory.registry,
             shared_members: memory.shared_members,
             client_locks: ClientLocks::default(),
@@ -126,6 +129,16 @@ impl Inbox {
         Self {
             inner: Arc::new(inner),
         }
+    }
+
+    /// Says where the limits of tenants are found. Until then they have none. The first call counts.
+    pub fn limit_by(&self, bounds_of: impl Fn(TenantId) -> TenantBounds + Send + Sync + 'static) {
+        self.inner.bounds_of.get_or_init(|| Box::new(bounds_of));
+    }
+
+    /// Whether this node does the background work for a tenant.
+    pub fn leads_tenant(&self, tenant: TenantId) -> bool {
+        self.leads(&self.shard(tenant))
     }
 
     /// The state of this node's replicas, in key order.
@@ -204,6 +217,15 @@ impl Inbox {
     /// All keys of a tenant are in one shard: shards are split between tenants.
     fn shard(&self, tenant: TenantId) -> Shard<Machine> {
         self.inner.store.shard_for(tenant, &[])
+    }
+
+    /// The command with the limits of its tenant, if that has any.
+    fn bounded<'a>(&self, tenant: TenantId, command: Command<'a>) -> Command<'a> {
+        let bounds = self.inner.bounds_of.get().map(|of| of(tenant));
+        match bounds.filter(|bounds| *bounds != TenantBounds::default()) {
+            Some(bounds) => Command::Bounded(Box::new((bounds, command))),
+            None => command,
+        }
     }
 
     /// Commits one command of a tenant. If the answer cannot be read, it counts as `Malformed`.

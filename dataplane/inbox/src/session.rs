@@ -241,6 +241,10 @@ pub enum Intent {
     Known,
     /// Not recorded: the session has the maximum number of subscriptions.
     Full,
+    /// Not recorded: the tenant has as many subscriptions as it may have.
+    TenantFull,
+    /// Not recorded: the shared subscription has as many members as it may have.
+    ShareFull,
 }
 
 /// A subscription of a persistent session.
@@ -277,6 +281,8 @@ pub enum SubscriptionState {
 /// What one tenant has in this store, after the last applied command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct TenantFigures {
+    /// Clients that are connected to any node. 0 if this node is alone.
+    pub connections: u64,
     /// Stored sessions, online or not.
     pub sessions: u64,
     /// Subscriptions of these sessions.

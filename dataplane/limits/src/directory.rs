@@ -74,8 +74,7 @@ impl Directory {
         tenants.sweep();
     }
 
-    /// Grants every tenant this part of its limits, rounded up: the others are granted by the other nodes. Nobody is
-    /// cut off.
+    /// Says how many nodes share the rates of each tenant. Each may always spend an equal part.
     pub fn share(&self, nodes: NonZeroU32) {
         let mut tenants = self.tenants.write();
         tenants.nodes = nodes.get();

@@ -1,9 +1,10 @@
-//! What each tenant may do now: connections counted exactly, publishes metered, both changed live.
+//! What each tenant may do now: connections counted exactly, rates metered, both changed live.
 //!
 //! # Contents
 //! - [`Directory`]: the tenants of this process, set and removed as the configuration changes.
 //! - [`TenantLimits`]: one tenant's limits. Connections hold it and ask it.
 //! - [`ConnectionPermit`]: one counted connection, given back when it is dropped. [`PermitRef`] finds it.
+//! - [`TenantRate`]: the rates of a tenant; [`Demand`]: how nodes share them; [`ClientRates`]: those of one connection.
 //! - [`Refusal`]: which limit, how much, on which plan, until when. Nothing is refused without one.
 //!
 //! # Invariants
@@ -18,14 +19,14 @@
 //!
 //! # Cost
 //! A check of publishes is two atomic loads and one exchange, without a lock; a connection takes a
-//! lock of its tenant's; a look-up in the directory is one hash under a shared lock. A tenant takes
-//! some 300 bytes, a permit 40. A refusal copies the plan's name.
+//! lock of its tenant's; a look-up in the directory is one hash under a shared lock. A tenant gets
+//! its meters when it is first used. A refusal copies the plan's name.
 //!
 //! # Decisions
 //! - **What was used stays when the rate changes.** governor fixes a rate at construction. A new limiter would
 //!   have to take over what the old one had counted, while checks still run. So only the rate is replaced. What
 //!   was used is kept beside it, as the moment at which a whole burst is available again: in time rather than in
-//!   messages, so that it means the same under every rate.
+//!   messages, so that it means the same under every rate. Only debts for work that was done already are forgotten.
 //! - **A permit is a slot that can be shared.** Taking over a live session must always pass, also
 //!   at the limit. With [`ConnectionPermit::take_over`] the new connection shares the slot of the old one, so
 //!   that the two count as one until the old one is closed.
@@ -36,11 +37,16 @@ mod connections;
 mod directory;
 mod permit;
 mod rate;
+mod reconnects;
 mod refusal;
+mod shares;
 mod tenant;
+mod terms;
 
 pub use directory::Directory;
 pub use permit::{ConnectionPermit, PermitRef};
 pub use rate::BURST_SECONDS;
 pub use refusal::{Refusal, RefusalCause};
-pub use tenant::{TenantLimits, TenantStanding};
+pub use shares::{Demand, PerRate, SHARE_EVERY, TenantRate, per_second};
+pub use tenant::{ClientRates, Delay, TenantLimits};
+pub use terms::TenantStanding;

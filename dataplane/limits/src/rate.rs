@@ -26,33 +26,15 @@ pub const BURST_SECONDS: u32 = 2;
 /// fastest rate), and the clocks of two threads differ by less than the rest.
 const DEBT_MAX: Duration = Duration::from_secs(4);
 
-/// What a tenant may spend per second.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Rate {
-    /// Everything passes and nothing is charged.
-    Unlimited,
-    /// Nothing passes.
-    Closed,
-    /// So much passes.
-    Metered(Quota),
-}
+const BURST: Duration = Duration::from_secs(BURST_SECONDS as u64);
 
-impl Rate {
-    /// The rate of a limit's value.
-    pub(crate) fn new(per_second: Option<u64>) -> Self {
-        let Some(per_second) = per_second else {
-            return Self::Unlimited;
-        };
-        let cells = u32::try_from(per_second).unwrap_or(u32::MAX);
-        let Some(burst) = NonZeroU32::new(cells.saturating_mul(BURST_SECONDS)) else {
-            return Self::Closed;
-        };
-        // Rounded up, so that a rate which does not divide a second is never exceeded.
-        let interval = Duration::from_nanos(1_000_000_000_u64.div_ceil(u64::from(cells)));
-        Quota::with_period(interval).map_or(Self::Closed, |quota| {
-            Self::Metered(quota.allow_burst(burst))
-        })
-    }
+/// The rate of a limit's value. `None`: nothing passes.
+pub(crate) fn quota(per_second: u64) -> Option<Quota> {
+    let cells = u32::try_from(per_second).unwrap_or(u32::MAX);
+    let burst = NonZeroU32::new(cells.saturating_mul(BURST_SECONDS))?;
+    // Rounded up, so that a rate which does not divide a second is never exceeded.
+    let interval = Duration::from_nanos(1_000_000_000_u64.div_ceil(u64::from(cells)));
+    Some(Quota::with_period(interval)?.allow_burst(burst))
 }
 
 /// What was spent: the moment at which the burst is whole again.
@@ -107,9 +89,44 @@ impl Meter {
         Ok(more.map_or(NonZeroU32::MIN, |more| more.saturating_add(1)))
     }
 
+    /// Charges work that is done already. The debt may grow beyond the burst: see [`wait`](Self::wait).
+    pub(crate) fn pay(&self, amount: u64, per_second: u64, now: Instant) {
+        let (now, cost) = (self.since_epoch(now), cost(amount, per_second));
+        let add = |whole_at: u64| Some(whole_at.max(now).saturating_add(cost));
+        let _always = self
+            .whole_at
+            .fetch_update(Ordering::AcqRel, Ordering::Acquire, add);
+    }
+
+    /// How long it takes until one more unit fits into the burst. `None`: it fits now.
+    pub(crate) fn wait(&self, per_second: u64, now: Instant) -> Option<Duration> {
+        let debt = self
+            .debt(now)
+            .saturating_add(Duration::from_nanos(cost(1, per_second)));
+        debt.checked_sub(BURST).filter(|wait| !wait.is_zero())
+    }
+
+    /// Whether more than half of the burst is used.
+    pub(crate) fn is_low(&self, now: Instant) -> bool {
+        self.debt(now) > BURST / 2
+    }
+
+    /// Forgets the debt.
+    pub(crate) fn clear(&self) {
+        self.whole_at.store(0, Ordering::Release);
+    }
+
+    fn debt(&self, now: Instant) -> Duration {
+        let whole_at = self.whole_at.load(Ordering::Acquire);
+        Duration::from_nanos(whole_at.saturating_sub(self.since_epoch(now)))
+    }
+
+    fn since_epoch(&self, now: Instant) -> u64 {
+        nanos(now.saturating_duration_since(*self.epoch.get_or_init(|| now)))
+    }
+
     fn debt_at(&self, quota: Quota, now: Instant) -> Debt<'_> {
-        let epoch = *self.epoch.get_or_init(|| now);
-        let now = nanos(now.saturating_duration_since(epoch));
+        let now = self.since_epoch(now);
         let debt = Debt {
             whole_at: &self.whole_at,
             now,
@@ -190,4 +207,12 @@ fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos())
         .unwrap_or(u64::MAX)
         .min(u64::MAX / 2)
+}
+
+/// The nanoseconds that an amount takes at a rate.
+fn cost(amount: u64, per_second: u64) -> u64 {
+    let nanos = (u128::from(amount) * 1_000_000_000).checked_div(per_second.into());
+    nanos
+        .and_then(|nanos| nanos.try_into().ok())
+        .unwrap_or(u64::MAX)
 }

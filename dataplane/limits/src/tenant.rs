@@ -1,30 +1,22 @@
 //! One tenant's limits.
 
+mod rates;
+
 use std::num::NonZeroU32;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use tessera_tenancy::{
     LIMIT_COUNT, LimitCode, LimitValues, PlanSlug, TenantId, TenantRecord, TenantSettings,
-    TenantStatus,
 };
 
+use self::rates::Rates;
 use crate::connections::Connections;
-use crate::rate::{Meter, Rate};
 use crate::refusal::{Refusal, RefusalCause};
+use crate::terms::{TenantStanding, Terms};
 
-/// Whether a tenant may do anything at all.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TenantStanding {
-    /// Serves devices, within its limits.
-    Active,
-    /// Serves none until it is resumed.
-    Suspended,
-    /// Does not exist any more. Only connections from before still see it.
-    Removed,
-}
+pub use rates::{ClientRates, Delay};
 
 /// What one tenant may do in this process. Shared by all of its connections.
 #[derive(Debug)]
@@ -32,29 +24,11 @@ pub struct TenantLimits {
     tenant: TenantId,
     terms: ArcSwap<Terms>,
     connections: Connections,
-    publishes: Meter,
-    refusals: Refusals,
-}
-
-/// All that a change replaces.
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct Terms {
-    generation: u64,
-    standing: TenantStanding,
-    plan: PlanSlug,
-    limits: LimitValues,
-    settings: TenantSettings,
-    publishes: Rate,
-    /// Each node of a cluster grants its part of what is limited here.
-    nodes: NonZeroU32,
-}
-
-/// What was refused since the tenant was first set.
-#[derive(Debug, Default)]
-struct Refusals {
-    /// By limit, in the order of the registry.
-    limits: [AtomicU64; LIMIT_COUNT],
-    standing: AtomicU64,
+    /// Without memory until the tenant is used: a node knows many that are not.
+    rates: OnceLock<Box<Rates>>,
+    /// How often each limit was exceeded, in the order of the registry. Without memory until one is.
+    exceeded: OnceLock<Box<[AtomicU64; LIMIT_COUNT]>>,
+    refused_by_standing: AtomicU64,
 }
 
 impl TenantLimits {
@@ -63,8 +37,9 @@ impl TenantLimits {
             tenant,
             terms: ArcSwap::from_pointee(Terms::of(1, record, nodes)),
             connections: Connections::default(),
-            publishes: Meter::default(),
-            refusals: Refusals::default(),
+            rates: OnceLock::new(),
+            exceeded: OnceLock::new(),
+            refused_by_standing: AtomicU64::new(0),
         }
     }
 
@@ -74,35 +49,32 @@ impl TenantLimits {
         // former ones.
         let granted = self.connections.grant(|used| {
             let terms = self.terms.load();
-            let value = terms.allowed(LimitCode::Connections)?;
-            match value {
-                Some(value) if used >= part(value, terms.nodes) => {
-                    Err(terms.reached(LimitCode::Connections, None))
-                }
+            terms.check_standing(LimitCode::Connections)?;
+            match terms.limits.get(LimitCode::Connections) {
+                Some(value) if used >= value => Err(terms.reached(LimitCode::Connections, None)),
                 Some(_) | None => Ok(()),
             }
         });
         granted.map_err(|refusal| self.count(refusal))
     }
 
-    /// Charges `n` PUBLISH packets that came at `now`: all of them, or none.
-    ///
-    /// More than a burst at once never passes: `retry_after` is then `None`, and the caller takes
-    /// what it needs in parts, with [`take_publishes`](Self::take_publishes).
-    pub fn publishes(&self, n: u32, now: Instant) -> Result<(), Refusal> {
-        let Some(n) = NonZeroU32::new(n) else {
-            return Ok(());
-        };
-        self.charge(|meter, quota| meter.take(quota, n, now), Ok(()))
+    /// The refusal for a limit that the caller enforces. It is counted.
+    pub fn refuse(&self, code: LimitCode) -> Refusal {
+        self.count(self.terms.load().reached(code, None))
     }
 
-    /// Charges up to `at_most` PUBLISH packets and says how many: a block of credits for what one
-    /// read brought. Credits that are not used are lost.
-    pub fn take_publishes(&self, at_most: NonZeroU32, now: Instant) -> Result<NonZeroU32, Refusal> {
-        self.charge(
-            |meter, quota| meter.take_up_to(quota, at_most, now),
-            Ok(at_most),
-        )
+    /// Counts that a limit was exceeded, if it is observed and `usage` is above it. Only then is `usage` called.
+    pub fn observe(&self, code: LimitCode, usage: impl FnOnce() -> u64) {
+        let observed = self.read(|values, _| values.observed(code));
+        if observed.is_some_and(|value| usage() > value) {
+            self.count_exceeded(code);
+        }
+    }
+
+    /// Reads several values, all from the same change.
+    pub fn read<T>(&self, read: impl FnOnce(&LimitValues, &TenantSettings) -> T) -> T {
+        let terms = self.terms.load();
+        read(&terms.limits, &terms.settings)
     }
 
     /// Whose limits these are.
@@ -140,14 +112,17 @@ impl TenantLimits {
         self.connections.used()
     }
 
-    /// How often a limit was reached since the tenant was first set.
+    /// How often something was refused or had to wait for a limit since the tenant was first set; for an observed one,
+    /// how often it would have.
     pub fn refusals(&self, code: LimitCode) -> u64 {
-        self.refusals.of(code).load(Ordering::Relaxed)
+        self.exceeded
+            .get()
+            .map_or(0, |counts| counts[code.index()].load(Ordering::Relaxed))
     }
 
     /// How often something was refused because the tenant was suspended or removed.
     pub fn refusals_by_standing(&self) -> u64 {
-        self.refusals.standing.load(Ordering::Relaxed)
+        self.refused_by_standing.load(Ordering::Relaxed)
     }
 
     /// Changes what the tenant may do. What is counted stays. The directory makes one call after another.
@@ -164,7 +139,6 @@ impl TenantLimits {
         let former = self.terms.load_full();
         if former.nodes != nodes {
             self.replace(Terms {
-                publishes: publish_rate(&former.limits, nodes),
                 nodes,
                 ..(*former).clone()
             });
@@ -177,16 +151,14 @@ impl TenantLimits {
         self.replace(Terms {
             standing: TenantStanding::Removed,
             limits: LimitValues::CLOSED,
-            publishes: Rate::Closed,
+
             ..(*former).clone()
         });
     }
 
     pub(crate) fn take_over(&self) -> Result<(), Refusal> {
-        let allowed = self.terms.load().allowed(LimitCode::Connections);
-        allowed
-            .map(|_value| ())
-            .map_err(|refusal| self.count(refusal))
+        let allowed = self.terms.load().check_standing(LimitCode::Connections);
+        allowed.map_err(|refusal| self.count(refusal))
     }
 
     pub(crate) const fn counted(&self) -> &Connections {
@@ -195,102 +167,29 @@ impl TenantLimits {
 
     fn replace(&self, mut terms: Terms) {
         terms.generation += 1;
+        let (former, terms) = (self.terms.load_full(), Arc::new(terms));
         self.connections
-            .exclusively(|| self.terms.store(Arc::new(terms)));
-    }
-
-    fn charge<T>(
-        &self,
-        take: impl FnOnce(&Meter, governor::Quota) -> Result<T, crate::rate::Exhausted>,
-        unmetered: Result<T, Refusal>,
-    ) -> Result<T, Refusal> {
-        const LIMIT: LimitCode = LimitCode::PublishesPerSecond;
-        let terms = self.terms.load();
-        terms
-            .allowed(LIMIT)
-            .and_then(|_value| match terms.publishes {
-                Rate::Unlimited => unmetered,
-                Rate::Closed => Err(terms.reached(LIMIT, None)),
-                Rate::Metered(quota) => take(&self.publishes, quota)
-                    .map_err(|exhausted| terms.reached(LIMIT, exhausted.retry_after)),
-            })
-            .map_err(|refusal| self.count(refusal))
+            .exclusively(|| self.terms.store(Arc::clone(&terms)));
+        if let Some(rates) = self.rates.get() {
+            rates.change(&former, &terms);
+        }
     }
 
     #[cold]
     fn count(&self, refusal: Refusal) -> Refusal {
-        let counter = match refusal.cause {
-            RefusalCause::LimitReached => self.refusals.of(refusal.limit),
-            RefusalCause::TenantSuspended | RefusalCause::TenantRemoved => &self.refusals.standing,
-        };
-        counter.fetch_add(1, Ordering::Relaxed);
+        match refusal.cause {
+            RefusalCause::LimitReached => self.count_exceeded(refusal.limit),
+            RefusalCause::TenantSuspended | RefusalCause::TenantRemoved => {
+                self.refused_by_standing.fetch_add(1, Ordering::Relaxed);
+            }
+        }
         refusal
     }
-}
 
-impl Terms {
-    fn of(generation: u64, record: &TenantRecord, nodes: NonZeroU32) -> Self {
-        Self {
-            generation,
-            standing: match record.status {
-                TenantStatus::Active => TenantStanding::Active,
-                TenantStatus::Suspended => TenantStanding::Suspended,
-            },
-            plan: record.plan.clone(),
-            limits: record.limits.clone(),
-            settings: record.settings.effective(),
-            publishes: publish_rate(&record.limits, nodes),
-            nodes,
-        }
-    }
-
-    /// The value of a limit, if the tenant stands at all.
-    fn allowed(&self, limit: LimitCode) -> Result<Option<u64>, Refusal> {
-        match self.standing {
-            TenantStanding::Active => Ok(self.limits.get(limit)),
-            TenantStanding::Suspended => {
-                Err(self.refusal(limit, 0, RefusalCause::TenantSuspended, None))
-            }
-            TenantStanding::Removed => {
-                Err(self.refusal(limit, 0, RefusalCause::TenantRemoved, None))
-            }
-        }
-    }
-
-    fn reached(&self, limit: LimitCode, retry_after: Option<Duration>) -> Refusal {
-        let value = self.limits.get(limit).unwrap_or(u64::MAX);
-        self.refusal(limit, value, RefusalCause::LimitReached, retry_after)
-    }
-
-    fn refusal(
-        &self,
-        limit: LimitCode,
-        value: u64,
-        cause: RefusalCause,
-        retry_after: Option<Duration>,
-    ) -> Refusal {
-        Refusal {
-            limit,
-            value,
-            plan: self.plan.clone(),
-            cause,
-            retry_after,
-        }
-    }
-}
-
-/// What one of so many nodes grants of a limit.
-fn part(limit: u64, nodes: NonZeroU32) -> u64 {
-    limit.div_ceil(nodes.get().into())
-}
-
-fn publish_rate(limits: &LimitValues, nodes: NonZeroU32) -> Rate {
-    let limit = limits.get(LimitCode::PublishesPerSecond);
-    Rate::new(limit.map(|limit| part(limit, nodes)))
-}
-
-impl Refusals {
-    const fn of(&self, code: LimitCode) -> &AtomicU64 {
-        &self.limits[code.index()]
+    fn count_exceeded(&self, code: LimitCode) {
+        let counts = self
+            .exceeded
+            .get_or_init(|| Box::new([const { AtomicU64::new(0) }; _]));
+        counts[code.index()].fetch_add(1, Ordering::Relaxed);
     }
 }

@@ -43,6 +43,7 @@ mod run;
 mod serve;
 mod tenant_settings;
 mod unused_data;
+mod usage;
 
 pub use cluster::{ClusterError, ClusterOptions, JoinOptions};
 pub use control_plane::ControlPlaneError;

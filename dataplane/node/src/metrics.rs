@@ -11,6 +11,7 @@ use tessera_frontend::{DropReason, Metrics};
 use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
 use tessera_shard::DiskState;
+use tessera_tenancy::LIMITS;
 use tokio::sync::watch;
 
 /// The sources of the figures on `/metrics`.
@@ -41,6 +42,7 @@ impl NodeMetrics {
             add(&page, counter)?;
         }
         add(&page, self.dropped()?)?;
+        add(&page, self.limits_exceeded()?)?;
         add(&page, self.tls_failures()?)?;
         let mut text = Vec::new();
         TextEncoder::new().encode(&page.gather(), &mut text)?;
@@ -142,6 +144,19 @@ impl NodeMetrics {
             dropped.with_label_values(&[reason.name()]).inc_by(value);
         }
         Ok(dropped)
+    }
+
+    fn limits_exceeded(&self) -> Result<IntCounterVec, prometheus::Error> {
+        let exceeded = Opts::new(
+            "tessera_limits_exceeded_total",
+            "times that a limit of a tenant refused or delayed something, or would have",
+        );
+        let exceeded = IntCounterVec::new(exceeded, &["limit"])?;
+        for row in LIMITS.iter().filter(|row| row.kind.is_counted()) {
+            let value = self.frontend.limits_exceeded.get(row.code);
+            exceeded.with_label_values(&[row.name]).inc_by(value);
+        }
+        Ok(exceeded)
     }
 
     fn tls_failures(&self) -> Result<IntCounterVec, prometheus::Error> {

@@ -37,6 +37,7 @@ use crate::reports::{ReportSender, Reporter};
 use crate::serve;
 use crate::tenant_settings;
 use crate::unused_data::UnusedData;
+use crate::usage;
 
 /// The tasks of a node, and what ends them.
 #[derive(Debug, Clone, Default)]
@@ -190,6 +191,7 @@ impl Node {
         let questions = self.questions(options, control_plane, &frontend)?;
         tasks.spawn(questions.run(tasks.stop.clone()));
         self.start_clean_up(&frontend, &reporter, &tasks);
+        tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
         let clock = self.clock.shared();
         tasks.spawn(collectors.report_refused(reporter, clock, tasks.stop.clone()));
         tasks.spawn(Arc::clone(&self.clock).keep(tasks.stop.clone()));

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_mqtt::Qos;
+use tessera_mqtt::{Message, Qos};
 
 /// How many QoS 2 packet identifiers of a client may wait for PUBREL, over all its connections. A
 /// stored session keeps as many. They do not stop the server from reading, because otherwise PUBREL
@@ -38,6 +38,10 @@ pub struct ServerLimits {
     pub session_expiry_max_seconds: u32,
     /// Longest client identifier in bytes.
     pub client_id_bytes_max: usize,
+    /// Largest will in bytes.
+    pub will_bytes_max: usize,
+    /// The longest Message Expiry Interval. A message without one gets it too.
+    pub message_expiry_max_seconds: Option<u32>,
     /// How many levels a topic name may have.
     pub topic_levels_max: usize,
     /// Longest topic name in bytes.
@@ -56,6 +60,14 @@ pub struct ServerLimits {
     pub connect_timeout: Duration,
 }
 
+impl ServerLimits {
+    pub(crate) fn shorten_expiry(&self, message: &mut Message) {
+        if let Some(max) = self.message_expiry_max_seconds {
+            message.expiry_seconds = Some(message.expiry_seconds.unwrap_or(max).min(max));
+        }
+    }
+}
+
 impl Default for ServerLimits {
     fn default() -> Self {
         Self {
@@ -66,6 +78,8 @@ impl Default for ServerLimits {
             keep_alive_max_seconds: None,
             session_expiry_max_seconds: 24 * 60 * 60,
             client_id_bytes_max: 256,
+            will_bytes_max: usize::MAX,
+            message_expiry_max_seconds: None,
             topic_levels_max: 32,
             topic_bytes_max: 1024,
             filters_per_packet_max: 1_024,

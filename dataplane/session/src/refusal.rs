@@ -1,6 +1,7 @@
 //! Why and how a connection ends, and the texts that explain a refusal.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 
 use tessera_mqtt::{Answer, DecodeError, ReasonCode, UserProperties};
 
@@ -13,6 +14,8 @@ pub struct Violation {
     pub reason: ReasonCode,
     /// The reason as text. Names the limit, if there is one.
     pub text: Cow<'static, str>,
+    /// The name and the value of that limit. Boxed, because the result of each packet has room for it.
+    limit: Option<Box<(&'static str, String)>>,
 }
 
 impl Violation {
@@ -21,6 +24,30 @@ impl Violation {
         Self {
             reason,
             text: text.into(),
+            limit: None,
+        }
+    }
+
+    /// The same, caused by the limit or setting with this name and value.
+    #[must_use]
+    pub fn of_limit(self, name: &'static str, value: impl Display) -> Self {
+        Self {
+            limit: Some(Box::new((name, value.to_string()))),
+            ..self
+        }
+    }
+
+    /// What a version 5 client is told besides the reason code.
+    pub fn detail(&self) -> Detail {
+        let pairs = self
+            .limit
+            .as_deref()
+            .map(|(name, value)| [("limit", *name), ("value", value.as_str())]);
+        Detail {
+            text: Some(self.text.clone()),
+            // Names and values of the server are always valid MQTT strings.
+            user_properties: UserProperties::from_pairs(pairs.into_iter().flatten())
+                .unwrap_or_default(),
         }
     }
 
@@ -28,6 +55,7 @@ impl Violation {
         Self {
             reason,
             text: Cow::Borrowed(text),
+            limit: None,
         }
     }
 
@@ -87,15 +115,24 @@ impl Refusal {
 
 impl From<&Violation> for Refusal {
     fn from(violation: &Violation) -> Self {
-        Self::new(violation.reason, violation.text.clone())
+        Self {
+            detail: violation.detail(),
+            ..Self::new(violation.reason, "")
+        }
     }
 }
 
 impl From<&DecodeError> for Refusal {
     fn from(error: &DecodeError) -> Self {
+        let mut violation = Violation::new(error.reason, error.to_string());
+        if let (ReasonCode::PacketTooLarge, Answer::Disconnect, Some(bound)) =
+            (error.reason, error.answer, error.bound)
+        {
+            violation = violation.of_limit("packet_bytes_max", bound);
+        }
         Self {
             answer: Some(error.answer),
-            ..Self::new(error.reason, error.to_string())
+            ..Self::from(&violation)
         }
     }
 }

@@ -343,7 +343,9 @@ mod tests {
                 slug: "acme".parse().unwrap(),
                 status: TenantStatus::Active,
                 plan: "free".parse().unwrap(),
-                limits: LimitValues::from_defaults(|d| d.free),
+                limits: LimitValues::UNSET
+                    .with(LimitCode::Connections, Some(100))
+                    .with(LimitCode::PublishesPerSecond, Some(100)),
                 settings: SettingValues::default(),
             }),
         };
@@ -548,6 +550,7 @@ mod tests {
         let settings = TenantSettings {
             shared_subscription_strategy: SharedSubscriptionStrategy::Sticky,
             queue_overflow: QueueOverflow::RefusePublisher,
+            ..TenantSettings::default()
         };
         let body = ChangeBody::Tenant(TenantRecord {
             settings: settings.into(),

@@ -61,8 +61,11 @@ pub use question::{
 };
 pub use registry::choices::*;
 pub use registry::{
-    LIMIT_COUNT, LIMITS, LimitCode, LimitRow, PlanDefaults, SETTINGS, SettingRow, TenantSettings,
+    LIMIT_COUNT, LIMITS, LimitCode, LimitKind, LimitRow, PlanDefaults, SETTINGS, SettingRow,
+    TenantSettings,
 };
-pub use report::{NumberedReport, Report, ReportBatch, ReportedRefusal, UnknownTenant};
+pub use report::{
+    LimitUsage, NumberedReport, Report, ReportBatch, ReportedRefusal, TenantUsage, UnknownTenant,
+};
 pub use secret::{GeneratedSecret, KeyId, SecretDigest, SecretError, SecretKind, ServerKey};
 pub use settings::{SettingValues, UnknownValue};

@@ -1,5 +1,6 @@
 //! The limits of one plan or tenant by name, as they are stored and as nodes receive them.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::de::Error as _;
@@ -9,13 +10,18 @@ use serde_json::Value;
 
 use crate::registry::{LIMIT_COUNT, LIMITS, LimitCode, PlanDefaults};
 
+/// The member that holds the observed values. A version that does not know it keeps it, and enforces nothing of it.
+const OBSERVED: &str = "observed";
+
 /// The value of every limit.
 ///
 /// In JSON a map from name to number, or null for unlimited. A limit that is missing there was never set: its row in
 /// the registry says what holds then. A name that this version does not know is kept, and has no effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LimitValues {
-    known: [Stored; LIMIT_COUNT],
+    /// In the order of the registry. Not inline, because each pushed change would have room for it.
+    known: Cow<'static, [Stored]>,
+    observed: BTreeMap<LimitCode, u64>,
     unknown: BTreeMap<String, Value>,
 }
 
@@ -29,13 +35,14 @@ enum Stored {
 
 impl LimitValues {
     /// No limit was ever set.
-    pub const UNSET: Self = Self::all(Stored::Unset);
+    pub const UNSET: Self = Self::all(&[Stored::Unset; LIMIT_COUNT]);
     /// Every limit at 0: nothing passes.
-    pub const CLOSED: Self = Self::all(Stored::AtMost(0));
+    pub const CLOSED: Self = Self::all(&[Stored::AtMost(0); LIMIT_COUNT]);
 
-    const fn all(value: Stored) -> Self {
+    const fn all(values: &'static [Stored; LIMIT_COUNT]) -> Self {
         Self {
-            known: [value; LIMIT_COUNT],
+            known: Cow::Borrowed(values),
+            observed: BTreeMap::new(),
             unknown: BTreeMap::new(),
         }
     }
@@ -56,10 +63,29 @@ impl LimitValues {
         }
     }
 
+    /// The same where there is always a bound: unlimited is the largest value that this version takes.
+    pub fn at_most(&self, code: LimitCode) -> u64 {
+        self.get(code).unwrap_or_else(|| code.row().value_max)
+    }
+
+    /// The value that is only observed: what exceeds it is counted, and passes.
+    pub fn observed(&self, code: LimitCode) -> Option<u64> {
+        self.observed.get(&code).copied()
+    }
+
+    /// The same values with one of them observed instead of enforced.
+    #[must_use]
+    pub fn observing(self, code: LimitCode, value: u64) -> Self {
+        let mut values = self.with(code, None);
+        values.observed.insert(code, value);
+        values
+    }
+
     /// The same values with one of them changed.
     #[must_use]
     pub fn with(mut self, code: LimitCode, value: Option<u64>) -> Self {
-        self.known[code.index()] = value.map_or(Stored::Unlimited, Stored::AtMost);
+        self.observed.remove(&code);
+        self.known.to_mut()[code.index()] = value.map_or(Stored::Unlimited, Stored::AtMost);
         self
     }
 
@@ -91,6 +117,13 @@ impl Serialize for LimitValues {
                 Stored::AtMost(value) => map.serialize_entry(row.name, &value)?,
             }
         }
+        if !self.observed.is_empty() {
+            let named = self
+                .observed
+                .iter()
+                .map(|(code, value)| (code.name(), value));
+            map.serialize_entry(OBSERVED, &named.collect::<BTreeMap<_, _>>())?;
+        }
         for (name, value) in &self.unknown {
             map.serialize_entry(name, value)?;
         }
@@ -101,7 +134,9 @@ impl Serialize for LimitValues {
 impl<'de> Deserialize<'de> for LimitValues {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut values = Self::UNSET;
-        for (name, value) in BTreeMap::<String, Value>::deserialize(deserializer)? {
+        let mut members = BTreeMap::<String, Value>::deserialize(deserializer)?;
+        let observed = members.remove(OBSERVED).unwrap_or_default();
+        for (name, value) in members {
             let Some(code) = LimitCode::named(&name) else {
                 values.unknown.insert(name, value);
                 continue;
@@ -110,6 +145,10 @@ impl<'de> Deserialize<'de> for LimitValues {
             let limit = limit.map_err(|error| D::Error::custom(format_args!("{name}: {error}")))?;
             values = values.with(code, limit);
         }
+        let observed = observed.as_object().into_iter().flatten();
+        values.observed = observed
+            .filter_map(|(name, value)| LimitCode::named(name).zip(value.as_u64()))
+            .collect();
         Ok(values)
     }
 }
@@ -134,14 +173,14 @@ mod tests {
 
     #[test]
     fn an_unknown_name_is_kept_and_changes_nothing() {
-        let text = r#"{"connections":5,"sessions":7,"later":{"soft":1}}"#;
+        let text = r#"{"connections":5,"rooms":7,"later":{"soft":1}}"#;
         let values = read(text);
         assert_eq!(values.get(LimitCode::Connections), Some(5));
-        assert_eq!(values.unknown().collect::<Vec<_>>(), ["later", "sessions"]);
+        assert_eq!(values.unknown().collect::<Vec<_>>(), ["later", "rooms"]);
         let written = serde_json::to_value(&values).unwrap();
         assert_eq!(written, serde_json::from_str::<Value>(text).unwrap());
-        assert_eq!(read(r#"{"connections":5}"#).with_named("sessions", None), {
-            read(r#"{"connections":5,"sessions":null}"#)
+        assert_eq!(read(r#"{"connections":5}"#).with_named("rooms", None), {
+            read(r#"{"connections":5,"rooms":null}"#)
         });
     }
 
@@ -165,10 +204,22 @@ mod tests {
 
     #[test]
     fn values_read_back() {
-        let values = LimitValues::from_defaults(|d| d.free).with(LimitCode::Connections, None);
+        let values = LimitValues::UNSET
+            .with(LimitCode::PublishesPerSecond, Some(100))
+            .with(LimitCode::Connections, None);
         let text = serde_json::to_string(&values).unwrap();
         assert_eq!(text, r#"{"connections":null,"publishes_per_second":100}"#);
         assert_eq!(read(&text), values);
+    }
+
+    #[test]
+    fn an_observed_value_is_unlimited_for_a_version_that_cannot_observe() {
+        let values = LimitValues::UNSET.observing(LimitCode::Connections, 5);
+        let text = serde_json::to_string(&values).unwrap();
+        assert_eq!(text, r#"{"connections":null,"observed":{"connections":5}}"#);
+        assert_eq!(read(&text), values);
+        let enforced = values.with(LimitCode::Connections, Some(5));
+        assert_eq!(enforced.observed(LimitCode::Connections), None);
     }
 
     #[test]

@@ -1,9 +1,9 @@
 //! The one registry of limits and settings. A limit bounds what a tenant may use; a setting says how it behaves.
 //!
 //! # Adding a row
-//! Add it below, and the line that asks for it: [`LimitValues::get`](crate::LimitValues::get), or the new field of
+//! Add it (a limit in `limit_rows`, a setting below), and the line that asks for it: [`LimitValues::get`](crate::LimitValues::get), or the new field of
 //! [`TenantSettings`]. All else follows: plans, REST and its document, the command line, the database, what nodes
-//! receive and store, and the tests that go through all rows.
+//! receive and store, and the page of limits. The tests that go through all rows ask for a case of the new one.
 //!
 //! # Upgrades
 //! Values are stored and sent by name. Control planes and nodes of other versions may not know a row:
@@ -18,41 +18,13 @@ use serde::{Deserialize, Serialize};
 #[macro_use]
 mod generate;
 
-/// What a new plan grants. `None` is unlimited. The plan `dev` has no limits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PlanDefaults {
-    /// The plan that costs nothing.
-    pub free: Option<u64>,
-    /// The plan of small businesses.
-    pub pro: Option<u64>,
-    /// The plan of big ones.
-    pub enterprise: Option<u64>,
-}
+mod at_limit;
+mod limit_rows;
+#[cfg(test)]
+mod page;
 
-/// One limit: all that the product says of it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct LimitRow {
-    /// Which one.
-    pub code: LimitCode,
-    /// Its name in REST, in reasons, in the database and in what nodes receive.
-    pub name: &'static str,
-    /// What its value counts.
-    pub unit: &'static str,
-    /// Whose total it bounds.
-    pub scope: &'static str,
-    /// What each plan grants in a new installation.
-    pub defaults: PlanDefaults,
-    /// The largest value that may be set.
-    pub value_max: u64,
-    /// The value if none was ever set. `None` is unlimited.
-    pub if_unset: Option<u64>,
-    /// What an MQTT 5 device sees at the limit.
-    pub at_limit_v5: &'static str,
-    /// What an MQTT 3.1 or 3.1.1 device sees at the limit.
-    pub at_limit_v3: &'static str,
-    /// What it bounds, for people.
-    pub doc: &'static str,
-}
+pub use at_limit::AtLimit;
+pub use limit_rows::{LIMIT_COUNT, LIMITS, LimitCode, LimitKind, LimitRow, PlanDefaults};
 
 /// One setting: all that the product says of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,43 +39,6 @@ pub struct SettingRow {
     pub values: &'static [&'static str],
     /// The value if none was ever set.
     pub if_unset: &'static str,
-}
-
-limits! {
-    /// Devices connected at once, over all nodes.
-    Connections {
-        name: "connections",
-        unit: "connections",
-        scope: "tenant",
-        defaults: PlanDefaults {
-            free: Some(100),
-            pro: Some(10_000),
-            enterprise: Some(1_000_000),
-        },
-        value_max: 10_000_000,
-        if_unset: None,
-        at_limit_v5: "CONNACK 0x97 with a Reason String; taking over a live session always passes",
-        at_limit_v3: "CONNACK 0x03; taking over a live session always passes",
-    }
-
-    /// PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
-    /// passes.
-    PublishesPerSecond {
-        name: "publishes_per_second",
-        unit: "messages per second",
-        scope: "tenant",
-        defaults: PlanDefaults {
-            free: Some(100),
-            pro: Some(5_000),
-            enterprise: Some(200_000),
-        },
-        value_max: 100_000_000,
-        if_unset: None,
-        at_limit_v5: "reading pauses for up to a second; then QoS 1 and 2 get 0x97 with a Reason String and QoS 0 is \
-                      dropped",
-        at_limit_v3: "reading pauses for up to a second; then QoS 0 is dropped and QoS 1 and 2 are left \
-                      unacknowledged by closing the connection",
-    }
 }
 
 settings! {
@@ -128,41 +63,62 @@ settings! {
         /// again.
         RefusePublisher = "refuse_publisher",
     }
-}
-
-impl LimitCode {
-    /// Its row.
-    pub fn row(self) -> &'static LimitRow {
-        &LIMITS[self.index()]
+    /// The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01).
+    protocol_versions: ProtocolVersions, if_unset: All, values: {
+        /// 3.1, 3.1.1 and 5.
+        All = "all",
+        /// 3.1 and 3.1.1.
+        Only3 = "only_3",
+        /// 3.1.1 and 5.
+        From311 = "from_3_1_1",
+        /// 5.
+        Only5 = "only_5",
     }
-
-    /// Its name in REST, in reasons, in the database and in what nodes receive.
-    pub fn name(self) -> &'static str {
-        self.row().name
+    /// The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
+    /// (version 3: it is acknowledged and dropped).
+    maximum_qos: MaximumQos, if_unset: ExactlyOnce, values: {
+        /// QoS 0.
+        AtMostOnce = "0",
+        /// QoS 1.
+        AtLeastOnce = "1",
+        /// QoS 2.
+        ExactlyOnce = "2",
     }
-
-    /// Its place in [`LIMITS`].
-    pub const fn index(self) -> usize {
-        self as usize
+    /// Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+    /// acknowledged and dropped).
+    retain_available: RetainAvailable, if_unset: Yes, values: {
+        /// They may.
+        Yes = "yes",
+        /// They may not.
+        No = "no",
     }
-
-    /// The limit that has this name.
-    pub fn named(name: &str) -> Option<Self> {
-        let row = LIMITS.iter().find(|row| row.name == name);
-        row.map(|row| row.code)
+    /// Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80).
+    wildcard_subscriptions_available: WildcardSubscriptionsAvailable, if_unset: Yes, values: {
+        /// They may.
+        Yes = "yes",
+        /// They may not.
+        No = "no",
     }
-}
-
-impl std::fmt::Display for LimitCode {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(self.name())
+    /// Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80).
+    shared_subscriptions_available: SharedSubscriptionsAvailable, if_unset: Yes, values: {
+        /// They may.
+        Yes = "yes",
+        /// They may not.
+        No = "no",
     }
-}
-
-impl LimitRow {
-    /// The sentence that a refused device or caller reads.
-    pub fn reason(&self, value: u64, plan: &str) -> String {
-        format!("{} {value} reached on plan {plan}", self.name)
+    /// Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1.
+    subscription_ids_available: SubscriptionIdsAvailable, if_unset: Yes, values: {
+        /// They may.
+        Yes = "yes",
+        /// They may not.
+        No = "no",
+    }
+    /// What happens to a message that has waited a second for a limit of publishes per second.
+    over_rate: OverRate, if_unset: Refuse, values: {
+        /// QoS 1 and 2 of MQTT 5 are refused, QoS 0 is dropped.
+        Refuse = "refuse",
+        /// It goes on waiting. For devices that do not look at reason codes.
+        Wait = "wait",
     }
 }
 

@@ -4,6 +4,8 @@
 //! control plane has taken it. The control plane stores the last number together with what the reports say, so that
 //! a repeated one counts once.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::history::Revision;
@@ -61,6 +63,11 @@ pub enum Report {
         /// At most [`Report::REFUSALS_MAX`].
         refusals: Vec<ReportedRefusal>,
     },
+    /// What tenants use of their limits.
+    Usage {
+        /// At most [`Report::USAGES_MAX`].
+        tenants: Vec<TenantUsage>,
+    },
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -71,6 +78,28 @@ impl Report {
     pub const UNKNOWN_TENANTS_MAX: usize = 64;
     /// Refused connections in one report.
     pub const REFUSALS_MAX: usize = 64;
+    /// Tenants in one report of usage.
+    pub const USAGES_MAX: usize = 64;
+}
+
+/// What one tenant uses. Limits are named, because the control plane may be of another version.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantUsage {
+    /// Which one.
+    pub tenant: TenantId,
+    /// Over all nodes; nothing is used of a limit that is missing. `None`: another node reports this.
+    pub used: Option<BTreeMap<String, LimitUsage>>,
+    /// How often each limit was exceeded on this node since its last report.
+    pub exceeded: BTreeMap<String, u64>,
+}
+
+/// What is used of one limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LimitUsage {
+    /// In the unit of the limit.
+    pub usage: u64,
+    /// How much of the limit that is; 0 if there is none.
+    pub percent: u16,
 }
 
 /// Equal refusals of connections to one tenant.
@@ -170,6 +199,17 @@ mod tests {
         .replace("TENANT", &tenant.to_string());
         assert_eq!(serde_json::to_string(&batch).unwrap(), golden);
         assert_eq!(serde_json::from_str::<ReportBatch>(&golden).unwrap(), batch);
+    }
+
+    #[test]
+    fn the_wire_form_of_usage_is_golden() {
+        let golden = concat!(
+            r#"{"kind":"usage","tenants":[{"tenant":"TENANT","#,
+            r#""used":{"sessions":{"usage":8,"percent":80}},"exceeded":{"connections":2}}]}"#
+        )
+        .replace("TENANT", &TenantId::from_bytes([1; 16]).to_string());
+        let read: Report = serde_json::from_str(&golden).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), golden);
     }
 
     #[test]

@@ -141,11 +141,11 @@ mod tests {
     fn what_is_unknown_is_kept_and_changes_nothing_else() {
         for unknown in [r#""spill""#, "null", "5", r#"{"to":"disk"}"#] {
             let text = format!(
-                r#"{{"shared_subscription_strategy":"sticky","queue_overflow":{unknown},"retain_available":false}}"#
+                r#"{{"shared_subscription_strategy":"sticky","queue_overflow":{unknown},"retain_for_ever":false}}"#
             );
             let values = read(&text);
             let names: Vec<_> = values.unknown().collect();
-            assert_eq!(names, ["queue_overflow", "retain_available"]);
+            assert_eq!(names, ["queue_overflow", "retain_for_ever"]);
             let settings = values.effective();
             assert_eq!(settings.queue_overflow, QueueOverflow::DropOldest);
             assert_eq!(settings.words()[0], "sticky");

@@ -316,6 +316,19 @@ mod tests {
         ),
         ("GET /v1/plans", "tessera plan list"),
         ("GET /v1/plans/{plan}", "tessera plan get free"),
+        (
+            "GET /v1/platform/plans/{plan}/versions",
+            "tessera plan versions free",
+        ),
+        (
+            "POST /v1/platform/plans/{plan}/versions",
+            "tessera plan set gold --like pro connections=5",
+        ),
+        (
+            "PUT /v1/platform/tenants/{tenant}/plan-version",
+            "tessera plan move t",
+        ),
+        ("GET /v1/platform/near-limits", "tessera quota near"),
         ("GET /v1/platform/api-keys", "tessera api-key list"),
         (
             "POST /v1/platform/api-keys",

@@ -20,6 +20,7 @@ mod logins;
 mod objects;
 mod operations;
 mod path;
+mod quotas;
 mod resources;
 mod retry;
 mod versioned;

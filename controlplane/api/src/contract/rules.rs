@@ -22,7 +22,7 @@ pub(super) fn check(name: &str, value: &Value, at: &str) -> Vec<Violation> {
             let known = |name: String| setting::set(&mut SettingValues::default(), &name, None);
             names.map(|name| known(name).err()).collect()
         }
-        "QuotaOverrides" | "QuotaOverridesPatch" => {
+        "QuotaOverrides" | "QuotaOverridesPatch" | "PlanQuotas" => {
             let quotas = members().into_iter();
             quotas.map(|(name, to)| quota_fault(&name, &to)).collect()
         }

@@ -25,7 +25,7 @@ pub(super) fn headers() -> Value {
         "ETag": text("Names this state of the resource, for `If-Match`.", "\"r42\""),
         "Idempotent-Replayed": text("`true` if this is the stored answer to an earlier request.", "true"),
         "Location": text("Where the new resource is.", "/v1/tenants/ten_01jd4m8x2k9v7c3n5q6r0t1w2y"),
-        "Retry-After": number("With 503: seconds after which to repeat the request."),
+        "Retry-After": number("With 429 and 503: seconds after which to repeat the request."),
         "Tessera-Config-Revision": number("The number of the change that nodes are told of."),
         "WWW-Authenticate": text("With 401: how to say who is calling.", "Bearer"),
         "X-Request-Id": text("Names the request in the server's log.", "req_0f8c"),

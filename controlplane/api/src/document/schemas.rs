@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use tessera_api_types::headers::PAGE_LIMIT_MAX;
 use tessera_domain::login::IMPORT_MAX;
 use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
+use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
 use tessera_domain::text::LABELS_MAX;
 use tessera_domain::{Role, TextRule, text_rules};
 use tessera_proofs::certificate::PEM_BYTES_MAX;
@@ -18,6 +19,8 @@ use crate::resource::named_schema;
 
 /// The name of a page's schema begins with this; the name of its items follows.
 const PAGE_OF: &str = "Page_";
+/// The schema of an override.
+const OVERRIDE: &str = "QuotaOverride";
 /// What a certificate in PEM form contains.
 const PEM: &str = "-----BEGIN CERTIFICATE-----";
 
@@ -56,8 +59,10 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         ),
         ("TenantSettings", settings()),
         ("TenantSettingsPatch", settings_patch()),
-        ("QuotaOverrides", quotas(Clone::clone)),
-        ("QuotaOverridesPatch", quotas(or_null)),
+        ("QuotaOverrides", quotas(OVERRIDE, Clone::clone)),
+        ("PlanQuotas", quotas("PlanQuota", Clone::clone)),
+        ("PlanQuota", plan_quota()),
+        ("QuotaOverridesPatch", quotas(OVERRIDE, or_null)),
         (
             "TokenAlgorithm",
             words("How a token is signed (RFC 7518, 3.1).", &TOKEN_ALGORITHMS),
@@ -76,6 +81,12 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         let schema = json!({"type": "string", "description": row.doc, "enum": row.values});
         schemas.insert(row.type_name.to_owned(), schema);
     }
+    add_bounds(schemas);
+    name_items_of_pages(schemas);
+    roles_of_keys(schemas);
+}
+
+fn add_bounds(schemas: &mut Map<String, Value>) {
     bound(
         schemas,
         "Policy",
@@ -99,7 +110,9 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
     for request in ["CredentialCreate", "CredentialPatch"] {
         bound(schemas, request, "certificates", &certificates);
     }
-    bound(schemas, "QuotaOverride", "limit", &json!({"minimum": 1}));
+    bound(schemas, OVERRIDE, "limit", &json!({"minimum": 1}));
+    let seconds = json!({"minimum": 1, "maximum": ENDS_AFTER_SECONDS_MAX});
+    bound(schemas, OVERRIDE, "ends_after_seconds", &seconds);
     let events = json!({"maxItems": EVENTS_MAX});
     bound(schemas, "EventWebhookPut", "events", &events);
     let cache_seconds = json!({"maximum": CACHE_SECONDS_MAX});
@@ -108,8 +121,6 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
     for certificate in ["certificate", "verification"] {
         bound(schemas, "CertificateAuthorityPut", certificate, &pem);
     }
-    name_items_of_pages(schemas);
-    roles_of_keys(schemas);
 }
 
 /// The schemas of answers with an `ETag`: those that have a revision of their own beside that of
@@ -197,11 +208,24 @@ fn settings_patch() -> Value {
     })
 }
 
-/// An override for each quota, with the maximum of its own.
-fn quotas(value: fn(&Value) -> Value) -> Value {
+fn plan_quota() -> Value {
+    json!({
+        "type": "object",
+        "description": "What a plan grants of one quota; null is unlimited.",
+        "required": ["limit"],
+        "properties": {"limit": {"type": ["integer", "null"], "format": "int64", "minimum": 1}},
+        "additionalProperties": false,
+    })
+}
+
+/// A value of the named schema for each quota, with the maximum of its own.
+fn quotas(schema: &str, value: fn(&Value) -> Value) -> Value {
     let quota = LIMITS.iter().map(|row| {
-        let mut to = named_schema("QuotaOverride");
+        let mut to = named_schema(schema);
         to["properties"] = json!({"limit": {"maximum": row.value_max}});
+        if schema == OVERRIDE && !row.kind.is_measured() {
+            to["properties"]["observe"] = json!({"enum": [false]});
+        }
         (row.name.to_owned(), value(&to))
     });
     json!({

@@ -477,7 +477,9 @@ impl From<WriteCredentialError> for ApiError {
             WriteCredentialError::CertificateTaken { .. } => {
                 Self::taken(ErrorCode::CertificateTaken, "/certificates", by)
             }
-            WriteCredentialError::TooMany => Self::new(ErrorCode::QuotaExceeded, error.to_string()),
+            WriteCredentialError::TooMany { .. } => {
+                Self::new(ErrorCode::QuotaExceeded, error.to_string())
+            }
             WriteCredentialError::Store(error) => error.into(),
         }
     }

@@ -1,32 +1,37 @@
-//! `/v1/plans`
+//! `/v1/plans` and `/v1/platform/plans`
 
 use std::sync::Arc;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::{Page, Plan};
+use tessera_api_types::{Page, PlanChange, PlanVersion};
 use tessera_domain::Scope;
+use tessera_domain::quota::{check_name, check_value};
+use tessera_domain::text::check_plan;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Params};
+use crate::extract::{At, Body, Params};
 use crate::list::{ListParams, Paging};
+use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::{Resource, named_schema};
 use crate::shape;
+use crate::write::Write;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_plans))
-        .routes(routes!(get_plan));
+        .routes(routes!(get_plan))
+        .routes(routes!(list_plan_versions, create_plan_version));
     Resource::new(operations).with_path_part("plan", named_schema("PlanName"))
 }
 
 /// Lists plans, by slug.
 #[utoipa::path(get, path = "/v1/plans", tag = "plans", params(ListParams),
-    responses((status = 200, body = Page<Plan>, description = "A page")))]
+    responses((status = 200, body = Page<PlanVersion>, description = "A page")))]
 async fn list_plans(
     State(app): State<Arc<App>>,
     read: Read,
@@ -41,10 +46,10 @@ async fn list_plans(
     Ok(Json(page).into_response())
 }
 
-/// Gets a plan.
+/// Gets the newest version of a plan.
 #[utoipa::path(get, path = "/v1/plans/{plan}", tag = "plans",
     params(("plan" = String, Path, description = "Its slug")),
-    responses((status = 200, body = Plan, description = "The plan")))]
+    responses((status = 200, body = PlanVersion, description = "The plan")))]
 async fn get_plan(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
     let mut tx = read.begin(Scope::PlansRead).await?;
     let no_such = || ApiError::no_such("plan", &name);
@@ -52,4 +57,57 @@ async fn get_plan(read: Read, At(name): At<String>) -> Result<Response, ApiError
     let row = tx.plan(&slug).await?.ok_or_else(no_such)?;
     tx.commit().await?;
     Ok(Json(shape::plan(row)).into_response())
+}
+
+/// Lists the versions of a plan, the oldest first.
+#[utoipa::path(get, path = "/v1/platform/plans/{plan}/versions", tag = "plans",
+    params(("plan" = String, Path, description = "Its slug"), ListParams),
+    responses((status = 200, body = Page<PlanVersion>, description = "A page")))]
+async fn list_plan_versions(
+    read: Read,
+    At(name): At<String>,
+    Params(params): Params<ListParams>,
+) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::PlatformRead).await?;
+    let no_such = || ApiError::no_such("plan", &name);
+    let slug = name.parse().map_err(|_| no_such())?;
+    let paging = Paging::new(&read.app, format!("plans/{name}/versions"), params)?;
+    let from = paging.after.parse::<u64>().unwrap_or(0) + 1;
+    let rows = tx.plan_versions(&slug, from, paging.rows()).await?;
+    tx.commit().await?;
+    if rows.is_empty() {
+        return Err(no_such());
+    }
+    let page = paging.page(rows, |row| row.version.to_string(), shape::plan);
+    Ok(Json(page).into_response())
+}
+
+/// Adds a version to a plan, or creates the plan.
+///
+/// Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is as in
+/// the plan `dev`. Every tenant can read every plan.
+#[utoipa::path(post, path = "/v1/platform/plans/{plan}/versions", tag = "plans",
+    params(("plan" = String, Path, description = "Its slug")), request_body = PlanChange,
+    responses((status = 200, body = PlanVersion, description = "The newest version")))]
+async fn create_plan_version(
+    write: Write,
+    At(name): At<String>,
+    body: Body<PlanChange>,
+) -> Result<Response, ApiError> {
+    write.caller.require(Scope::QuotasWrite)?;
+    let slug = check_plan("/plan", &name)?;
+    let mut changes = Vec::new();
+    for (name, to) in &body.value.quotas {
+        let code = check_name(name)?;
+        check_value(code, to.limit)?;
+        changes.push((code, to.limit));
+    }
+    write
+        .on_platform(Scope::QuotasWrite, &body.bytes, |tx| {
+            Box::pin(async move {
+                let plan = shape::plan(tx.add_plan_version(&slug, &changes).await?);
+                Ok(Outcome::shown(&plan, tx.config_revision().await?))
+            })
+        })
+        .await
 }

@@ -2,17 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use axum::response::Response;
-use tessera_api_types::{QuotaOverride, Quotas, QuotasPatch, QuotasPut};
-use tessera_domain::quota::{check_name, check_value};
+use axum::response::{IntoResponse, Json, Response};
+use tessera_api_types::{
+    NearLimit, NewOverride, OverridesPatch, OverridesPut, Page, PlanMove, TenantQuotas,
+};
+use tessera_domain::quota::{check_end, check_name, check_observe, check_value};
 use tessera_domain::text::{REASON_LEN_MAX, check_display};
 use tessera_domain::{Override, Overrides, Scope};
-use tessera_tenancy::LimitCode;
+use tessera_store::{QuotaRows, Tx};
+use tessera_tenancy::{LimitCode, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::error::ApiError;
-use crate::extract::{At, Body};
+use crate::extract::{At, Body, Params};
+use crate::list::{ListParams, Paging, unix_now};
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::resource::Resource;
@@ -23,6 +27,8 @@ use crate::write::{Write, WriteParams};
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(get_quotas))
+        .routes(routes!(list_near_limits))
+        .routes(routes!(put_plan_version))
         .routes(routes!(get_quotas_of, put_quotas, patch_quotas));
     Resource::new(operations)
 }
@@ -30,7 +36,7 @@ pub(crate) fn resource() -> Resource {
 /// Gets a tenant's quotas, as they are in effect.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/quotas", tag = "quotas",
     params(("tenant" = String, Path, description = "Its id or slug")),
-    responses((status = 200, body = Quotas, description = "Every quota")))]
+    responses((status = 200, body = TenantQuotas, description = "Every quota")))]
 async fn get_quotas(read: Read, At(tenant): At<String>) -> Result<Response, ApiError> {
     quotas_of(read, Scope::QuotasRead, &tenant).await
 }
@@ -38,7 +44,7 @@ async fn get_quotas(read: Read, At(tenant): At<String>) -> Result<Response, ApiE
 /// Gets a tenant's quotas, as they are in effect.
 #[utoipa::path(get, path = "/v1/platform/tenants/{tenant}/quotas", tag = "quotas",
     params(("tenant" = String, Path, description = "Its id or slug")),
-    responses((status = 200, body = Quotas, description = "Every quota")))]
+    responses((status = 200, body = TenantQuotas, description = "Every quota")))]
 async fn get_quotas_of(read: Read, At(tenant): At<String>) -> Result<Response, ApiError> {
     // A tenant's key has no business under this path, whatever the tenant.
     read.caller.require(Scope::PlatformRead)?;
@@ -49,14 +55,14 @@ async fn get_quotas_of(read: Read, At(tenant): At<String>) -> Result<Response, A
 #[utoipa::path(put, path = "/v1/platform/tenants/{tenant}/quotas", tag = "quotas",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = String, Header, description = "The `ETag` that was read, or `*`")),
-    request_body = QuotasPut, responses((status = 200, body = Quotas, description = "Changed"),
-    (status = 202, body = Quotas, description = "Changed; some node has not applied it yet")))]
+    request_body = OverridesPut, responses((status = 200, body = TenantQuotas, description = "Changed"),
+    (status = 202, body = TenantQuotas, description = "Changed; some node has not applied it yet")))]
 async fn put_quotas(
     write: Write,
     At(tenant): At<String>,
-    body: Body<QuotasPut>,
+    body: Body<OverridesPut>,
 ) -> Result<Response, ApiError> {
-    let QuotasPut { quotas, reason } = body.value;
+    let OverridesPut { quotas, reason } = body.value;
     let quotas = quotas
         .into_iter()
         .map(|(name, to)| (name, Some(to)))
@@ -75,16 +81,63 @@ async fn put_quotas(
 #[utoipa::path(patch, path = "/v1/platform/tenants/{tenant}/quotas", tag = "quotas",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = String, Header, description = "The `ETag` that was read, or `*`")),
-    request_body(content((QuotasPatch = "application/json"), (QuotasPatch = "application/merge-patch+json"))),
-    responses((status = 200, body = Quotas, description = "Changed"),
-    (status = 202, body = Quotas, description = "Changed; some node has not applied it yet")))]
+    request_body(content((OverridesPatch = "application/json"), (OverridesPatch = "application/merge-patch+json"))),
+    responses((status = 200, body = TenantQuotas, description = "Changed"),
+    (status = 202, body = TenantQuotas, description = "Changed; some node has not applied it yet")))]
 async fn patch_quotas(
     write: Write,
     At(tenant): At<String>,
-    body: Body<QuotasPatch>,
+    body: Body<OverridesPatch>,
 ) -> Result<Response, ApiError> {
     let changes = checked(body.value.quotas, body.value.reason)?;
     change(write, &tenant, &body.bytes, changes, |present| present).await
+}
+
+/// Moves a tenant to another version of its plan. Its overrides stay.
+#[utoipa::path(put, path = "/v1/platform/tenants/{tenant}/plan-version", tag = "quotas",
+    params(("tenant" = String, Path, description = "Its id or slug"), WriteParams),
+    request_body = PlanMove, responses((status = 200, body = TenantQuotas, description = "Moved"),
+        (status = 202, body = TenantQuotas, description = "Moved; some node has not applied it yet")))]
+async fn put_plan_version(
+    write: Write,
+    At(tenant): At<String>,
+    body: Body<PlanMove>,
+) -> Result<Response, ApiError> {
+    write.caller.require(Scope::PlansAssign)?;
+    let asked = body.value.version;
+    write
+        .in_tenant(&[Scope::PlansAssign], &tenant, &body.bytes, |tx, tenant| {
+            Box::pin(async move {
+                let newest = tx.plan(&tenant.plan).await?.map_or(0, |plan| plan.version);
+                let version = asked.map_or(newest, u64::from);
+                if !(1..=newest).contains(&version) {
+                    return Err(ApiError::no_such("plan version", &version.to_string()));
+                }
+                let rows = tx.set_plan_version(tenant.id, version).await?;
+                written(tx, tenant.id, &rows).await
+            })
+        })
+        .await
+}
+
+/// Lists the quotas of which tenants use 80 percent or more, by tenant and name.
+#[utoipa::path(get, path = "/v1/platform/near-limits", tag = "quotas", params(ListParams),
+    responses((status = 200, body = Page<NearLimit>, description = "A page")))]
+async fn list_near_limits(
+    read: Read,
+    Params(params): Params<ListParams>,
+) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::PlatformRead).await?;
+    let paging = Paging::new(&read.app, "near-limits".into(), params)?;
+    let after = paging.after.split_once('/').unwrap_or_default();
+    let rows = tx.near_limits(after, paging.rows()).await?;
+    tx.commit().await?;
+    let page = paging.page(
+        rows,
+        |row| format!("{}/{}", row.tenant, row.name),
+        |row| NearLimit::new(row.tenant, row.name, row.usage, row.percent),
+    );
+    Ok(Json(page).into_response())
 }
 
 /// Overrides to set, or to remove where there is none.
@@ -92,9 +145,16 @@ type Changes = Vec<(LimitCode, Option<Override>)>;
 
 async fn quotas_of(read: Read, scope: Scope, tenant: &str) -> Result<Response, ApiError> {
     let (mut tx, tenant) = read.begin_tenant(scope, tenant).await?;
-    let rows = tx.quotas(&tenant).await?;
+    let rows = tx.find_quotas(tenant.id).await?;
+    let rows = rows.ok_or_else(|| ApiError::no_such("tenant", tenant.slug.as_str()))?;
+    let usage = tx.usage(tenant.id).await?;
     tx.commit().await?;
-    Ok(with_etag(rows.revision, shape::quotas(&rows)))
+    Ok(with_etag(rows.revision, shape::quotas(&rows, &usage)))
+}
+
+async fn written(tx: &mut Tx, tenant: TenantId, rows: &QuotaRows) -> Result<Outcome, ApiError> {
+    let quotas = shape::quotas(rows, &tx.usage(tenant).await?);
+    Ok(Outcome::ok(rows.revision, &quotas, rows.config_revision))
 }
 
 /// Lays changes over what `base` makes of the present overrides.
@@ -110,7 +170,7 @@ async fn change(
     write
         .in_tenant(&[Scope::QuotasWrite], tenant, body, |tx, tenant| {
             Box::pin(async move {
-                let old = tx.quotas(&tenant).await?;
+                let old = tx.quotas(tenant.id).await?;
                 precondition.require(old.revision)?;
                 let mut overrides = base(old.overrides.clone());
                 for (code, to) in changes {
@@ -124,18 +184,14 @@ async fn change(
                 } else {
                     tx.set_overrides(&tenant, &overrides).await?
                 };
-                Ok(Outcome::ok(
-                    rows.revision,
-                    &shape::quotas(&rows),
-                    rows.config_revision,
-                ))
+                written(tx, tenant.id, &rows).await
             })
         })
         .await
 }
 
 fn checked(
-    quotas: BTreeMap<String, Option<QuotaOverride>>,
+    quotas: BTreeMap<String, Option<NewOverride>>,
     reason: Option<String>,
 ) -> Result<Changes, ApiError> {
     let mut violations = Vec::new();
@@ -152,10 +208,16 @@ fn checked(
         };
         if let Some(to) = to {
             collect(&mut violations, check_value(code, to.limit));
+            collect(&mut violations, check_observe(code, to.observe));
+            collect(&mut violations, check_end(code, to.ends_after_seconds));
         }
         let to = to.map(|to| Override {
             limit: to.limit,
             reason: reason.clone(),
+            observe: to.observe,
+            ends_at: to
+                .ends_after_seconds
+                .map(|seconds| unix_now().saturating_add(seconds)),
         });
         changes.push((code, to));
     }

@@ -24,6 +24,7 @@ mod identity;
 mod logins;
 mod objects;
 mod outage;
+mod plans;
 mod policies;
 mod postgres;
 mod pruning;

@@ -1,7 +1,12 @@
 //! Quotas: the plan's, and what overrides them.
 
+use reqwest::Method;
 use serde_json::{Value, json};
+use tessera_tenancy::LimitCode;
 
+use crate::deletions::report;
+use crate::push::Node;
+use crate::registry::record;
 use crate::rig::{Answer, Rig};
 
 const PATH: &str = "/v1/platform/tenants/acme/quotas";
@@ -70,7 +75,7 @@ async fn an_override_wins_is_unlimited_or_goes_back_to_the_plan() {
     );
 
     let own = rig
-        .call(reqwest::Method::GET, "/v1/tenants/acme/quotas")
+        .call(Method::GET, "/v1/tenants/acme/quotas")
         .by(&tenant.viewer);
     assert_eq!(own.expect(200).await.json(), put.json());
 }
@@ -122,7 +127,7 @@ async fn values_that_no_quota_takes_are_refused_by_their_place() {
     ] {
         let body = format!(r#"{{"quotas":{{"connections":{{"limit":{limit}}}}}}}"#);
         let call = rig
-            .call(reqwest::Method::PATCH, PATH)
+            .call(Method::PATCH, PATH)
             .by(&rig.admin)
             .header("if-match", "*");
         let call = call.raw("application/merge-patch+json", body);
@@ -149,4 +154,115 @@ async fn values_that_no_quota_takes_are_refused_by_their_place() {
         "plan",
         "nothing was changed"
     );
+}
+
+async fn set(rig: &Rig, quotas: Value) -> Answer {
+    let patch = rig.patch(PATH, &json!({"quotas": quotas}));
+    patch.header("if-match", "*").send().await
+}
+
+#[tokio::test]
+async fn an_override_may_end_or_only_observe() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    let quotas = json!({
+        "connections": {"limit": 7, "ends_after_seconds": 1},
+        "sessions": {"limit": 5, "observe": true, "ends_after_seconds": 3_600},
+    });
+    let changed = set(&rig, quotas).await;
+    assert!(row(&changed, "connections")["ends_at"].is_string());
+    assert_eq!(row(&changed, "sessions")["observe"], true);
+    assert_eq!(row(&changed, "sessions")["limit"], 5);
+    for connections in [7, 100] {
+        let told = record(node.change().await.body).limits;
+        assert_eq!(told.get(LimitCode::Connections), Some(connections));
+        assert_eq!(told.get(LimitCode::Sessions), None);
+        assert_eq!(told.observed(LimitCode::Sessions), Some(5));
+    }
+    for (quotas, code) in [
+        (
+            json!({"packet_bytes_max": {"limit": 5, "observe": true}}),
+            "not_observable",
+        ),
+        (
+            json!({"sessions": {"limit": 5, "ends_after_seconds": 0}}),
+            "invalid_value",
+        ),
+        (json!({"sessions": {"observe": true}}), "missing"),
+    ] {
+        assert_eq!(set(&rig, quotas).await.field("/errors/0/code"), code);
+    }
+}
+
+#[tokio::test]
+async fn usage_is_the_last_report_and_the_platform_sees_who_is_near_a_limit() {
+    let rig = Rig::start().await;
+    let (acme, _other) = (rig.tenant("acme").await, rig.tenant("other").await);
+    let used = |usage| json!({"connections": {"usage": usage, "percent": usage}});
+    for (number, used, [usage, peak, exceeded]) in [
+        (1, used(90), [90, 90, 2]),
+        (1, used(90), [90, 90, 2]),
+        (2, Value::Null, [90, 90, 4]),
+        (3, used(79), [79, 90, 6]),
+        (4, json!({}), [0, 90, 8]),
+    ] {
+        let counts = json!({"connections": 2, "rooms": 1});
+        let of_acme = json!({"tenant": acme.id, "used": used, "exceeded": counts});
+        let told = serde_json::from_value(json!({"kind": "usage", "tenants": [of_acme]}));
+        report(&rig, 1, number, told.unwrap()).await;
+        let shown = row(&rig.get(PATH).expect(200).await, "connections");
+        assert_eq!(
+            ["usage", "peak", "exceeded"].map(|name| shown[name].clone()),
+            [usage, peak, exceeded]
+        );
+        let near = rig.get("/v1/platform/near-limits").expect(200).await.json();
+        let expected = json!({"tenant": "acme", "name": "connections", "usage": 90, "percent": 90});
+        assert_eq!(near["data"].get(0), (usage >= 80).then_some(&expected));
+    }
+    let other = rig.get("/v1/tenants/other/quotas").expect(200).await;
+    assert_eq!(row(&other, "connections")["peak"], 0);
+    assert_eq!(row(&other, "topic_bytes_max")["usage"], Value::Null);
+}
+
+#[tokio::test]
+async fn a_tenant_has_no_more_credentials_than_its_quota() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    for (limit, name, status) in [
+        (2, "a", 201),
+        (2, "b", 201),
+        (2, "c", 403),
+        (3, "c", 201),
+        (1, "d", 403),
+    ] {
+        set(&rig, json!({"credentials": {"limit": limit}})).await;
+        rig.post("/v1/tenants/acme/credentials", &json!({"username": name}))
+            .expect(status)
+            .await;
+    }
+    assert_eq!(
+        row(&rig.get(PATH).expect(200).await, "credentials")["usage"],
+        3
+    );
+}
+
+#[tokio::test]
+async fn requests_above_the_rate_are_refused_for_this_tenant_only() {
+    let rig = Rig::start().await;
+    let (acme, other) = (rig.tenant("acme").await, rig.tenant("other").await);
+    let ask = |key: &str| rig.call(Method::GET, "/v1/whoami").by(key);
+    set(&rig, json!({"api_requests_per_second": {"limit": 1}})).await;
+    ask(&acme.viewer).expect(200).await;
+    let answers = futures_util::future::join_all((0..20).map(|_| ask(&acme.admin).send())).await;
+    let refused = answers.iter().find(|answer| answer.status == 429).unwrap();
+    assert_eq!(
+        refused.field("/detail"),
+        "api_requests_per_second 1 reached"
+    );
+    assert_eq!(refused.header("retry-after"), "1");
+    ask(&other.admin).expect(200).await;
+    set(&rig, json!({"api_requests_per_second": null})).await;
+    ask(&acme.admin).expect(200).await;
 }

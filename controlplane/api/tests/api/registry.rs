@@ -13,7 +13,7 @@ use crate::rig::Rig;
 const TENANT: &str = "/v1/tenants/acme";
 const QUOTAS: &str = "/v1/platform/tenants/acme/quotas";
 
-fn record(body: ChangeBody) -> TenantRecord {
+pub(crate) fn record(body: ChangeBody) -> TenantRecord {
     match body {
         ChangeBody::Tenant(record) => record,
         other => panic!("a tenant is told whole, not {other:?}"),
@@ -74,8 +74,8 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     run(
         &rig,
         r#"update tenants set settings = '{"queue_overflow": "spill", "color": "red"}',
-            limits = '{"sessions": {"limit": 7}}';
-        update plans set limits = limits || '{"sessions": 100, "credentials": 20}'"#,
+            limits = '{"rooms": {"limit": 7}}';
+        update plans set limits = '{"connections": 100, "publishes_per_second": 100, "rooms": 100, "doors": 20}'"#,
     )
     .await;
     let tenant = rig.get(TENANT).expect(200).await;
@@ -94,7 +94,7 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     let told = serde_json::to_value(record(entries[0].body.clone())).unwrap();
     assert_eq!(told["settings"], kept);
     let limits = json!({
-        "connections": 200, "publishes_per_second": 100, "sessions": 7, "credentials": 20,
+        "connections": 200, "publishes_per_second": 100, "rooms": 7, "doors": 20,
     });
     assert_eq!(told["limits"], limits);
 }
@@ -177,8 +177,9 @@ async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
         assert_eq!(quotas[0]["reason"].as_str(), reason);
         let read = rig.get(&path).expect(200).await.json();
         let [strategy, overflow] = settings;
-        let expected =
-            json!({"shared_subscription_strategy": strategy, "queue_overflow": overflow});
+        let mut expected = json!(tessera_tenancy::TenantSettings::default());
+        expected["shared_subscription_strategy"] = strategy.into();
+        expected["queue_overflow"] = overflow.into();
         assert_eq!(read["settings"], expected, "{tenant}");
     }
     let own = rig.get("/v1/plans/own").expect(200).await.json();

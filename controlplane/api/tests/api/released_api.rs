@@ -27,8 +27,12 @@ fn the_api_has_what_the_first_release_had() {
     let members = released.iter().map(|line| without_type(line));
     let members: BTreeSet<&str> = members.collect();
     let breaks = |line: &&String| {
-        let needs = line.split_once(NEEDS).map(|(operation, _)| operation);
-        let is_known = needs.is_some_and(|operation| released.contains(operation))
+        // No program of then sends an object that came later. If that object is needed itself, its own line says so.
+        let was_sent = |(operation, member): (&str, &str)| match member.rsplit_once('.') {
+            Some(("body", _)) | None => released.contains(operation),
+            Some((object, _)) => members.contains(format!("{operation} takes {object}").as_str()),
+        };
+        let is_known = line.split_once(NEEDS).is_some_and(was_sent)
             || (line.contains(HAS) && members.contains(without_type(line)));
         is_known && !released.contains(line.as_str())
     };

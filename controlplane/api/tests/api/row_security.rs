@@ -87,6 +87,7 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
         "credential_certificates",
         "tenant_objects",
         "refused_connections",
+        "quota_usage",
         "api_keys",
         "config_changes",
         "idempotent_answers",
@@ -228,6 +229,8 @@ async fn filled() -> Rig {
     for row in [
         "insert into nodes (node_id, incarnation) values ('1', 1)",
         "insert into node_reports (node_id, incarnation, number) values ('1', 1, 1)",
+        "insert into former_plan_versions values ('free', 0, '{}')",
+        "insert into quota_usage select tenant_id, 'connections' from tenants",
         "insert into unknown_tenants values (decode(repeat('01', 16), 'hex'), '1', 0, 0, 0)",
         "insert into deleted_tenants select decode(repeat('02', 16), 'hex'), tenant_id, 1
             from tenants where slug = 'acme'",

@@ -28,6 +28,9 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     let tenant = rig.tenant("acme").await;
     let defaults = json!({
         "shared_subscription_strategy": "round_robin", "queue_overflow": "drop_oldest",
+        "protocol_versions": "all", "maximum_qos": "2", "retain_available": "yes",
+        "wildcard_subscriptions_available": "yes", "shared_subscriptions_available": "yes",
+        "subscription_ids_available": "yes", "over_rate": "refuse",
     });
     let read = rig.get(PATH).expect(200).await;
     assert_eq!(settings(&read), defaults);
@@ -67,6 +70,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     let both = TenantSettings {
         shared_subscription_strategy: SharedSubscriptionStrategy::Sticky,
         queue_overflow: QueueOverflow::RefusePublisher,
+        ..TenantSettings::default()
     };
     assert_eq!(record(node.change().await.body).settings.effective(), both);
     let mut late = Node::open(&rig, 8, None, 0).await;

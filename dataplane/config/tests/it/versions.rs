@@ -12,8 +12,8 @@ const FIRST_RELEASE: &str = concat!(
 );
 /// With a limit, a setting and a value that this version does not know, and a limit above its largest.
 const NEWER: &str = concat!(
-    r#""limits":{"connections":18446744073709551615,"sessions":7},"#,
-    r#""settings":{"queue_overflow":"spill","retain_available":false,"shared_subscription_strategy":"sticky"}"#
+    r#""limits":{"connections":18446744073709551615,"rooms":7},"#,
+    r#""settings":{"queue_overflow":"spill","retain_for_ever":false,"shared_subscription_strategy":"sticky"}"#
 );
 
 /// Applies a push whose one tenant has these members.

@@ -64,7 +64,7 @@ impl Shared {
                 Some(Response::Done) => return,
                 Some(
                     Response::Renewed(_)
-                    | Response::Delivered
+                    | Response::Delivered(_)
                     | Response::Gone
                     | Response::Unavailable,
                 )

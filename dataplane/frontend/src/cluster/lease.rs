@@ -109,7 +109,7 @@ async fn ask(
     };
     match peers.call(leader, &request).await? {
         Response::Renewed(renewed) => Some(renewed.into()),
-        Response::Done | Response::Delivered | Response::Gone | Response::Unavailable => None,
+        Response::Done | Response::Delivered(_) | Response::Gone | Response::Unavailable => None,
     }
 }
 

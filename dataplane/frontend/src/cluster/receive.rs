@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 use crate::once::Receivers;
 use crate::outbox::{HeldOutcome, STALL_MAX};
 use crate::peers::{
-    Batch, BatchState, Clocks, Item, Response, WireOrigin, client_id, subscription_ids,
+    Batch, BatchState, Clocks, Copies, Item, Response, WireOrigin, client_id, subscription_ids,
 };
 use crate::shared::Shared;
 use crate::targets::Targets;
@@ -26,7 +26,7 @@ pub(super) async fn deliver_batch(shared: &Arc<Shared>, batch: Batch) -> Respons
     }
     let Some(tenant) = shared.tenants.known(tenant_id) else {
         // No client of the tenant is connected here.
-        return Response::Delivered;
+        return Response::Delivered(Copies::default());
     };
     let response = deliver_in_order(shared, &tenant, batch).await;
     shared.tenants.release(tenant);
@@ -40,22 +40,22 @@ async fn deliver_in_order(shared: &Arc<Shared>, tenant: &Arc<Tenant>, batch: Bat
     let mut last = last.lock().await;
     match last.check((number, batch.stream), batch.sequence) {
         BatchState::New => {}
-        BatchState::Delivered => return Response::Delivered,
+        BatchState::Delivered => return Response::Delivered(Copies::default()),
         BatchState::Outdated => return Response::Gone,
     }
     let clocks = Clocks {
         sent_at: batch.sent_at,
         here: arrived_at,
     };
-    let mut held = Vec::new();
+    let (mut held, mut copies) = (Vec::new(), Copies::default());
     for item in batch.items {
-        deliver(shared, tenant, item, clocks, &mut held);
+        deliver(shared, tenant, item, clocks, &mut held, &mut copies);
     }
     // Not longer: the next batches are also for other clients.
     let settled = tokio::time::timeout(STALL_MAX, join_all(held));
     settled.await.map(drop).unwrap_or_default();
     last.note_delivered(batch.sequence);
-    Response::Delivered
+    Response::Delivered(copies)
 }
 
 /// `held` gets a wait for each client whose queue is full.
@@ -65,6 +65,7 @@ fn deliver(
     item: Item,
     clocks: Clocks,
     held: &mut Vec<oneshot::Receiver<HeldOutcome>>,
+    copies: &mut Copies,
 ) {
     let expires_at = item.message().expires_at(clocks);
     match item {
@@ -78,7 +79,11 @@ fn deliver(
             }
             let publisher = origin.as_ref().map(|origin| &origin.client);
             let now = shared.clock.now();
-            for target in Targets::of_members(tenant, &message.topic, publisher) {
+            let targets = Targets::of_members(tenant, &message.topic, publisher);
+            let further = targets.len().saturating_sub(1) as u64;
+            copies.messages += further;
+            copies.bytes += further * message.body_bytes() as u64;
+            for target in targets {
                 let delivery = target.deliver(&message, expires_at, now);
                 if delivery == Delivery::WouldOverflow {
                     let limits = &tenant.limits;

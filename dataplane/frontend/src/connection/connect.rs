@@ -7,19 +7,19 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
-use tessera_limits::{ConnectionPermit, TenantLimits};
 use tessera_login::{Answer, Attempt, Identity, LoggedIn, REFUSAL_STEP, Refused};
 use tessera_mqtt::{ClientId, Packet, ReasonCode, TopicName};
 use tessera_session::{
     Accepted, ConnectRequest, Event, Numbering, Outbound, Refusal, Sequence, assign_client_id,
 };
-use tessera_tenancy::Action;
+use tessera_tenancy::{Action, LimitCode, PrincipalId};
 use tokio::io::{AsyncReadExt as _, Interest};
 use tokio::time::Instant;
 
-use super::completions::{Completions, detail_of};
+use super::admit::at_limit;
+use super::completions::Completions;
 use super::inbox_session::InboxSession;
-use super::rate::RateLimit;
+use super::rate::{RateLimit, Unpaid};
 use super::replay::Replay;
 use super::rights::end_reason;
 use super::scram::Scram;
@@ -141,19 +141,25 @@ impl<S: DeviceStream> Connection<S> {
             None => self.log_in(&request).await?,
         };
         let (identity, client_id) = (Arc::clone(&device.identity), request.client_id.clone());
-        let opened = self
-            .open_session_of((device, scram), request, arrived_ms)
-            .await;
+        let opened = match self.tenant_of(&identity, &request).await {
+            Err(refusal) => Err(refusal),
+            Ok(tenant) => {
+                let opened = self
+                    .open_session_of(&tenant, (device, scram), request, arrived_ms)
+                    .await;
+                self.shared.tenants.release(tenant);
+                opened
+            }
+        };
         opened.inspect_err(|refusal| self.report_refused(&identity, client_id.as_ref(), refusal))
     }
 
-    async fn open_session_of(
+    /// The tenant of a device that has logged in, if it takes a new connection now.
+    async fn tenant_of(
         &mut self,
-        (device, scram): (LoggedIn, Option<Arc<Scram>>),
-        request: ConnectRequest,
-        arrived_ms: u64,
-    ) -> Result<(), Refusal> {
-        let identity = Arc::clone(&device.identity);
+        identity: &Identity,
+        request: &ConnectRequest,
+    ) -> Result<Arc<Tenant>, Refusal> {
         let limits = self
             .shared
             .limits
@@ -162,48 +168,61 @@ impl<S: DeviceStream> Connection<S> {
         if !self.shared.dist.holds_lease(identity.tenant) {
             return Err(unavailable(&DurableError::NoLease));
         }
-        let assigned = request.client_id.is_none();
-        let client = match &request.client_id {
+        self.admit(&limits, identity.principal, request)?;
+        let tenant = self.shared.tenant(identity.tenant, limits).await;
+        tenant.map_err(|error| unavailable(&error))
+    }
+
+    /// The identifier that the client has sent, or a new one.
+    fn client_of(&self, request: &ConnectRequest) -> Result<ClientId, Refusal> {
+        match &request.client_id {
             // Otherwise the connection would keep the whole packet in memory.
-            Some(client) => client.detached(),
-            None => {
-                let random = self.shared.seams.random();
-                assign_client_id(random.map_err(|error| unavailable(&error))?)
-            }
-        };
-        if let Some(reason) = request.refused_will {
-            self.note_refused(reason);
+            Some(client) => Ok(client.detached()),
+            None => self
+                .shared
+                .seams
+                .random()
+                .map(assign_client_id)
+                .map_err(|error| unavailable(&error)),
         }
-        let client = Arc::new(client);
+    }
+
+    async fn open_session_of(
+        &mut self,
+        tenant: &Arc<Tenant>,
+        (device, scram): (LoggedIn, Option<Arc<Scram>>),
+        request: ConnectRequest,
+        arrived_ms: u64,
+    ) -> Result<(), Refusal> {
+        let principal = device.identity.principal;
+        let assigned = request.client_id.is_none();
+        let client = Arc::new(self.client_of(&request)?);
+        self.take_limits(tenant, &request)?;
         self.check_will(&device, &client)?;
-        let permit = self.permit(&limits, &identity, &client)?;
+        let _connecting = self.count_for_credential(tenant, principal, &client)?;
+        let permit = self.permit(&tenant.limits, principal, &client)?;
         let recipient = Recipient {
             connection: self.shared.connection_id(),
             client: Arc::clone(&client),
-            identity: Arc::clone(&identity),
+            identity: Arc::clone(&device.identity),
             permit: permit.reference(),
             keep_alive: KeepAlive::new(self.inbound.keep_alive()),
         };
-        let tenant = self
-            .shared
-            .tenant(identity.tenant, limits)
-            .await
-            .map_err(|error| unavailable(&error))?;
         let kind = kind_of(self.inbound.session_expiry_seconds());
-        let outbox = self.open_outbox(kind, &tenant, recipient);
+        let outbox = self.open_outbox(kind, tenant, recipient);
         let attached = self
             .attach(
                 &request,
-                &identity,
+                (tenant, principal),
                 Arc::clone(&client),
                 kind,
                 &outbox,
                 arrived_ms,
             )
             .await?;
-        finish_previous(&self.shared, &tenant, &attached).await;
+        finish_previous(&self.shared, tenant, &attached).await;
         let session = Session {
-            tenant,
+            tenant: Arc::clone(tenant),
             device,
             scram,
             inbox: InboxSession::new(&attached),
@@ -212,8 +231,7 @@ impl<S: DeviceStream> Connection<S> {
             replay: Replay::default(),
             memo: Memo::default(),
             publish_decision: None,
-            received: 0,
-            bytes_received: 0,
+            unpaid: Unpaid::default(),
             delivered: 0,
             rate_limit: RateLimit::default(),
             completions: Completions::default(),
@@ -291,43 +309,19 @@ impl<S: DeviceStream> Connection<S> {
         })
     }
 
-    /// Counts the connection for the tenant's limit. At the limit, a client can still replace its own connection.
-    fn permit(
-        &self,
-        limits: &Arc<TenantLimits>,
-        identity: &Identity,
-        client: &ClientId,
-    ) -> Result<ConnectionPermit, Refusal> {
-        let refusal = match limits.try_connect() {
-            Ok(permit) => return Ok(permit),
-            Err(refusal) => refusal,
-        };
-        let previous = self
-            .shared
-            .registry
-            .permit_of(identity.tenant, identity.principal, client);
-        if let Some(permit) = previous.and_then(|permit| permit.take_over().ok()) {
-            return Ok(permit);
-        }
-        Err(Refusal {
-            detail: detail_of(&refusal),
-            ..Refusal::new(ReasonCode::QuotaExceeded, "")
-        })
-    }
-
     async fn attach(
         &mut self,
         request: &ConnectRequest,
-        identity: &Identity,
+        (tenant, principal): (&Tenant, PrincipalId),
         client: Arc<ClientId>,
         kind: SessionKind,
         outbox: &Arc<Outbox>,
         arrived_ms: u64,
     ) -> Result<Attached, Refusal> {
         let request = AttachRequest {
-            tenant: identity.tenant,
+            tenant: tenant.id,
             client,
-            principal: identity.principal,
+            principal,
             arrived_ms,
             clean_start: request.clean_start,
             kind,
@@ -347,6 +341,10 @@ impl<S: DeviceStream> Connection<S> {
             AttachError::OtherPrincipal => {
                 Refusal::new(ReasonCode::ClientIdentifierNotValid, error.to_string())
             }
+            AttachError::TooManyConnections => {
+                at_limit(&tenant.limits.refuse(LimitCode::Connections))
+            }
+            AttachError::TooManySessions => at_limit(&tenant.limits.refuse(LimitCode::Sessions)),
             AttachError::Contended { .. } => {
                 Refusal::new(ReasonCode::ServerBusy, error.to_string())
             }
@@ -393,6 +391,12 @@ impl<S: DeviceStream> Connection<S> {
         self.register(&session);
         let is_stored = session.inbox.has_queue();
         session.tenant.stored_online.add(i64::from(is_stored));
+        self.shared
+            .observe(&session.tenant.limits, LimitCode::Connections);
+        if is_stored && !session_present {
+            self.shared
+                .observe(&session.tenant.limits, LimitCode::Sessions);
+        }
         session.report_session_ended(&self.shared, attached.ended);
         self.report_connected(&session, session_present);
         self.session = Some(Box::new(session));

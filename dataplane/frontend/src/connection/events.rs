@@ -53,7 +53,7 @@ impl<S: DeviceStream> Connection<S> {
         if self.shared.events.is_off() {
             return;
         }
-        let (cause, advice) = advice(refusal.reason);
+        let (cause, advice) = advice(refusal);
         let text = refusal.detail.text.as_deref().unwrap_or_default();
         let refused = RefusedConnection {
             client_id: client_text(client.map(ClientId::as_bytes)),
@@ -208,12 +208,14 @@ fn reason_of(end: &End) -> (EndedBy, String) {
 }
 
 /// A name for a refusal after the login, and what to do.
-fn advice(reason: ReasonCode) -> (&'static str, &'static str) {
-    if reason == ReasonCode::QuotaExceeded {
-        return (
-            "limit_reached",
-            "Let other devices disconnect, or raise the tenant's limit.",
-        );
+fn advice(refusal: &Refusal) -> (&'static str, &'static str) {
+    let reason = refusal.reason;
+    if let Some(limit) = refusal.detail.user_properties.get("limit") {
+        let advice = match limit {
+            "connections" => "Let other devices disconnect, or raise the tenant's limit.",
+            _ => "Change the device, or the tenant's limit or setting.",
+        };
+        return ("limit_reached", advice);
     }
     if reason == ReasonCode::ClientIdentifierNotValid {
         return (

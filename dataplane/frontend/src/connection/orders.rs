@@ -48,7 +48,7 @@ impl<S: DeviceStream> Connection<S> {
         filter: SubscribeFilter,
     ) -> Result<SubscribeOutcome, End> {
         let request = self.inbound.subscribe_for_client(filter)?;
-        let outcomes = self.add_subscriptions(&request).await?;
+        let outcomes = self.add_subscriptions(&request).await?.outcomes;
         let outcome = outcomes.first().copied();
         Ok(outcome.unwrap_or(Err(ReasonCode::UnspecifiedError)))
     }

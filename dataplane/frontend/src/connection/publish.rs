@@ -51,7 +51,11 @@ impl<S: DeviceStream> Connection<S> {
             return Ok(None);
         };
         let (limits, now) = (&session.tenant.limits, (self.shared.clock, self.now));
-        match session.rate_limit.check(limits, now, can_refuse) {
+        let bytes = publish.message.body_bytes();
+        match session
+            .rate_limit
+            .check(limits, now, (bytes, &session.unpaid), can_refuse)
+        {
             RateDecision::Accept => {}
             RateDecision::PauseLong(_) if self.is_closed_by_client() => return Err(End::Lost),
             RateDecision::Pause(wait) | RateDecision::PauseLong(wait) => {
@@ -69,7 +73,7 @@ impl<S: DeviceStream> Connection<S> {
                 return Ok(None);
             }
         }
-        session.received += 1;
+        session.unpaid.add_publish(bytes);
         if !session.may_publish(&publish.message) {
             let text = "the credential's policy does not allow publishing to this topic";
             let reason = ReasonCode::NotAuthorized;
@@ -138,11 +142,11 @@ impl<S: DeviceStream> Connection<S> {
             refusable: true,
         };
         if let Some(targets) = &targets {
-            *delivered += targets.len();
+            let receivers = targets.len();
+            *delivered = delivered.saturating_add(receivers.try_into().unwrap_or(u32::MAX));
             if fan_out.turn(&self.shared, tenant, &publication, targets, self.now) {
-                let reached = !targets.is_empty() || publication.message.retain;
-                let routed = fan_out.routed;
-                self.acknowledge_when_stored(publish.ticket, once, &publication, routed, reached)?;
+                let (ticket, routed) = (publish.ticket, fan_out.routed);
+                self.acknowledge_when_stored(ticket, once, &publication, routed, receivers)?;
                 return Ok(None);
             }
         }
@@ -190,28 +194,30 @@ impl<S: DeviceStream> Connection<S> {
             tokio::task::yield_now().await;
             self.now = self.shared.clock.now();
         }
-        let reached = !targets.is_empty() || publication.message.retain;
-        self.acknowledge_when_stored(ticket, once, &publication, fan_out.routed, reached)?;
+        self.acknowledge_when_stored(ticket, once, &publication, fan_out.routed, targets.len())?;
         Ok(None)
     }
 
-    /// `reached`: the message has a receiver, or is retained.
     fn acknowledge_when_stored(
         &mut self,
         ticket: Option<Ticket>,
         once: Option<Once>,
         publication: &Publication,
         routed: Routed,
-        reached: bool,
+        receivers: usize,
     ) -> Result<(), End> {
         let is_v5 = self.is_v5();
         let Some(session) = &mut self.session else {
             return Ok(());
         };
+        let bytes = publication.message.body_bytes();
+        session
+            .unpaid
+            .add_copies(bytes, receivers, routed.stored_copies);
         let is_waiting = !routed.durable.is_empty() || once.is_some();
         let unstored = Unstored {
             waiting_bytes: match routed.is_held {
-                true => publication.message.body_bytes(),
+                true => bytes,
                 false => 0,
             },
             durable: routed.durable,
@@ -231,7 +237,7 @@ impl<S: DeviceStream> Connection<S> {
             }
             (None, _) if is_waiting => session.store_qos0(unstored.durable),
             (Some(ticket), None) => {
-                let code = if reached {
+                let code = if receivers > 0 || publication.message.retain {
                     ReasonCode::Success
                 } else {
                     ReasonCode::NoMatchingSubscribers
@@ -244,7 +250,7 @@ impl<S: DeviceStream> Connection<S> {
     }
 
     /// Whether the network says, without a read, that the client has closed the connection.
-    fn is_closed_by_client(&self) -> bool {
+    pub(super) fn is_closed_by_client(&self) -> bool {
         let mut cx = Context::from_waker(Waker::noop());
         match self.stream.poll_network_ready(&mut cx, Interest::READABLE) {
             Poll::Ready(Ok(ready)) => ready.is_read_closed(),
@@ -384,12 +390,10 @@ async fn all(durable: Vec<Durable>) -> Result<(), DurableError> {
 
 fn refusal_of(error: &DurableError) -> PublishOutcome {
     let code = match error {
-        DurableError::QueueFull(full) => {
-            return PublishOutcome::full(error.to_string(), full.name(), full.max);
+        DurableError::QueueFull(full) | DurableError::RetainedFull(full) => {
+            return PublishOutcome::full(error.to_string(), full.of.name(), full.max);
         }
-        DurableError::RetainedFull | DurableError::DiskFull | DurableError::Link(_) => {
-            ReasonCode::QuotaExceeded
-        }
+        DurableError::DiskFull | DurableError::Link(_) => ReasonCode::QuotaExceeded,
         DurableError::Store(_) | DurableError::Timeout | DurableError::NoLease => {
             ReasonCode::UnspecifiedError
         }

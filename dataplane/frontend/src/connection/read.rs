@@ -9,6 +9,7 @@ use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
 use crate::metrics::DropReason;
+use crate::route::submit_unsent;
 use crate::stream::DeviceStream;
 
 /// Deliveries after which other tasks may run (PROTOCOLS.md, Fairness).
@@ -39,6 +40,14 @@ impl<S: DeviceStream> Connection<S> {
         Ok(None)
     }
 
+    /// Gives the stores the messages that were collected for them, and charges the tenant for all messages.
+    pub(super) fn submit_unsent(&mut self) {
+        if let Some(session) = &mut self.session {
+            submit_unsent(&self.shared, &session.tenant);
+            session.pay(&self.shared, self.now);
+        }
+    }
+
     /// Whether the next packet may be handled. Acknowledgements that are ready are written first: they may make room
     /// for it.
     fn wants_packets(&mut self) -> bool {
@@ -62,7 +71,8 @@ impl<S: DeviceStream> Connection<S> {
                     expires_at,
                 });
                 let session = self.session.as_mut();
-                *deliveries += session.map_or(0, |session| std::mem::take(&mut session.delivered));
+                *deliveries +=
+                    session.map_or(0, |session| std::mem::take(&mut session.delivered) as usize);
                 step
             }
             Event::Acknowledged(ack) => self.handle_ack(ack).map(|()| None),

@@ -9,7 +9,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_inbox::{InsertRequest, Target};
+use tessera_inbox::{InsertRequest, OverflowPolicy, QueueBounds, Target};
 use tessera_mqtt::{ClientId, Qos, SubscriptionId};
 use tessera_retain::RetainedMessage;
 use tessera_session::{Grant, delivered_qos};
@@ -19,7 +19,7 @@ use super::completions::Completion;
 use super::replay::{Page, Replays};
 use super::session::Session;
 use super::{Connection, End};
-use crate::bounds::{INBOX_BOUNDS, OUTBOX_BYTES_MAX};
+use crate::bounds::{OUTBOX_BYTES_MAX, queue_bounds};
 use crate::clock::waited;
 use crate::metrics::DropReason;
 use crate::retaining::Mark;
@@ -207,7 +207,10 @@ impl Session {
             now_ms: shared.seams.now_ms(),
             message: Arc::new(message),
             writer: retained.writer,
-            bounds: INBOX_BOUNDS,
+            bounds: QueueBounds {
+                overflow: OverflowPolicy::DropOldest,
+                ..queue_bounds(&self.tenant.limits, false)
+            },
             origin: None,
             targets: vec![Target {
                 client: ClientId::clone(&self.inbox.session.client),

@@ -2,6 +2,7 @@
 //! for it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::BytesMut;
 use tessera_limits::ConnectionPermit;
@@ -11,7 +12,7 @@ use tokio::task::JoinSet;
 
 use super::completions::Completions;
 use super::inbox_session::InboxSession;
-use super::rate::RateLimit;
+use super::rate::{RateLimit, Unpaid};
 use super::replay::Replay;
 use super::scram::Scram;
 use super::shared_memberships::SharedMemberships;
@@ -42,18 +43,15 @@ pub(crate) struct Session {
     /// Who receives the topic that the client published to last.
     pub(crate) memo: Memo,
     pub(crate) publish_decision: Option<Box<CachedDecision>>,
-    /// PUBLISH packets that are not counted in the metrics yet.
-    pub(crate) received: u64,
-    /// Bytes that are not counted in the metrics yet.
-    pub(crate) bytes_received: u64,
+    pub(crate) unpaid: Unpaid,
     /// Receivers of the client's messages since other tasks could run.
-    pub(crate) delivered: usize,
+    pub(crate) delivered: u32,
     pub(crate) rate_limit: RateLimit,
     pub(crate) completions: Completions,
     /// Marks that the inbox has to store before the session may have another owner.
     pub(crate) pending_marks: Option<JoinSet<()>>,
     /// QoS 0 messages of the client that are not stored yet.
-    pub(crate) unstored_qos0: usize,
+    pub(crate) unstored_qos0: u32,
     /// Bytes of the client's messages that wait for receivers without room.
     pub(crate) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.
@@ -86,16 +84,20 @@ impl Session {
     }
 
     /// Bytes were read from the client.
-    pub(super) fn note_read(&mut self, shared: &Shared, bytes: usize) {
-        self.bytes_received += bytes as u64;
+    pub(super) fn note_read(&self, shared: &Shared, bytes: usize) {
+        self.tenant.counts.add_bytes_received(bytes as u64);
         self.outbox.keep_alive().note_read(shared.wheel.tick());
+    }
+
+    /// Counts the publishes of a turn, and charges the tenant's rates.
+    pub(super) fn pay(&mut self, shared: &Shared, now: Duration) {
+        let unpaid = std::mem::take(&mut self.unpaid);
+        self.tenant.counts.add_received(unpaid.publishes.into());
+        unpaid.pay(&self.tenant.limits, (shared.clock, now));
     }
 
     /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end.
     pub(crate) fn take(&mut self, shared: &Shared, into: &mut BytesMut) -> Option<EndReason> {
-        let counts = &self.tenant.counts;
-        counts.add_received(std::mem::take(&mut self.received));
-        counts.add_bytes_received(std::mem::take(&mut self.bytes_received));
         let before = into.len();
         let signals = self.outbox.take(into);
         if signals.available {

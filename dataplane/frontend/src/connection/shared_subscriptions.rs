@@ -10,6 +10,7 @@ use super::completions::Completion;
 use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
+use super::subscriptions::Storing;
 use super::{Connection, End};
 use crate::outbox::Outbox;
 use crate::shared::Shared;
@@ -87,7 +88,9 @@ impl Session {
                 });
             }
         }
-        self.add_stored(shared, &stored).await.map(drop)
+        self.add_stored(shared, &stored, Storing::Granted)
+            .await
+            .map(drop)
     }
 }
 

@@ -3,40 +3,79 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use tessera_inbox::{Intent, NewSubscription, SUBSCRIPTIONS_MAX};
+use tessera_inbox::NewSubscription;
+use tessera_limits::{Refusal, TenantLimits, TenantRate};
 use tessera_mqtt::{FilterSpec, ReasonCode, SubscriptionId};
 use tessera_session::{
     Detail, SubscribeEntry, SubscribeOutcome, SubscribeRequest, UnsubscribeRequest, sends_retained,
 };
 use tessera_shard::ReadError;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{LimitCode, TenantId};
 
+use super::completions::detail_of;
+use super::rate::debt_pause;
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
 use super::subscription_state::Place;
+use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::shared::Shared;
 use crate::stream::DeviceStream;
 
+/// The answers to the filters of one SUBSCRIBE.
+#[derive(Debug, Default)]
+pub(super) struct Answers {
+    pub(super) outcomes: Vec<SubscribeOutcome>,
+    /// The first limit that has refused one.
+    refusal: Option<Refusal>,
+}
+
 impl<S: DeviceStream> Connection<S> {
     pub(super) async fn subscribe(&mut self, request: SubscribeRequest) -> Result<(), End> {
-        let outcomes = self.add_subscriptions(&request).await?;
+        self.pay_for_filters(request.entries.len()).await?;
+        let Answers { outcomes, refusal } = self.add_subscriptions(&request).await?;
+        if let Some(refusal) = &refusal {
+            self.report_limit(refusal);
+        }
         self.report_refused_subscription(&request, &outcomes);
         let text = "the credential's policy does not allow this subscription";
         let denied = outcomes.contains(&Err(ReasonCode::NotAuthorized));
-        let detail = denied.then(|| Detail::text(text));
+        let detail = denied
+            .then(|| Detail::text(text))
+            .or_else(|| refusal.as_ref().map(detail_of))
+            .or_else(|| request.refusal.map(|detail| *detail));
         let out = &mut self.unwritten;
         self.inbound
             .write_suback(request.token, &outcomes, detail.as_ref(), out)?;
         self.send_first_retained().await
     }
 
+    /// Waits while the tenant is over its rate of filters, then charges these.
+    async fn pay_for_filters(&mut self, count: usize) -> Result<(), End> {
+        while let Some(session) = &self.session {
+            let (limits, clock) = (&session.tenant.limits, self.shared.clock);
+            let now = clock.instant_at(clock.now());
+            let Some(wait) = limits.wait_for(TenantRate::Subscribes, now) else {
+                limits.pay(&[(TenantRate::Subscribes, count as u64)], now);
+                break;
+            };
+            let pause = debt_pause(wait);
+            if pause < wait && self.is_closed_by_client() {
+                return Err(End::Lost);
+            }
+            self.write_during(tokio::time::sleep(pause)).await;
+            self.complete_ready()?;
+            self.exchange()?;
+        }
+        Ok(())
+    }
+
     /// Returns the answer to each filter.
     pub(super) async fn add_subscriptions(
         &mut self,
         request: &SubscribeRequest,
-    ) -> Result<Vec<SubscribeOutcome>, End> {
+    ) -> Result<Answers, End> {
         let Some(mut session) = self.session.take() else {
             return Err(End::Lost);
         };
@@ -53,6 +92,7 @@ impl<S: DeviceStream> Connection<S> {
     }
 
     pub(super) async fn unsubscribe(&mut self, request: UnsubscribeRequest) -> Result<(), End> {
+        self.pay_for_filters(request.entries.len()).await?;
         let codes = self.remove_subscriptions(&request).await?;
         self.inbound
             .write_unsuback(request.token, &codes, None, &mut self.unwritten);
@@ -110,25 +150,20 @@ impl Session {
         &mut self,
         shared: &Arc<Shared>,
         request: &SubscribeRequest,
-    ) -> Result<Vec<SubscribeOutcome>, UnknownOutcome> {
-        let (mut accepted, mut outcomes) = (Accepted::default(), Vec::new());
+    ) -> Result<Answers, UnknownOutcome> {
+        let (mut accepted, mut answers) = (Accepted::default(), Answers::default());
         for (at, entry) in request.entries.iter().enumerate() {
             let id = request.subscription_id;
-            outcomes.push(self.check(shared, (at, entry), id, &mut accepted)?);
+            let outcome = self.check(shared, (at, entry), id, &mut accepted, &mut answers)?;
+            answers.outcomes.push(outcome);
         }
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_node.into_iter().unzip();
         let added = self.add_transient(shared, &new).await;
-        note_refusals(added, &positions, &mut outcomes)?;
+        answers.note_refusals(added, &positions, &self.tenant.limits)?;
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_inbox.into_iter().unzip();
-        let added = self.add_stored(shared, &new).await.map(|intents| {
-            for (at, intent) in positions.iter().zip(intents) {
-                if intent == Intent::Full {
-                    outcomes[*at] = Err(ReasonCode::QuotaExceeded);
-                }
-            }
-        });
-        note_refusals(added, &positions, &mut outcomes)?;
-        for (entry, outcome) in request.entries.iter().zip(&outcomes) {
+        let added = self.add_stored(shared, &new, Storing::New).await;
+        answers.note_refusals(added, &positions, &self.tenant.limits)?;
+        for (entry, outcome) in request.entries.iter().zip(&answers.outcomes) {
             if let (Ok(filter), Ok(_granted)) = (&entry.target, outcome) {
                 let handling = entry.options.retain_handling;
                 // `remove`: if a packet names a filter twice, only the first one is new.
@@ -139,7 +174,7 @@ impl Session {
             }
         }
         shared.show_everywhere(self.tenant.id).await?;
-        Ok(outcomes)
+        Ok(answers)
     }
 
     /// Whether the client may have a subscription. If so, adds it to `accepted`.
@@ -149,6 +184,7 @@ impl Session {
         (at, entry): (usize, &SubscribeEntry),
         subscription_id: Option<SubscriptionId>,
         accepted: &mut Accepted,
+        answers: &mut Answers,
     ) -> Result<SubscribeOutcome, ReadError> {
         let filter = match &entry.target {
             Ok(filter) => filter,
@@ -159,8 +195,10 @@ impl Session {
         }
         let known = &self.subscriptions;
         let is_known = known.contains(filter) || accepted.new.contains(filter);
-        if !is_known && known.len() + accepted.new.len() >= SUBSCRIPTIONS_MAX as usize {
-            return Ok(Err(ReasonCode::QuotaExceeded));
+        let (limits, limit) = (&self.tenant.limits, LimitCode::ClientSubscriptionsMax);
+        let count = (known.len() + accepted.new.len()) as u64;
+        if !is_known && count >= limits.read(|values, _| values.at_most(limit)) {
+            return Ok(answers.refuse(limits, limit));
         }
         let place = self.place_of(shared, filter)?;
         if place == Place::Inbox && !shared.dist.can_have(filter, &self.receiver()) {
@@ -234,21 +272,37 @@ impl Session {
     }
 }
 
-/// If subscriptions were refused, writes the reason into the answers at their positions.
-fn note_refusals(
-    added: Result<(), SubscribeError>,
-    positions: &[usize],
-    outcomes: &mut [SubscribeOutcome],
-) -> Result<(), UnknownOutcome> {
-    let code = match &added {
-        Ok(()) => return Ok(()),
-        Err(SubscribeError::Unknown(error)) => return Err(error.clone()),
-        Err(SubscribeError::Refused(_)) => ReasonCode::UnspecifiedError,
-        Err(SubscribeError::DiskFull) => ReasonCode::QuotaExceeded,
-    };
-    tracing::debug!(refused = ?added, "subscriptions refused");
-    for at in positions {
-        outcomes[*at] = Err(code);
+impl Answers {
+    fn refuse(&mut self, limits: &TenantLimits, limit: LimitCode) -> SubscribeOutcome {
+        let refusal = limits.refuse(limit);
+        self.refusal.get_or_insert(refusal);
+        Err(ReasonCode::QuotaExceeded)
     }
-    Ok(())
+
+    /// If subscriptions were refused, writes the reason into the answers at their positions.
+    fn note_refusals(
+        &mut self,
+        added: Result<Refusals, SubscribeError>,
+        positions: &[usize],
+        limits: &TenantLimits,
+    ) -> Result<(), UnknownOutcome> {
+        let code = match &added {
+            Ok(refusals) => {
+                for (at, limit) in positions.iter().zip(refusals) {
+                    if let Some(limit) = limit {
+                        self.outcomes[*at] = self.refuse(limits, *limit);
+                    }
+                }
+                return Ok(());
+            }
+            Err(SubscribeError::Unknown(error)) => return Err(error.clone()),
+            Err(SubscribeError::Refused(_)) => ReasonCode::UnspecifiedError,
+            Err(SubscribeError::DiskFull) => ReasonCode::QuotaExceeded,
+        };
+        tracing::debug!(refused = ?added, "subscriptions refused");
+        for at in positions {
+            self.outcomes[*at] = Err(code);
+        }
+        Ok(())
+    }
 }

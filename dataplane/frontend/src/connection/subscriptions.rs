@@ -14,6 +14,7 @@ use std::sync::Arc;
 use tessera_dist::{OwnerEpoch, Receiver, RouteError, RouteOptions};
 use tessera_inbox::{Intent, NewSubscription, SessionError, StoredSubscription, SubscriptionState};
 use tessera_mqtt::{ClientId, FilterSpec};
+use tessera_tenancy::LimitCode;
 
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
@@ -28,19 +29,33 @@ use crate::stream::DeviceStream;
 /// Members that are added or removed while other connections of the tenant wait.
 const MEMBERS_AT_ONCE: usize = 256;
 
+/// For each subscription, the limit that has refused it, if any.
+pub(super) type Refusals = Vec<Option<LimitCode>>;
+
+/// Why subscriptions are stored.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Storing {
+    /// The client asks for them.
+    New,
+    /// It has them in the memory of this node.
+    Granted,
+}
+
 impl Session {
     /// Adds subscriptions in the memory of this node.
     pub(super) async fn add_transient(
         &mut self,
         shared: &Arc<Shared>,
         subscriptions: &[NewSubscription],
-    ) -> Result<(), SubscribeError> {
+    ) -> Result<Refusals, SubscribeError> {
         let tenant = Arc::clone(&self.tenant);
+        let mut refusals = Vec::with_capacity(subscriptions.len());
         for some in subscriptions.chunks(MEMBERS_AT_ONCE) {
             let members = some.iter().map(|new| (&new.filter, self.member(new)));
-            tenant.local.insert(members);
+            tenant.local.insert(members, &tenant.limits, &mut refusals);
         }
-        let filters = || subscriptions.iter().map(|new| &new.filter);
+        let accepted = accepted(subscriptions, &refusals);
+        let filters = || accepted.iter().map(|new| &new.filter);
         if let Err(error) = shared.update_node_routes(&tenant, filters()).await {
             let known = &self.subscriptions;
             let new = filters().filter(|filter| !known.contains(filter));
@@ -52,7 +67,7 @@ impl Session {
         for filter in filters() {
             self.subscriptions.insert(filter, Place::Node);
         }
-        Ok(())
+        Ok(refusals)
     }
 
     fn member(&self, new: &NewSubscription) -> Member {
@@ -82,22 +97,27 @@ impl Session {
             .await
     }
 
-    /// Adds subscriptions in the inbox, and removes them from the memory of this node. Returns the inbox's answer to
-    /// each.
+    /// Adds subscriptions in the inbox, and removes them from the memory of this node.
     pub(super) async fn add_stored(
         &mut self,
         shared: &Arc<Shared>,
         subscriptions: &[NewSubscription],
-    ) -> Result<Vec<Intent>, SubscribeError> {
+        storing: Storing,
+    ) -> Result<Refusals, SubscribeError> {
         if subscriptions.is_empty() {
             return Ok(Vec::new());
         }
         self.ensure_queue(&shared.inbox).await?;
-        let stored = shared.inbox.subscribe(&self.inbox.session, subscriptions);
-        let intents = stored.await?;
-        let accepted = subscriptions.iter().zip(&intents);
-        let accepted = accepted.filter(|(_, intent)| **intent != Intent::Full);
-        let accepted: Vec<&NewSubscription> = accepted.map(|(new, _)| new).collect();
+        let (inbox, session) = (&shared.inbox, &self.inbox.session);
+        let intents = match storing {
+            Storing::New => inbox.subscribe(session, subscriptions).await?,
+            Storing::Granted => inbox.subscribe_granted(session, subscriptions).await?,
+        };
+        if intents.contains(&Intent::New) {
+            shared.observe(&self.tenant.limits, LimitCode::Subscriptions);
+        }
+        let refusals: Refusals = intents.into_iter().map(limit_of).collect();
+        let accepted = accepted(subscriptions, &refusals);
         self.add_routes(shared, &accepted).await?;
         let mut of_node = Vec::new();
         for new in accepted {
@@ -109,7 +129,7 @@ impl Session {
         }
         let removed = self.remove_transient(shared, of_node).await;
         removed.map_err(UnknownOutcome::from)?;
-        Ok(intents)
+        Ok(refusals)
     }
 
     /// Adds the routes of stored subscriptions, then confirms these.
@@ -280,5 +300,20 @@ impl<S: DeviceStream> Connection<S> {
         session.note_subscriptions();
         self.session = Some(session);
         loaded.map_err(|error| end_without_answer(&error))
+    }
+}
+
+fn accepted<'a>(all: &'a [NewSubscription], refusals: &Refusals) -> Vec<&'a NewSubscription> {
+    let each = all.iter().zip(refusals);
+    each.filter_map(|(new, refused)| refused.is_none().then_some(new))
+        .collect()
+}
+
+const fn limit_of(intent: Intent) -> Option<LimitCode> {
+    match intent {
+        Intent::New | Intent::Known => None,
+        Intent::Full => Some(LimitCode::ClientSubscriptionsMax),
+        Intent::TenantFull => Some(LimitCode::Subscriptions),
+        Intent::ShareFull => Some(LimitCode::ShareMembersMax),
     }
 }

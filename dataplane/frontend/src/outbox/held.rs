@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tessera_inbox::{OverflowPolicy, QueueBound};
+use tessera_inbox::OverflowPolicy;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::Message;
 use tessera_session::{Grant, LoanTerms, Outbound, Place};
@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 
 use super::{Outbox, State};
-use crate::bounds::{Full, QUEUE_MESSAGES_MAX, bounds_of};
+use crate::bounds::{Full, QUEUE_MESSAGES_MAX, overflow_policy};
 use crate::buffers;
 use crate::metrics::DropReason;
 
@@ -137,7 +137,7 @@ impl Outbox {
         copy: &HeldMessage<'_>,
         refusable: bool,
     ) -> oneshot::Receiver<HeldOutcome> {
-        let overflow = bounds_of(limits.settings().queue_overflow, refusable).overflow;
+        let overflow = overflow_policy(limits.settings().queue_overflow, refusable);
         let (told, outcome) = oneshot::channel();
         let mut state = self.state.lock();
         if state.ended {
@@ -192,7 +192,7 @@ impl Outbox {
     async fn watch(self: Arc<Self>, limits: Arc<TenantLimits>) {
         loop {
             tokio::time::sleep(CHECK_PAUSE).await;
-            let overflow = bounds_of(limits.settings().queue_overflow, true).overflow;
+            let overflow = overflow_policy(limits.settings().queue_overflow, true);
             let mut state = self.state.lock();
             self.settle(&mut state, overflow);
             if state.ended || !state.outbound.is_holding() {
@@ -259,11 +259,11 @@ fn drop_messages(state: &mut State, overflow: OverflowPolicy) -> u64 {
 
 /// Which bound of the queue is reached.
 fn full(outbound: &Outbound) -> Full {
-    Full::connected(if outbound.queued_messages() >= QUEUE_MESSAGES_MAX {
-        QueueBound::Messages
+    if outbound.queued_messages() >= QUEUE_MESSAGES_MAX {
+        Full::CONNECTED_MESSAGES
     } else {
-        QueueBound::Bytes
-    })
+        Full::CONNECTED_BYTES
+    }
 }
 
 #[cfg(test)]

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_dist::{Dist, NodeSession};
+use tessera_limits::{Directory, TenantRate};
 use tessera_tenancy::TenantId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::Peers;
-use super::wire::{Batch, Item, Request, Response};
+use super::wire::{Batch, Copies, Item, Request, Response};
 use crate::clock::Clock;
 
 /// Messages that may wait for one node.
@@ -86,6 +87,7 @@ impl Link {
 #[derive(Debug)]
 pub(crate) struct LinkSender {
     pub(crate) peers: Peers,
+    pub(crate) limits: Arc<Directory>,
     pub(crate) dist: Dist,
     pub(crate) clock: Clock,
     pub(crate) shutdown: CancellationToken,
@@ -138,11 +140,24 @@ impl LinkSender {
                 batch.sent_at = self.clock.now();
             }
             match self.peers.call(self.to.node, &request).await {
-                Some(Response::Delivered | Response::Gone) => return,
+                Some(Response::Delivered(copies)) => return self.charge(copies),
+                Some(Response::Gone) => return,
                 Some(Response::Renewed(_) | Response::Done | Response::Unavailable) | None => {
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
             }
+        }
+    }
+
+    fn charge(&self, copies: Copies) {
+        if copies.messages > 0
+            && let Some(limits) = self.limits.tenant(self.tenant)
+        {
+            let amounts = [
+                (TenantRate::Deliveries, copies.messages),
+                (TenantRate::OutboundBytes, copies.bytes),
+            ];
+            limits.pay(&amounts, self.clock.instant_at(self.clock.now()));
         }
     }
 }

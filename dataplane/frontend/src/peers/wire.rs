@@ -6,6 +6,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tessera_dist::{Granted, Renewal};
 use tessera_inbox::{PublishOrigin, SessionIncarnation};
+use tessera_limits::{Demand, PerRate};
 use tessera_mqtt::{ClientId, ForwardedProperties, Message, Qos, SubscriptionId, TopicName};
 use tessera_shard::{Lane, ShardId};
 use tessera_tenancy::TenantId;
@@ -25,13 +26,19 @@ pub(crate) enum Request {
     },
     /// Messages for connections of the receiving node.
     Deliver(Batch),
+    /// What tenants have spent of their rates on the sender.
+    Spent {
+        node: u64,
+        round: u64,
+        tenants: Vec<TenantDemand>,
+    },
 }
 
 impl Request {
     pub(crate) fn lane(&self) -> Lane {
         match self {
             Self::Renew { .. } | Self::CatchUp { .. } | Self::Fence { .. } => Lane::Urgent,
-            Self::Deliver(_) => Lane::Messages,
+            Self::Deliver(_) | Self::Spent { .. } => Lane::Messages,
         }
     }
 }
@@ -42,7 +49,7 @@ pub(crate) enum Response {
     Renewed(Renewed),
     Done,
     /// The batch was delivered.
-    Delivered,
+    Delivered(Copies),
     /// The batch belongs to an old stream, or is for a node session that has ended.
     Gone,
     /// The request failed: repeat it.
@@ -54,6 +61,36 @@ pub(crate) struct Renewed {
     /// Shards, each with the version of its range.
     granted: Vec<(u64, u64)>,
     has_ended: bool,
+}
+
+/// The sender counts a node as one receiver of each message. These are the further ones. It charges them, because it
+/// has the publishers that have to wait.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Copies {
+    pub(crate) messages: u64,
+    pub(crate) bytes: u64,
+}
+
+/// A tenant, and its [`Demand`] for each rate.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct TenantDemand(TenantBytes, PerRate<(u64, u64, bool)>);
+
+impl TenantDemand {
+    pub(crate) fn new(tenant: TenantId, demands: &PerRate<Demand>) -> Self {
+        Self(
+            tenant.into(),
+            demands.map(|demand| (demand.spent, demand.per_second, demand.wants_more)),
+        )
+    }
+
+    pub(crate) fn read(&self) -> (TenantId, PerRate<Demand>) {
+        let demand = |(spent, per_second, wants_more)| Demand {
+            spent,
+            per_second,
+            wants_more,
+        };
+        (self.0.into(), self.1.map(demand))
+    }
 }
 
 /// A tenant's id.

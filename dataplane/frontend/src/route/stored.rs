@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use tessera_dist::Receiver;
 use tessera_inbox::{InsertOutcome, InsertRequest, SHARED_TARGETS_MAX, Target};
-use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest, RetainBounds};
+use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
+use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 
 use super::Walk;
 use super::share::give_to_group;
-use crate::bounds::{Full, bounds_of};
+use crate::bounds::{Full, queue_bounds, retain_bounds};
 use crate::clock::waited;
 use crate::durable::{DurableError, within_deadline};
 use crate::metrics::DropReason;
@@ -54,6 +55,7 @@ impl Walk<'_> {
         self.fan_out.routed.durable.push(Box::pin(async move {
             let pending = submitted?;
             let outcomes = within_deadline(pending).await?;
+            shared.observe(&tenant.limits, LimitCode::SessionBytes);
             for (place, others) in fallbacks {
                 let is_gone = outcomes.get(place) == Some(&InsertOutcome::NoSubscription);
                 if let Some(publication) = publication.as_ref().filter(|_| is_gone) {
@@ -66,13 +68,13 @@ impl Walk<'_> {
 
     fn insert_request(&mut self) -> InsertRequest {
         let publication = self.publication;
-        let overflow = self.tenant.limits.settings().queue_overflow;
+        self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         InsertRequest {
             message: Arc::new(publication.message.clone()),
             now_ms: self.shared.seams.now_ms(),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
-            bounds: bounds_of(overflow, publication.refusable),
+            bounds: queue_bounds(&self.tenant.limits, publication.refusable),
             origin: publication.origin.clone(),
             targets: std::mem::take(&mut self.fan_out.inboxes),
         }
@@ -82,11 +84,12 @@ impl Walk<'_> {
     /// wait for it.
     pub(super) fn retain(&mut self, publish: RetainedPublish) {
         let (shared, tenant, publication) = (self.shared, self.tenant, self.publication);
+        self.fan_out.routed.stored_copies += 1;
         let request = PutRequest {
             message: Arc::new(publication.message.clone()),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
-            bounds: RetainBounds::default(),
+            bounds: retain_bounds(&tenant.limits),
             origin: publication.origin.clone(),
         };
         let size = Size {
@@ -129,6 +132,7 @@ fn send_inserts(
             Ok(outcomes) => outcomes,
             Err(error) => return requests.iter().map(|_| Err(error.clone())).collect(),
         };
+        shared.observe(&tenant.limits, LimitCode::SessionBytes);
         let mut rest = &outcomes[..];
         let stored = requests.iter().map(|request| {
             let (own, others) = rest.split_at(request.targets.len().min(rest.len()));
@@ -149,6 +153,7 @@ fn send_puts(
     let (requests, publishes): (Vec<_>, Vec<_>) = puts.unzip();
     let pending = shared.retain.submit_puts(tenant.id, &requests);
     let (told, stored) = oneshot::channel();
+    let count = requests.len();
     let (task_shared, tenant) = (Arc::clone(shared), Arc::clone(tenant));
     shared.detach(async move {
         let outcomes = pending.await;
@@ -161,6 +166,13 @@ fn send_puts(
         });
         let changed = u64::try_from(changed.count()).unwrap_or(u64::MAX);
         tenant.counts.add_retained(changed);
+        task_shared.observe(&tenant.limits, LimitCode::RetainedMessages);
+        task_shared.observe(&tenant.limits, LimitCode::RetainedBytes);
+        let outcomes: Result<Arc<[_]>, _> = outcomes.map(|outcomes| {
+            let each = requests.iter().zip(outcomes);
+            each.map(|(request, outcome)| check_put(&task_shared, &tenant, request, outcome))
+                .collect()
+        });
         // Only now may the tenant's memory be freed: new subscribers must find the entry in `retaining` until
         // here.
         task_shared.tenants.release(tenant);
@@ -170,15 +182,37 @@ fn send_puts(
     Box::pin(async move {
         let stored = async { stored.await.unwrap_or(Err(PutError::Answer)) };
         match within_deadline(stored).await {
-            Ok(outcomes) => outcomes.into_iter().map(check_put).collect(),
-            Err(error) => requests.iter().map(|_| Err(error.clone())).collect(),
+            Ok(outcomes) => outcomes,
+            Err(error) => std::iter::repeat_n(Err(error), count).collect(),
         }
     })
 }
 
-const fn check_put(outcome: PutOutcome) -> Result<(), DurableError> {
+fn check_put(
+    shared: &Shared,
+    tenant: &Tenant,
+    request: &PutRequest,
+    outcome: PutOutcome,
+) -> Result<(), DurableError> {
     match outcome {
-        PutOutcome::Full => Err(DurableError::RetainedFull),
+        PutOutcome::Full => {
+            // The store does not say which of its two limits it was.
+            let has = shared.retain.figures(tenant.id).unwrap_or_default();
+            let bytes = has
+                .bytes
+                .saturating_add(request.message.body_bytes() as u64);
+            let is_count =
+                has.messages >= request.bounds.messages_max && bytes <= request.bounds.bytes_max;
+            let limit = if is_count {
+                LimitCode::RetainedMessages
+            } else {
+                LimitCode::RetainedBytes
+            };
+            Err(DurableError::RetainedFull(Full::at_limit(
+                &tenant.limits,
+                limit,
+            )))
+        }
         PutOutcome::Stored { .. }
         | PutOutcome::Cleared { .. }
         | PutOutcome::Expired
@@ -207,7 +241,7 @@ fn check_outcomes(
             InsertOutcome::Expired => counts.add_dropped(DropReason::Expired, 1),
             InsertOutcome::Refused { full } => {
                 counts.add_dropped(DropReason::QueueFull, 1);
-                outcome_of_all = Err(DurableError::QueueFull(Full::stored(*full)));
+                outcome_of_all = Err(DurableError::QueueFull(Full::stored(&tenant.limits, *full)));
             }
             InsertOutcome::Withheld => {
                 outcome_of_all = outcome_of_all.and_then(|()| {

@@ -30,7 +30,7 @@ impl EventCollector for Told {
 
 impl Told {
     /// The next event of this type, which must be tenant `acme`'s.
-    async fn next(&self, type_name: &str) -> Event {
+    pub(crate) async fn next(&self, type_name: &str) -> Event {
         loop {
             let found = {
                 let mut events = self.events.lock();

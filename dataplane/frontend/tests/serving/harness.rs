@@ -335,9 +335,12 @@ pub(crate) async fn remove_left(background: Background) {
     background.remove_left(&CancellationToken::new()).await;
 }
 
-/// The limits of plan `free`.
+/// The connections and publishes of plan `free`. Tests of other limits set them.
 pub(crate) fn free() -> LimitValues {
-    LimitValues::from_defaults(|defaults| defaults.free)
+    let codes = [LimitCode::Connections, LimitCode::PublishesPerSecond];
+    codes.into_iter().fold(LimitValues::UNSET, |values, code| {
+        values.with(code, code.row().defaults.free)
+    })
 }
 
 /// Plan `free` with one limit changed.

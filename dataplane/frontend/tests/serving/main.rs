@@ -39,5 +39,6 @@ mod settings;
 mod settled;
 mod shared;
 mod subscriptions;
+mod usage;
 mod v311;
 mod wills;

@@ -14,6 +14,7 @@ use crate::command::{Attach, Fence, StoreSession};
 use crate::keys::Row;
 use crate::rows::{Presence, SessionRow};
 use crate::session::{EXPIRY_NEVER, SessionEnd, WillEnd};
+use crate::tenant_bounds::is_full;
 
 /// Takes a stored session over, or makes a new one. With clean start, or if the old session has
 /// expired, the old session ends first.
@@ -28,12 +29,26 @@ pub(super) fn attach(change: &mut Change<'_>, attach: &Attach<'_>) -> Result<Ans
     if let Some(elsewhere) = registration::elsewhere(change, attach)? {
         return Ok(refused(elsewhere));
     }
+    if is_full(change.figures.registrations, change.bounds.connections)
+        && attach.owner.is_some()
+        && registration::number(change, attach.client)?.is_none()
+    {
+        return Ok(refused(AttachOutcome::TooManyConnections));
+    }
     let Some(mut row) = change.session(attach.client)? else {
+        if attach.create && is_full(change.figures.sessions, change.bounds.sessions) {
+            return Ok(refused(AttachOutcome::TooManySessions));
+        }
         return begin(change, attach, None);
     };
     let alive = row.is_alive(attach.arrived_ms.min(change.now_ms()));
     if alive && row.principal != attach.principal {
         return Ok(refused(AttachOutcome::OtherPrincipal));
+    }
+    // A session for shared subscriptions was made whatever the limit. It must not become one that stays.
+    let others = change.figures.sessions.saturating_sub(1);
+    if attach.create && row.is_only_for_shares() && is_full(others, change.bounds.sessions) {
+        return Ok(refused(AttachOutcome::TooManySessions));
     }
     // A session without expiry has ended with the connection that owned it.
     if alive && !attach.clean_start && row.expiry_seconds > 0 {

@@ -17,6 +17,7 @@ use crate::keys::{BlockId, Row, SessionPrefix, Span};
 use crate::rows::{
     Presence, SessionRow, SubscriptionRow, TenantRow, decode_refs, empty_block, encode_refs,
 };
+use crate::tenant_bounds::TenantBounds;
 
 /// The changes of one command. [`finish`](Self::finish) writes what was collected.
 pub(super) struct Change<'a> {
@@ -25,6 +26,7 @@ pub(super) struct Change<'a> {
     tenant: TenantId,
     pub(super) figures: TenantRow,
     figures_before: TenantRow,
+    pub(super) bounds: TenantBounds,
     /// For each block, how many more (or fewer) batches refer to it.
     references: BTreeMap<BlockId, i64>,
     /// How many messages were moved from one queue to another.
@@ -73,6 +75,7 @@ impl<'a> Change<'a> {
             tenant,
             figures,
             figures_before: figures,
+            bounds: TenantBounds::default(),
             references: BTreeMap::new(),
             moved: 0,
             entry_has_bodies: figures.block_index == cx.index,

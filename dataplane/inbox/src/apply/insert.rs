@@ -145,6 +145,7 @@ fn refused(
     let room = Room::new(&insert.bounds, insert.body.len());
     let mut outcomes = Vec::with_capacity(insert.targets.len());
     let mut copies: BTreeMap<Cow<'_, [u8]>, u64> = BTreeMap::new();
+    let mut all_copies = 0;
     for target in &insert.targets {
         if is_stored(&target.place()) {
             outcomes.push(InsertOutcome::Duplicate);
@@ -155,11 +156,13 @@ fn refused(
             continue;
         };
         let copies = copies.entry(recipient.name).or_default();
+        let room = room.of_queue(change, &recipient.row, all_copies - *copies);
         outcomes.push(match room.reached(&recipient.row, *copies) {
             Some(full) => InsertOutcome::Refused { full },
             None => InsertOutcome::Withheld,
         });
         *copies += 1;
+        all_copies += 1;
     }
     let is_refusal = |outcome: &InsertOutcome| matches!(outcome, InsertOutcome::Refused { .. });
     Ok(outcomes.iter().any(is_refusal).then_some(outcomes))
@@ -261,6 +264,7 @@ impl Insertion<'_> {
             return Ok(InsertOutcome::NoSubscription);
         };
         let row = &mut recipient.row;
+        let room = room.of_queue(change, row, 0);
         if let Some(outcome) = self.refuse_if_full(&room, row) {
             return Ok(outcome);
         }

@@ -12,7 +12,10 @@ use crate::queue::{QueueBound, QueueBounds};
 use crate::rows::{Mark, SessionRow};
 
 /// The room that one more message needs in a queue.
+#[derive(Clone, Copy)]
 pub(super) struct Room {
+    /// The bytes that the queue can have before the tenant's limit is reached.
+    tenant_bytes_max: u64,
     messages_max: u64,
     bytes_max: u64,
     len: u64,
@@ -21,15 +24,31 @@ pub(super) struct Room {
 impl Room {
     pub(super) fn new(bounds: &QueueBounds, len: usize) -> Self {
         Self {
+            tenant_bytes_max: u64::MAX,
             messages_max: u64::from(bounds.messages_max),
             bytes_max: bounds.bytes_max,
             len: u64::try_from(len).unwrap_or(u64::MAX),
         }
     }
 
+    /// The same for one queue, with the tenant's limit: the queue may keep what it has, and take what is free.
+    /// `elsewhere`: copies of the message that other queues will get first.
+    pub(super) fn of_queue(self, change: &Change<'_>, row: &SessionRow, elsewhere: u64) -> Self {
+        let Some(max) = change.bounds.queue_bytes else {
+            return self;
+        };
+        let free = max
+            .saturating_sub(change.figures.queue_bytes)
+            .saturating_sub(self.len.saturating_mul(elsewhere));
+        Self {
+            tenant_bytes_max: row.queue_bytes.saturating_add(free),
+            ..self
+        }
+    }
+
     /// Whether the message fits into an empty queue.
     pub(super) fn can_ever_fit(&self) -> bool {
-        self.messages_max > 0 && self.len <= self.bytes_max
+        self.messages_max > 0 && self.len <= self.bytes_max.min(self.tenant_bytes_max)
     }
 
     /// Whether the message fits into this queue.
@@ -45,6 +64,8 @@ impl Room {
             Some(QueueBound::Messages)
         } else if row.queue_bytes.saturating_add(copied) > self.bytes_max {
             Some(QueueBound::Bytes)
+        } else if row.queue_bytes.saturating_add(copied) > self.tenant_bytes_max {
+            Some(QueueBound::TenantBytes)
         } else {
             None
         }

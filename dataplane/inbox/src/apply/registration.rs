@@ -49,6 +49,9 @@ pub(super) fn register(
         return Ok(None);
     };
     let client = attach.client;
+    if registration(change, client)?.is_none() {
+        change.figures.registrations += 1;
+    }
     change.figures.last_incarnation += 1;
     let row = RegistrationRow {
         principal: attach.principal,
@@ -91,6 +94,7 @@ pub(super) fn number(change: &Change<'_>, client: &[u8]) -> Result<Option<u64>, 
 pub(super) fn remove(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowError> {
     if registration(change, client)?.is_some() {
         change.delete(Row::Registration { client })?;
+        change.figures.registrations = change.figures.registrations.saturating_sub(1);
     }
     Ok(())
 }

@@ -13,6 +13,7 @@ use crate::command::{Fence, NewSubscription};
 use crate::keys::{Row, SessionPrefix, is_shared};
 use crate::rows::{SessionRow, Stage, SubscriptionRow};
 use crate::session::Intent;
+use crate::tenant_bounds::is_full;
 
 /// Records subscriptions before their routes are added. Returns for each whether the client had it
 /// already.
@@ -49,6 +50,16 @@ fn subscribe_one(
     if before.is_none() {
         if session.subscriptions >= SUBSCRIPTIONS_MAX {
             return Ok(Intent::Full);
+        }
+        if is_full(change.figures.subscriptions, change.bounds.subscriptions) {
+            return Ok(Intent::TenantFull);
+        }
+        if is_shared(new.filter) {
+            let members =
+                share::shared_queue(change, new.filter)?.map_or(0, |row| row.subscriptions);
+            if is_full(members.into(), change.bounds.share_members) {
+                return Ok(Intent::ShareFull);
+            }
         }
         share::join(change, session, new.filter)?;
         session.subscriptions += 1;

@@ -309,6 +309,23 @@ fn golden_of_wills() -> Vec<(Command<'static>, &'static str)> {
     ]
 }
 
+#[test]
+fn limits_stand_before_their_command_once() {
+    let bounds = TenantBounds {
+        connections: Some(2),
+        sessions: Some(3),
+        subscriptions: Some(4),
+        share_members: None,
+        queue_bytes: Some(5),
+    };
+    let bounded = |command| Command::Bounded(Box::new((bounds, command)));
+    let once = bounded(Command::Expire { client: b"c" });
+    let golden = [1, 34, 1, 2, 1, 3, 1, 4, 0, 1, 5, 4, 0, 1, b'c'];
+    assert_eq!(once.encode()[..], golden);
+    assert_eq!(Command::decode(&golden).as_ref(), Some(&once));
+    assert_eq!(Command::decode(&bounded(once).encode()), None);
+}
+
 fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
     let fence = FENCE;
     let mark = Command::Mark {

@@ -42,6 +42,7 @@ fn values_are_golden() {
         block_index: 6,
         block_chunk: 7,
         is_erased: false,
+        registrations: 0,
     };
     let erased = TenantRow {
         is_erased: true,
@@ -158,4 +159,15 @@ proptest! {
         let _ = decode_refs(&value);
         let _ = decode_position(&value);
     }
+}
+
+#[test]
+fn registrations_follow_what_earlier_versions_wrote_of_a_tenant() {
+    let before = TenantRow::default();
+    let connected = TenantRow {
+        registrations: 9,
+        ..before
+    };
+    assert_eq!(connected.encode(), [before.encode(), vec![0, 9]].concat());
+    assert_eq!(TenantRow::decode(&connected.encode()), Some(connected));
 }

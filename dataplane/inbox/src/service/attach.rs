@@ -39,6 +39,8 @@ struct Stored {
     ended: Option<SessionEnd>,
     will: Option<WillNumber>,
     registration: Option<Registration>,
+    /// The attach has ended another connection of the client.
+    took_over: bool,
 }
 
 impl Inbox {
@@ -63,16 +65,19 @@ impl Inbox {
         let stored = match self.attach_stored(&request).await {
             Ok(stored) => stored,
             Err(error) => {
-                if error == AttachError::OtherPrincipal {
+                if matches!(
+                    error,
+                    AttachError::OtherPrincipal | AttachError::TooManyConnections
+                ) {
                     abandoned.key = None;
                 }
                 return Err(error);
             }
         };
+        self.catch_up(&request, &stored).await?;
         let attached = match stored.owned {
             Some((ownership, resumed)) => {
-                self.attached_stored(&request, ownership, resumed, &stored)
-                    .await?
+                self.attached_stored(&request, ownership, resumed, &stored)?
             }
             None => self.attached_in_memory(&request, &stored),
         };
@@ -266,7 +271,8 @@ impl Inbox {
         let tenant = request.tenant;
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
-            let answer = self.propose(tenant, Command::Attach(attach)).await?;
+            let command = self.bounded(tenant, Command::Attach(attach));
+            let answer = self.propose(tenant, command).await?;
             let Answer::Attach {
                 outcome,
                 ended,
@@ -278,6 +284,8 @@ impl Inbox {
             };
             let owned = match outcome {
                 AttachOutcome::OtherPrincipal => return Err(AttachError::OtherPrincipal),
+                AttachOutcome::TooManyConnections => return Err(AttachError::TooManyConnections),
+                AttachOutcome::TooManySessions => return Err(AttachError::TooManySessions),
                 AttachOutcome::Changed(latest) => {
                     attach.latest = Some(latest);
                     continue;
@@ -313,11 +321,24 @@ impl Inbox {
                 ended,
                 will: will.map(WillNumber),
                 registration: registration.map(Registration),
+                took_over: attach.takes_over,
             });
         }
     }
 
-    async fn attached_stored(
+    /// Another node may have applied the attach first. Waits for this one if the client has a session or wills from before:
+    /// the new owner reads them here.
+    async fn catch_up(&self, request: &AttachRequest, stored: &Stored) -> Result<(), ReadError> {
+        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let is_resumed = matches!(stored.owned, Some((_, true)));
+        let is_known = || self.read(tenant, |rows| query::is_known(rows, tenant, client));
+        if self.inner.nodes.is_some() && (is_resumed || stored.took_over || is_known()?) {
+            self.shard(tenant).read_linearizable(|_rows| Ok(())).await?;
+        }
+        Ok(())
+    }
+
+    fn attached_stored(
         &self,
         request: &AttachRequest,
         ownership: Ownership,
@@ -341,11 +362,6 @@ impl Inbox {
         };
         if !session_present {
             return Ok(attached);
-        }
-        if self.inner.nodes.is_some() {
-            // Another node may have applied the attach first.
-            let shard = self.shard(request.tenant);
-            shard.read_linearizable(|_rows| Ok(())).await?;
         }
         Ok(self.read_resumed(request.tenant, &request.client, attached)?)
     }

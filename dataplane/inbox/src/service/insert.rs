@@ -81,7 +81,7 @@ impl Inbox {
                 targets: request.targets.iter().map(target).collect(),
             }
         });
-        let command = Command::InsertAll(inserts.collect());
+        let command = self.bounded(tenant, Command::InsertAll(inserts.collect()));
         let answer = self
             .inner
             .store
@@ -112,12 +112,13 @@ impl Inbox {
             self.target(tenant, &request.message, target, reservations)
         });
         let targets = targets.collect();
-        Submission::from(&Command::Insert(Insert {
+        let insert = Insert {
             body,
             bounds: request.bounds,
             origin,
             targets,
-        }))
+        };
+        Submission::from(&self.bounded(tenant, Command::Insert(insert)))
     }
 
     fn target<'a>(

@@ -36,19 +36,45 @@ impl Inbox {
         session: &SessionRef,
         subscriptions: &[NewSubscription],
     ) -> impl Future<Output = Result<Vec<Intent>, SessionError>> + Send + use<> {
+        self.submit_subscriptions(session, subscriptions, true)
+    }
+
+    /// The same for subscriptions that the client has in the memory of its node. They were granted, so the limits of the
+    /// tenant do not refuse them.
+    pub fn subscribe_granted(
+        &self,
+        session: &SessionRef,
+        subscriptions: &[NewSubscription],
+    ) -> impl Future<Output = Result<Vec<Intent>, SessionError>> + Send + use<> {
+        self.submit_subscriptions(session, subscriptions, false)
+    }
+
+    fn submit_subscriptions(
+        &self,
+        session: &SessionRef,
+        subscriptions: &[NewSubscription],
+        is_bounded: bool,
+    ) -> impl Future<Output = Result<Vec<Intent>, SessionError>> + Send + use<> {
         let texts = subscriptions.iter().map(|new| new.filter.to_string());
         let texts: Vec<String> = texts.collect();
         let all: Vec<_> = subscriptions.iter().zip(&texts).collect();
-        let submitted = self.submit_parts(session, &texts, |fence, part| Command::Subscribe {
-            fence,
-            subscriptions: all[part]
-                .iter()
-                .map(|(new, text)| command::NewSubscription {
-                    filter: text.as_bytes(),
-                    options: new.options.as_u8(),
-                    subscription_id: new.subscription_id.map_or(0, SubscriptionId::get),
-                })
-                .collect(),
+        let submitted = self.submit_parts(session, &texts, |fence, part| {
+            let command = Command::Subscribe {
+                fence,
+                subscriptions: all[part]
+                    .iter()
+                    .map(|(new, text)| command::NewSubscription {
+                        filter: text.as_bytes(),
+                        options: new.options.as_u8(),
+                        subscription_id: new.subscription_id.map_or(0, SubscriptionId::get),
+                    })
+                    .collect(),
+            };
+            if is_bounded {
+                self.bounded(session.tenant, command)
+            } else {
+                command
+            }
         });
         let count = subscriptions.len();
         async move {

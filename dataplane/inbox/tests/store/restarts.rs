@@ -79,6 +79,7 @@ async fn acknowledged_messages_are_gone() {
     assert_eq!(
         figures,
         TenantFigures {
+            connections: 0,
             sessions: 1,
             ..TenantFigures::default()
         }

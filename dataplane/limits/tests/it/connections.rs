@@ -172,25 +172,11 @@ fn removed_tenants_do_not_pile_up() {
 }
 
 #[test]
-fn each_node_of_a_cluster_grants_its_part_rounded_up() {
+fn one_node_of_a_cluster_may_have_all_connections() {
     let bench = Bench::new(Some(10), None);
     bench.directory.share(NonZeroU32::new(3).unwrap());
-    let mut held: Vec<_> = (0..4)
+    let _held: Vec<_> = (0..10)
         .map(|_| bench.limits.try_connect().unwrap())
         .collect();
-    let refusal = bench.limits.try_connect().unwrap_err();
-    assert_eq!(refusal.value, 10, "the tenant knows its whole limit");
-    // A change of the tenant keeps the part, and so does a new tenant.
-    bench.directory.set(TENANT, &record(Some(12), None));
-    assert!(bench.limits.try_connect().is_err());
-    let other = TenantId::from_bytes([8; 16]);
-    bench.directory.set(other, &record(Some(1), None));
-    let other = bench.directory.tenant(other).unwrap();
-    let _one = other.try_connect().unwrap();
-    assert!(other.try_connect().is_err());
-    // A node is down: the others grant more.
-    bench.directory.share(NonZeroU32::new(2).unwrap());
-    held.extend((0..2).map(|_| bench.limits.try_connect().unwrap()));
-    assert!(bench.limits.try_connect().is_err());
-    assert_eq!(held.len(), 6);
+    assert_eq!(bench.limits.try_connect().unwrap_err().value, 10);
 }

@@ -8,6 +8,7 @@
 mod connections;
 mod model;
 mod publishes;
+mod rates;
 
 use std::num::NonZeroU32;
 use std::sync::Arc;

@@ -129,7 +129,7 @@ fn configure(config: &Config) {
         slug: "acme".parse().unwrap(),
         status: TenantStatus::Active,
         plan: "dev".parse().unwrap(),
-        limits: LimitValues::from_defaults(|_| None),
+        limits: LimitValues::UNSET,
         settings: TenantSettings::default().into(),
     };
     let secret = secret();

@@ -113,7 +113,8 @@ impl Aliases {
 fn index(alias: TopicAlias, maximum: u16) -> Result<usize, Violation> {
     if alias.get() > maximum {
         let text = format!("topic alias {alias} is above the maximum of {maximum}");
-        return Err(Violation::new(ReasonCode::TopicAliasInvalid, text));
+        return Err(Violation::new(ReasonCode::TopicAliasInvalid, text)
+            .of_limit("topic_aliases_max", maximum));
     }
     Ok(usize::from(alias.get()) - 1)
 }

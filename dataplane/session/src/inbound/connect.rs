@@ -1,6 +1,7 @@
 //! Handles CONNECT, and writes the CONNACK that accepts it.
 
 use std::num::{NonZeroU16, NonZeroU32};
+use std::sync::Arc;
 
 use bytes::BytesMut;
 use tessera_mqtt::{
@@ -9,8 +10,8 @@ use tessera_mqtt::{
 
 use super::close::reason_string;
 use super::event::{Accepted, ConnectRequest, Event};
-use super::publish::Fault;
 use super::{Inbound, State};
+use crate::limits::ServerLimits;
 use crate::refusal::Violation;
 
 /// Size of the largest CONNACK without texts and without authentication data.
@@ -87,6 +88,25 @@ impl Inbound {
         self.client.session_expiry_seconds.min(maximum)
     }
 
+    /// Replaces the limits of the listener by those of the client's tenant, and checks the CONNECT again. Call it before
+    /// [`accept`](Self::accept). Returns the reason if the will is dropped.
+    ///
+    /// # Errors
+    /// The CONNECT must be refused.
+    pub fn set_limits(
+        &mut self,
+        limits: Arc<ServerLimits>,
+        client_id: Option<&ClientId>,
+    ) -> Result<Option<ReasonCode>, Violation> {
+        self.limits = limits;
+        self.check_client_id(client_id)?;
+        self.check_connack_fits()?;
+        if let Some(will) = &mut self.will {
+            self.limits.shorten_expiry(&mut will.message);
+        }
+        self.check_will()
+    }
+
     /// Accepts the CONNECT and writes CONNACK 0x00. Does nothing unless a CONNECT is being decided.
     pub fn accept(&mut self, accepted: Accepted, out: &mut BytesMut) {
         if self.state != State::Deciding {
@@ -99,7 +119,8 @@ impl Inbound {
         );
         self.receipts.resume(&accepted.unreleased);
         self.state = State::Online;
-        let connack = self.connack(accepted);
+        let mut connack = self.connack(accepted);
+        (connack.authentication_method, connack.authentication_data) = self.take_auth_result();
         self.write(&Packet::ConnAck(Box::new(connack)), out);
     }
 
@@ -159,9 +180,8 @@ impl Inbound {
             return Ok(());
         };
         if client_id.as_bytes().len() > bytes_max {
-            return Err(invalid(format!(
-                "the client identifier has more than {bytes_max} bytes"
-            )));
+            let text = format!("the client identifier has more than {bytes_max} bytes");
+            return Err(invalid(text).of_limit("client_id_bytes_max", bytes_max));
         }
         Ok(())
     }
@@ -170,38 +190,46 @@ impl Inbound {
     /// speaks version 3, which has no reason code for it, or it is a bridge with its default will.
     /// Any other version 5 client is refused.
     fn check_will(&mut self) -> Result<Option<ReasonCode>, Violation> {
-        let Some((reason, text)) = self.will_fault() else {
+        let Some(fault) = self.will_fault() else {
             return Ok(None);
         };
         let topic = self.will().map(|will| will.message.topic.as_bytes());
         let is_notification = topic.is_some_and(|topic| topic.starts_with(BRIDGE_NOTIFICATIONS));
         if self.client.version.is_v5() && !is_notification {
-            return Err(Violation::new(reason, text));
+            return Err(fault);
         }
         self.will = None;
-        Ok(Some(reason))
+        Ok(Some(fault.reason))
     }
 
-    fn will_fault(&self) -> Option<Fault> {
+    fn will_fault(&self) -> Option<Violation> {
         let message = &self.will()?.message;
         if message.qos > self.limits.maximum_qos {
             let text = "the QoS of the will is above the maximum";
-            return Some((ReasonCode::QosNotSupported, text.into()));
+            let fault = Violation::fixed(ReasonCode::QosNotSupported, text);
+            return Some(fault.of_limit("maximum_qos", self.limits.maximum_qos.as_u8()));
         }
         if message.retain && !self.limits.retain_available {
             let text = "retained messages are not available";
-            return Some((ReasonCode::RetainNotSupported, text.into()));
+            let fault = Violation::fixed(ReasonCode::RetainNotSupported, text);
+            return Some(fault.of_limit("retain_available", "no"));
+        }
+        let bytes_max = self.limits.will_bytes_max;
+        if message.body_bytes() > bytes_max {
+            let text = format!("the will has more than {bytes_max} bytes");
+            let fault = Violation::new(ReasonCode::PacketTooLarge, text);
+            return Some(fault.of_limit("will_bytes_max", bytes_max));
         }
         if message.has_disallowed_characters() {
             let text = "the will contains control characters or non-characters";
-            return Some((ReasonCode::MalformedPacket, text.into()));
+            return Some(Violation::fixed(ReasonCode::MalformedPacket, text));
         }
         self.check_message(message)
     }
 
     /// A client that cannot accept the CONNACK would wait for it. So the connection is closed at
     /// once (MQTT-3.1.2-24).
-    fn check_connack_fits(&mut self) -> Result<(), Violation> {
+    fn check_connack_fits(&self) -> Result<(), Violation> {
         let bytes_max = self.client.packet_bytes_max;
         if bytes_max >= CONNACK_BYTES_MAX {
             return Ok(());
@@ -221,8 +249,7 @@ impl Inbound {
         }
     }
 
-    fn connack(&mut self, accepted: Accepted) -> ConnAck {
-        let (authentication_method, authentication_data) = self.take_auth_result();
+    fn connack(&self, accepted: Accepted) -> ConnAck {
         let granted = accepted.session_expiry_seconds;
         let session_expiry = granted.unwrap_or_else(|| self.session_expiry_seconds());
         let limits = &*self.limits;
@@ -246,8 +273,6 @@ impl Inbound {
             server_keep_alive_seconds: self.server_keep_alive_seconds(),
             response_information: response_information
                 .and_then(|text| MqttString::try_from(text).ok()),
-            authentication_method,
-            authentication_data,
             user_properties: accepted.detail.user_properties,
             ..ConnAck::new(ReasonCode::Success)
         }

@@ -111,6 +111,8 @@ pub struct SubscribeRequest {
     pub subscription_id: Option<SubscriptionId>,
     /// In the client's order. There is at least one.
     pub entries: Vec<SubscribeEntry>,
+    /// Why the first entry is refused that a limit or setting does not allow.
+    pub refusal: Option<Box<Detail>>,
 }
 
 /// One filter of a SUBSCRIBE.

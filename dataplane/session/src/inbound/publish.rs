@@ -27,9 +27,6 @@ const NEVER_TAKEN: [ReasonCode; 5] = [
     ReasonCode::RetainNotSupported,
 ];
 
-/// Why a message is refused: a reason code and a text.
-pub(super) type Fault = (ReasonCode, Cow<'static, str>);
-
 /// How a PUBLISH was sent.
 #[derive(Debug, Clone, Copy)]
 struct Sent {
@@ -125,18 +122,19 @@ impl Inbound {
         let beyond_grants = self.check_grants(&publish)?;
         let maximum = self.limits.topic_alias_maximum;
         let aliases = &mut self.aliases;
-        let message = match publish.into_message(|topic| aliases.resolve(topic, maximum)) {
+        let mut message = match publish.into_message(|topic| aliases.resolve(topic, maximum)) {
             Ok(message) => message,
             Err(Unresolved::Violated(violation)) => return Err(violation),
             Err(Unresolved::Refused) => {
                 let text = "the topic alias stands for a topic that is refused";
-                return self.refuse(sent, ReasonCode::TopicNameInvalid, text.into());
+                return self.refuse(sent, &Violation::fixed(ReasonCode::TopicNameInvalid, text));
             }
         };
         let fault = beyond_grants.or_else(|| self.check_message(&message));
-        if let Some((reason, text)) = fault {
-            return self.refuse(sent, reason, text);
+        if let Some(fault) = fault {
+            return self.refuse(sent, &fault);
         }
+        self.limits.shorten_expiry(&mut message);
         Ok(match self.receive(sent)? {
             Received::New(ticket) => Event::Publish(InboundPublish {
                 message,
@@ -160,11 +158,11 @@ impl Inbound {
             packet_id: refused.packet_id,
             dup: false,
         };
-        let text = match refused.bound {
+        let text: Cow<'_, str> = match refused.bound {
             Some(bound) => format!("{}, the bound is {bound}", refused.text).into(),
             None => refused.text.into(),
         };
-        self.refuse(sent, refused.reason, text)
+        self.refuse(sent, &Violation::new(refused.reason, text))
     }
 
     pub(super) fn handle_pubrel(
@@ -189,16 +187,12 @@ impl Inbound {
     }
 
     /// Answers a message that the caller does not get, or drops it if its QoS is 0.
-    fn refuse(
-        &mut self,
-        sent: Sent,
-        reason: ReasonCode,
-        text: Cow<'static, str>,
-    ) -> Result<Event, Violation> {
+    fn refuse(&mut self, sent: Sent, fault: &Violation) -> Result<Event, Violation> {
+        let reason = fault.reason;
         match self.receive(sent)? {
             Received::New(None) | Received::IdentifierInUse => {}
             Received::New(Some(ticket)) => {
-                let detail = Some(Box::new(Detail::text(text)));
+                let detail = Some(Box::new(fault.detail()));
                 self.complete_publish(ticket, reason, detail)?;
             }
             Received::Known => return Ok(Event::Nothing),
@@ -283,52 +277,53 @@ impl Inbound {
 
     /// Checks what CONNACK has forbidden. A version 3 client does not know it, so only the message
     /// is refused.
-    fn check_grants(&self, publish: &Publish) -> Result<Option<Fault>, Violation> {
+    fn check_grants(&self, publish: &Publish) -> Result<Option<Violation>, Violation> {
         if !publish.subscription_ids.is_empty() {
             let text = "a client sent a subscription identifier in PUBLISH";
             return Err(Violation::protocol(text));
         }
         let limits = &self.limits;
-        let fault: Fault = if publish.qos > limits.maximum_qos {
+        let fault = if publish.qos > limits.maximum_qos {
             let text = format!("the maximum QoS is {}", limits.maximum_qos.as_u8());
-            (ReasonCode::QosNotSupported, text.into())
+            Violation::new(ReasonCode::QosNotSupported, text)
+                .of_limit("maximum_qos", limits.maximum_qos.as_u8())
         } else if publish.retain && !limits.retain_available {
             let text = "retained messages are not available";
-            (ReasonCode::RetainNotSupported, text.into())
+            Violation::fixed(ReasonCode::RetainNotSupported, text)
+                .of_limit("retain_available", "no")
         } else {
             return Ok(None);
         };
         if self.client.version.is_v5() {
-            return Err(Violation::new(fault.0, fault.1));
+            return Err(fault);
         }
         Ok(Some(fault))
     }
 
     /// Why this message is refused, while the connection may continue.
-    pub(super) fn check_message(&self, message: &Message) -> Option<Fault> {
+    pub(super) fn check_message(&self, message: &Message) -> Option<Violation> {
         let topic = &message.topic;
         let invalid = ReasonCode::TopicNameInvalid;
         if topic.is_dollar() && is_reserved(topic) {
-            return Some((invalid, "the topic is reserved for the server".into()));
+            return Some(Violation::fixed(
+                invalid,
+                "the topic is reserved for the server",
+            ));
         }
         let bytes_max = self.limits.topic_bytes_max;
         if topic.as_bytes().len() > bytes_max {
-            return Some((
-                invalid,
-                format!("the topic has more than {bytes_max} bytes").into(),
-            ));
+            let text = format!("the topic has more than {bytes_max} bytes");
+            return Some(Violation::new(invalid, text).of_limit("topic_bytes_max", bytes_max));
         }
         let levels_max = self.limits.topic_levels_max;
         // A topic has at most one level more than it has bytes.
         if topic.as_bytes().len() >= levels_max && level_count(topic) > levels_max {
-            return Some((
-                invalid,
-                format!("the topic has more than {levels_max} levels").into(),
-            ));
+            let text = format!("the topic has more than {levels_max} levels");
+            return Some(Violation::new(invalid, text).of_limit("topic_levels_max", levels_max));
         }
         if !message.properties.is_empty() && !message.payload_fits_format() {
             let text = "the payload is not valid UTF-8, although its format indicator says so";
-            return Some((ReasonCode::PayloadFormatInvalid, text.into()));
+            return Some(Violation::fixed(ReasonCode::PayloadFormatInvalid, text));
         }
         None
     }

@@ -98,9 +98,14 @@ impl Inbound {
     }
 
     fn too_many(&self, token: RequestToken) -> Option<Detail> {
+        let is_over = token.entries + token.excess > self.limits.filters_per_packet_max;
+        is_over.then(|| self.excess().detail())
+    }
+
+    fn excess(&self) -> Violation {
         let filters_max = self.limits.filters_per_packet_max;
-        let text = || format!("one SUBSCRIBE may contain at most {filters_max} filters");
-        (token.entries + token.excess > filters_max).then(|| Detail::text(text()))
+        let text = format!("one SUBSCRIBE may contain at most {filters_max} filters");
+        Violation::new(EXCESS, text).of_limit("filters_per_packet_max", filters_max)
     }
 
     pub(super) fn handle_subscribe(&self, subscribe: Subscribe) -> Result<Event, Violation> {
@@ -118,8 +123,18 @@ impl Inbound {
         };
         let has_id = subscribe.subscription_id.is_some();
         let filters = subscribe.filters.into_iter().enumerate();
+        let mut refusal = None;
         let entries = filters.map(|(index, filter)| {
-            let target = self.check_filter(index, filter.spec(), has_id);
+            let target = match self.filter_fault(index, filter.spec(), has_id) {
+                None => filter
+                    .spec()
+                    .cloned()
+                    .map_err(|_| ReasonCode::TopicFilterInvalid),
+                Some(fault) => {
+                    refusal.get_or_insert_with(|| Box::new(fault.detail()));
+                    Err(fault.reason)
+                }
+            };
             let mut options = filter.options;
             options.qos = options.qos.min(self.limits.maximum_qos);
             SubscribeEntry {
@@ -132,6 +147,7 @@ impl Inbound {
             token,
             subscription_id: subscribe.subscription_id,
             entries: entries.collect(),
+            refusal,
         })
     }
 
@@ -154,33 +170,49 @@ impl Inbound {
         })
     }
 
-    /// Checks whether the protocol and CONNACK allow a subscription to this filter.
-    fn check_filter(
+    /// The limit or setting that does not allow a subscription to this filter.
+    fn filter_fault(
         &self,
         index: usize,
         spec: Result<&FilterSpec, FilterError>,
         has_id: bool,
-    ) -> Result<FilterSpec, ReasonCode> {
+    ) -> Option<Violation> {
         let limits = &self.limits;
         if index >= limits.filters_per_packet_max {
-            return Err(EXCESS);
+            return Some(self.excess());
         }
-        let spec = spec.map_err(|_| ReasonCode::TopicFilterInvalid)?;
+        let spec = spec.ok()?;
+        let off = |reason, setting| {
+            let text = format!("the setting {setting} is no");
+            Some(Violation::new(reason, text).of_limit(setting, "no"))
+        };
         if spec.is_shared() && !limits.shared_available {
-            return Err(ReasonCode::SharedSubscriptionsNotSupported);
+            return off(
+                ReasonCode::SharedSubscriptionsNotSupported,
+                "shared_subscriptions_available",
+            );
         }
         if spec.filter.has_wildcard() && !limits.wildcards_available {
-            return Err(ReasonCode::WildcardSubscriptionsNotSupported);
+            return off(
+                ReasonCode::WildcardSubscriptionsNotSupported,
+                "wildcard_subscriptions_available",
+            );
         }
         if has_id && !limits.subscription_ids_available {
-            return Err(ReasonCode::SubscriptionIdentifiersNotSupported);
+            return off(
+                ReasonCode::SubscriptionIdentifiersNotSupported,
+                "subscription_ids_available",
+            );
         }
-        if spec.filter.levels().nth(limits.topic_levels_max).is_some()
-            || spec.filter.as_bytes().len() > limits.topic_bytes_max
-        {
-            return Err(ReasonCode::TopicFilterInvalid);
-        }
-        Ok(spec.clone())
+        let (limit, max, unit) = if spec.filter.levels().nth(limits.topic_levels_max).is_some() {
+            ("topic_levels_max", limits.topic_levels_max, "levels")
+        } else if spec.filter.as_bytes().len() > limits.topic_bytes_max {
+            ("topic_bytes_max", limits.topic_bytes_max, "bytes")
+        } else {
+            return None;
+        };
+        let text = format!("the filter has more than {max} {unit}");
+        Some(Violation::new(ReasonCode::TopicFilterInvalid, text).of_limit(limit, max))
     }
 }
 

@@ -97,9 +97,10 @@ pub(crate) fn config() -> Result<Config, Refused> {
 }
 
 fn record(tenant: Tenant) -> Result<ChangeBody, Refused> {
-    let limits = LimitValues::from_defaults(|defaults| defaults.free)
-        .with(LimitCode::PublishesPerSecond, None)
-        .with(LimitCode::Connections, None);
+    // Too high to be reached, so that commands carry limits and nodes share rates.
+    let limits = LimitValues::UNSET
+        .with(LimitCode::PublishesPerSecond, Some(1_000_000))
+        .with(LimitCode::Connections, Some(1_000_000));
     Ok(ChangeBody::Tenant(TenantRecord {
         slug: slug(tenant).parse()?,
         status: TenantStatus::Active,

@@ -1,11 +1,14 @@
 //! `tessera plan`: plans and their quotas.
 
 use anyhow::Context as _;
-use tessera_api_types::Plan;
+use tessera_api_types::{Plan, PlanChange, PlanLimit, PlanMove, PlanVersion, QuotaOverride};
+use tessera_sdk::rest::Client;
+use tessera_tenancy::LIMITS;
 
-use super::quota::UNLIMITED;
+use super::quota::{UNLIMITED, quota_value, quotas_help, show};
+use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
-use crate::output::{Table, print};
+use crate::output::{Format, Table, print};
 
 /// The most plans that are listed.
 const PLANS_MAX: usize = 10_000;
@@ -27,6 +30,45 @@ enum Action {
         /// The plan's slug.
         plan: String,
     },
+    /// Lists the versions of a plan. Needs a platform key.
+    Versions {
+        /// The plan's slug.
+        plan: String,
+    },
+    /// Adds a version to a plan, or creates the plan. Its tenants keep their version. Needs a platform key.
+    #[command(after_long_help = quotas_help())]
+    Set {
+        /// The plan's slug.
+        plan: String,
+        /// A quota and its value: a number, or unlimited.
+        #[arg(required_unless_present = "like", value_name = "QUOTA=VALUE", value_parser = quota_value)]
+        quotas: Vec<(String, Option<u64>)>,
+        /// Takes all other quotas from this plan.
+        #[arg(long, value_name = "PLAN")]
+        like: Option<String>,
+    },
+    /// Adds a version with the quotas that the plan has in a new installation. Needs a platform key.
+    Reset {
+        /// The plan's slug.
+        plan: BuiltIn,
+    },
+    /// Moves a tenant to the newest version of its plan. Needs a platform key.
+    Move {
+        /// The tenant's id or slug.
+        tenant: String,
+        /// Another version than the newest.
+        #[arg(long, value_name = "VERSION")]
+        to: Option<u16>,
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+}
+
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+enum BuiltIn {
+    Free,
+    Pro,
+    Enterprise,
 }
 
 impl PlanArgs {
@@ -43,22 +85,86 @@ impl PlanArgs {
                 let found = found.with_context(|| format!("reading plan {plan}"))?;
                 print(format, &found, || table(std::slice::from_ref(&found)))
             }
+            Action::Versions { plan } => {
+                let found = client.plan_versions(&plan).collect(PLANS_MAX).await;
+                let found = found.with_context(|| format!("listing versions of plan {plan}"))?;
+                print(format, &found, || versions_table(&found))
+            }
+            Action::Set { plan, quotas, like } => {
+                let mut others = Vec::new();
+                if let Some(like) = like {
+                    let found = client.plan(&like).await;
+                    others = found
+                        .with_context(|| format!("reading plan {like}"))?
+                        .limits;
+                }
+                let others = others.into_iter().map(|row| (row.name, row.limit));
+                change(&client, format, &plan, others.chain(quotas)).await
+            }
+            Action::Reset { plan } => {
+                let (slug, defaults) = match plan {
+                    BuiltIn::Free => ("free", LIMITS.each_ref().map(|row| row.defaults.free)),
+                    BuiltIn::Pro => ("pro", LIMITS.each_ref().map(|row| row.defaults.pro)),
+                    BuiltIn::Enterprise => (
+                        "enterprise",
+                        LIMITS.each_ref().map(|row| row.defaults.enterprise),
+                    ),
+                };
+                let names = LIMITS.iter().map(|row| row.name.to_owned());
+                change(&client, format, slug, names.zip(defaults)).await
+            }
+            Action::Move { tenant, to, wait } => {
+                let to = PlanMove { version: to };
+                let moved = client.move_to_plan_version(&tenant, to, wait.wait()).await;
+                let quotas = moved.with_context(|| format!("moving {tenant}"))?.value;
+                show(format, &quotas)?;
+                note_applied("moved", quotas.applied);
+                Ok(())
+            }
         }
     }
+}
+
+async fn change(
+    client: &Client,
+    format: Format,
+    plan: &str,
+    quotas: impl Iterator<Item = (String, Option<u64>)>,
+) -> anyhow::Result<()> {
+    let quotas = quotas
+        .map(|(name, limit)| (name, QuotaOverride { limit }))
+        .collect();
+    let newest = client.change_plan(plan, &PlanChange { quotas }).await;
+    let newest = newest.with_context(|| format!("changing plan {plan}"))?;
+    print(format, &newest, || {
+        versions_table(std::slice::from_ref(&newest))
+    })
+}
+
+fn versions_table(versions: &[PlanVersion]) -> Table {
+    let mut table = Table::new(&["version", "quota", "limit", "unit"]);
+    for plan in versions {
+        add_rows(&mut table, &plan.version.to_string(), &plan.limits);
+    }
+    table
 }
 
 fn table(plans: &[Plan]) -> Table {
     let mut table = Table::new(&["plan", "quota", "limit", "unit"]);
     for plan in plans {
-        for row in &plan.limits {
-            let limit = row.limit.map(|limit| limit.to_string());
-            table.row([
-                plan.slug.to_string(),
-                row.name.clone(),
-                limit.unwrap_or_else(|| UNLIMITED.to_owned()),
-                row.unit.clone(),
-            ]);
-        }
+        add_rows(&mut table, plan.slug.as_str(), &plan.limits);
     }
     table
+}
+
+fn add_rows(table: &mut Table, first: &str, limits: &[PlanLimit]) {
+    for row in limits {
+        let limit = row.limit.map(|limit| limit.to_string());
+        table.row([
+            first.to_owned(),
+            row.name.clone(),
+            limit.unwrap_or_else(|| UNLIMITED.to_owned()),
+            row.unit.clone(),
+        ]);
+    }
 }

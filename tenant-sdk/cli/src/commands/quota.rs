@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use tessera_api_types::{Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
+use tessera_api_types::{
+    NewOverride, OverridesPatch, OverridesPut, QuotaDetails, QuotaSource, TenantQuotas,
+};
 use tessera_sdk::rest::Client;
 use tessera_tenancy::{LIMITS, LimitRow};
+use time::format_description::well_known::Rfc3339;
 
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
@@ -13,6 +16,8 @@ use crate::output::{Format, Table, print};
 
 /// The value of a quota without a limit.
 pub(crate) const UNLIMITED: &str = "unlimited";
+/// The most quotas near their limit that are listed.
+const NEAR_MAX: usize = 100_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct QuotaArgs {
@@ -24,11 +29,13 @@ pub(crate) struct QuotaArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Shows a tenant's quotas, and whether each comes from its plan or from an override.
+    /// Shows a tenant's quotas, what it uses of them, and whether each comes from its plan or from an override.
     Get {
         /// The tenant's id or slug.
         tenant: String,
     },
+    /// Lists the quotas of which tenants use 80 percent or more. Needs a platform key.
+    Near,
     /// Overrides quotas of the tenant's plan. Needs a platform key.
     #[command(after_long_help = quotas_help())]
     Set {
@@ -43,6 +50,12 @@ enum Action {
         /// Removes all other overrides of the tenant.
         #[arg(long)]
         only: bool,
+        /// Only counts what exceeds these limits, and enforces none.
+        #[arg(long)]
+        observe: bool,
+        /// The limits of the plan apply again after this time, such as 90s, 30m, 12h or 7d.
+        #[arg(long, value_name = "TIME", value_parser = seconds)]
+        ends_after: Option<u64>,
         #[command(flatten)]
         wait: WaitArgs,
     },
@@ -64,7 +77,7 @@ impl QuotaArgs {
         let format = self.api.output;
         match self.action {
             Action::Get { tenant } => {
-                let found = client.tenant(&tenant).quotas().await;
+                let found = client.tenant(&tenant).quota_details().await;
                 show(
                     format,
                     &found
@@ -72,23 +85,28 @@ impl QuotaArgs {
                         .value,
                 )
             }
+            Action::Near => near(&client, format).await,
             Action::Set {
                 tenant,
                 quotas,
                 reason,
                 only,
+                observe,
+                ends_after,
                 wait,
             } => {
-                let overrides = quotas
-                    .into_iter()
-                    .map(|(name, limit)| (name, QuotaOverride { limit }));
+                let overrides = quotas.into_iter().map(|(name, limit)| {
+                    let mut to = NewOverride::new(limit);
+                    (to.observe, to.ends_after_seconds) = (observe, ends_after);
+                    (name, to)
+                });
                 let change = if only {
                     let quotas = overrides.collect();
-                    Change::All(QuotasPut { quotas, reason })
+                    Change::All(OverridesPut { quotas, reason })
                 } else {
                     let overrides = overrides.map(|(name, value)| (name, Some(value)));
                     let quotas = overrides.collect();
-                    Change::Named(QuotasPatch { quotas, reason })
+                    Change::Named(OverridesPatch { quotas, reason })
                 };
                 change.make(&client, format, &tenant, wait).await
             }
@@ -98,7 +116,7 @@ impl QuotaArgs {
                 wait,
             } => {
                 let quotas: BTreeMap<_, _> = quotas.into_iter().map(|name| (name, None)).collect();
-                let patch = QuotasPatch {
+                let patch = OverridesPatch {
                     quotas,
                     reason: None,
                 };
@@ -110,7 +128,24 @@ impl QuotaArgs {
     }
 }
 
-fn quotas_help() -> String {
+async fn near(client: &Client, format: Format) -> anyhow::Result<()> {
+    let found = client.near_limits().collect(NEAR_MAX).await;
+    let found = found.context("listing quotas near their limit")?;
+    print(format, &found, || {
+        let mut table = Table::new(&["tenant", "quota", "usage", "percent"]);
+        for near in &found {
+            table.row([
+                near.tenant.to_string(),
+                near.name.clone(),
+                near.usage.to_string(),
+                near.percent.to_string(),
+            ]);
+        }
+        table
+    })
+}
+
+pub(super) fn quotas_help() -> String {
     let row = |row: &LimitRow| format!("  {}: {}", row.name, row.doc);
     format!("Quotas:\n{}", LIMITS.each_ref().map(row).join("\n"))
 }
@@ -118,9 +153,9 @@ fn quotas_help() -> String {
 /// A change of a tenant's overrides.
 enum Change {
     /// Changes the named overrides and keeps all others.
-    Named(QuotasPatch),
+    Named(OverridesPatch),
     /// Replaces all overrides.
-    All(QuotasPut),
+    All(OverridesPut),
 }
 
 impl Change {
@@ -136,8 +171,12 @@ impl Change {
             .with_context(|| format!("reading quotas of {tenant}"))?
             .etag;
         let written = match &self {
-            Self::Named(patch) => client.patch_quotas(tenant, patch, &etag, wait.wait()).await,
-            Self::All(put) => client.put_quotas(tenant, put, &etag, wait.wait()).await,
+            Self::Named(patch) => {
+                client
+                    .patch_overrides(tenant, patch, &etag, wait.wait())
+                    .await
+            }
+            Self::All(put) => client.put_overrides(tenant, put, &etag, wait.wait()).await,
         };
         let quotas = written
             .with_context(|| format!("changing quotas of {tenant}"))?
@@ -148,9 +187,18 @@ impl Change {
     }
 }
 
-fn show(format: Format, quotas: &Quotas) -> anyhow::Result<()> {
+pub(super) fn show(format: Format, quotas: &TenantQuotas) -> anyhow::Result<()> {
     print(format, quotas, || {
-        let mut table = Table::new(&["quota", "limit", "unit", "source", "plan's limit"]);
+        let mut table = Table::new(&[
+            "quota",
+            "limit",
+            "unit",
+            "source",
+            "plan's limit",
+            "usage",
+            "peak",
+            "exceeded",
+        ]);
         for quota in &quotas.data {
             table.row(row(quota, quotas.plan.as_str()));
         }
@@ -158,25 +206,46 @@ fn show(format: Format, quotas: &Quotas) -> anyhow::Result<()> {
     })
 }
 
-fn row(quota: &Quota, plan: &str) -> [String; 5] {
+fn row(quota: &QuotaDetails, plan: &str) -> [String; 8] {
+    let figure = |figure: Option<u64>| figure.map(|n| n.to_string()).unwrap_or_default();
     let value = |limit: Option<u64>| limit.map_or_else(|| UNLIMITED.to_owned(), |n| n.to_string());
-    let source = match quota.source {
+    let mut source = match quota.source {
         QuotaSource::Plan => format!("plan {plan}"),
         QuotaSource::Override => quota.reason.as_ref().map_or_else(
             || "override".to_owned(),
             |reason| format!("override: {reason}"),
         ),
     };
+    if quota.observe {
+        source += " (only observed)";
+    }
+    if let Some(end) = quota.ends_at.and_then(|end| end.format(&Rfc3339).ok()) {
+        source = format!("{source} (until {end})");
+    }
     [
         quota.name.clone(),
         value(quota.limit),
         quota.unit.clone(),
         source,
         value(quota.plan_limit),
+        figure(quota.usage),
+        figure(quota.peak),
+        figure(quota.exceeded),
     ]
 }
 
-fn quota_value(text: &str) -> Result<(String, Option<u64>), String> {
+fn seconds(text: &str) -> Result<u64, &'static str> {
+    let mut units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter();
+    let seconds = units.find_map(|(unit, seconds)| {
+        text.strip_suffix(unit)?
+            .parse::<u64>()
+            .ok()?
+            .checked_mul(seconds)
+    });
+    seconds.ok_or("must be a number and one of s, m, h, d")
+}
+
+pub(super) fn quota_value(text: &str) -> Result<(String, Option<u64>), String> {
     let (name, value) = text
         .split_once('=')
         .ok_or("must have the form QUOTA=VALUE")?;

@@ -17,7 +17,7 @@ use tessera_mqtt::ReasonCode;
 use tessera_shard::{
     Engine, EngineOptions, Lane, LocalNetwork, RaftTiming, StoreKind, Transport, TransportError,
 };
-use tessera_tenancy::{ClusterId, Incarnation, LimitCode, NodeId};
+use tessera_tenancy::{ChangeBody, ClusterId, Incarnation, LimitCode, NodeId, TenantId};
 
 use crate::client::{Device, Hello};
 use crate::harness::{ACME, Port, Push, SERVER_KEY, free_but, remove_left, set_tenant, unix_ms};
@@ -44,6 +44,7 @@ struct Node {
     engine: Engine,
     frontend: Frontend,
     port: Port,
+    push: Mutex<Push>,
     background: tokio::task::JoinHandle<()>,
 }
 
@@ -100,6 +101,17 @@ impl Cluster {
     /// A connection that has said nothing yet.
     pub(super) async fn device(&self, node: u64) -> Device {
         Device::open(self.nodes[&node].port.address).await
+    }
+
+    /// One more change of the configuration, on every node.
+    pub(super) fn change(&self, change: &(TenantId, ChangeBody)) {
+        for node in self.nodes.values() {
+            node.push.lock().change(change.clone());
+        }
+    }
+
+    pub(super) fn frontend(&self, node: u64) -> &Frontend {
+        &self.nodes[&node].frontend
     }
 
     /// Cuts a node off from the others; its devices still reach it.
@@ -160,6 +172,7 @@ impl Node {
             engine,
             port: Port::open(&frontend).await,
             frontend,
+            push: Mutex::new(push),
             background,
         }
     }

@@ -99,6 +99,7 @@ impl Seen {
             Row::Online { client } => assert!(self.finders.insert((client.to_vec(), None))),
             Row::Registration { .. } => {
                 RegistrationRow::decode(value).unwrap();
+                self.sums.registrations += 1;
             }
             Row::Will { client, number } => self.see_will(client, number, value),
             Row::WillDue {

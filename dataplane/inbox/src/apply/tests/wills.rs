@@ -86,6 +86,8 @@ impl World {
                 end,
             },
             AttachOutcome::OtherPrincipal
+            | AttachOutcome::TooManyConnections
+            | AttachOutcome::TooManySessions
             | AttachOutcome::Changed(_)
             | AttachOutcome::Elsewhere { .. } => panic!("{outcome:?}"),
         };

@@ -1,0 +1,78 @@
+//! Versions of plans.
+
+use serde_json::json;
+use tessera_tenancy::LimitCode;
+
+use crate::push::Node;
+use crate::registry::record;
+use crate::rig::Rig;
+
+const MOVE: &str = "/v1/platform/tenants/acme/plan-version";
+
+/// Returns the newest version.
+async fn change(rig: &Rig, plan: &str, connections: u64) -> u64 {
+    let body = json!({"quotas": {"connections": {"limit": connections}}});
+    let path = format!("/v1/platform/plans/{plan}/versions");
+    rig.post(&path, &body).expect(200).await.number("/version")
+}
+
+/// The tenant's version, its connections and its publishes per second.
+async fn has(rig: &Rig, tenant: &str) -> [u64; 3] {
+    let quotas = rig
+        .get(&format!("/v1/tenants/{tenant}/quotas"))
+        .expect(200)
+        .await;
+    ["/plan_version", "/data/0/limit", "/data/1/limit"].map(|at| quotas.number(at))
+}
+
+#[tokio::test]
+async fn a_tenant_keeps_its_version_until_it_is_moved() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    assert_eq!(change(&rig, "free", 7).await, 2);
+    assert_eq!(change(&rig, "free", 7).await, 2, "nothing differs");
+    rig.patch("/v1/tenants/acme", &json!({"labels": {"a": "b"}}))
+        .expect(200)
+        .await;
+    assert_eq!(has(&rig, "acme").await, [1, 100, 100]);
+    let connections = |body| record(body).limits.get(LimitCode::Connections);
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    assert_eq!(
+        connections(node.snapshot().await.1.remove(0).body),
+        Some(100)
+    );
+
+    for (to, limit) in [(json!({}), 7), (json!({"version": 1}), 100)] {
+        rig.put(MOVE, &to).expect(200).await;
+        assert_eq!(connections(node.change().await.body), Some(limit));
+    }
+    rig.put(MOVE, &json!({"version": 3}))
+        .refused(404, "not_found")
+        .await;
+    rig.tenant("later").await;
+    assert_eq!(has(&rig, "later").await, [2, 7, 100]);
+    rig.patch("/v1/tenants/later", &json!({"plan": "pro"}))
+        .expect(200)
+        .await;
+    assert_eq!(has(&rig, "later").await, [1, 10_000, 5_000]);
+}
+
+#[tokio::test]
+async fn a_new_plan_begins_with_version_one_and_lists_all() {
+    let rig = Rig::start().await;
+    let path = "/v1/platform/plans/gold/versions?limit=2";
+    rig.get(path).refused(404, "not_found").await;
+    for version in 1..=3 {
+        assert_eq!(change(&rig, "gold", 10 * version).await, version);
+    }
+    let first = rig.get(path).expect(200).await;
+    assert_eq!(first.number("/data/1/limits/0/limit"), 20);
+    let next = rig
+        .get(&format!("{path}&cursor={}", first.field("/next_cursor")))
+        .expect(200)
+        .await;
+    assert_eq!(
+        next.json()["data"],
+        json!([rig.get("/v1/plans/gold").expect(200).await.json()])
+    );
+}

@@ -1,0 +1,91 @@
+//! Tells the other nodes what tenants spend here, so that all together keep each rate. `tessera_limits` has the rule.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use tessera_limits::SHARE_EVERY;
+use tessera_tenancy::{NodeId, TenantId};
+use tokio::time::{MissedTickBehavior, interval, timeout};
+
+use crate::peers::{Peers, Request, TenantDemand};
+use crate::shared::Shared;
+
+/// Tenants in one call, and between two turns of other tasks.
+const TENANTS_AT_ONCE: usize = 128;
+
+/// Works until shutdown.
+pub(crate) async fn share_rates(shared: Arc<Shared>, peers: Peers) {
+    let mut ticks = interval(SHARE_EVERY);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let rounds = async {
+        let mut spending = BTreeSet::new();
+        for round in 0.. {
+            ticks.tick().await;
+            let news = renew(&shared, &mut spending).await;
+            let calls = news
+                .iter()
+                .map(|(to, tenants)| tell(&shared, &peers, *to, round, tenants));
+            // What does not arrive is not repeated: the next round has newer figures.
+            drop(timeout(SHARE_EVERY, join_all(calls)).await);
+        }
+    };
+    shared.shutdown.run_until_cancelled(rounds).await;
+}
+
+/// Takes what another node tells.
+pub(super) fn hear(shared: &Shared, node: NodeId, round: u64, tenants: &[TenantDemand]) {
+    let now = shared.clock.instant_at(shared.clock.now());
+    for (tenant, demands) in tenants.iter().map(TenantDemand::read) {
+        if let Some(limits) = shared.limits.tenant(tenant) {
+            limits.hear_demand(node, round, &demands, now);
+        }
+    }
+}
+
+/// Renews the shares of tenants that have connections, or were `spending` in the round before. Returns what to tell each
+/// node.
+async fn renew(
+    shared: &Shared,
+    spending: &mut BTreeSet<TenantId>,
+) -> BTreeMap<NodeId, Vec<TenantDemand>> {
+    let mut tenants = std::mem::take(spending);
+    tenants.extend(shared.tenants.ids());
+    let own = shared.dist.node_session().node;
+    let now = shared.clock.instant_at(shared.clock.now());
+    let mut news = BTreeMap::<_, Vec<_>>::new();
+    for (at, tenant) in (1..).zip(tenants) {
+        if at % TENANTS_AT_ONCE == 0 {
+            tokio::task::yield_now().await;
+        }
+        let limits = shared.limits.tenant(tenant);
+        let Some(demands) = limits.and_then(|limits| limits.renew_shares(now)) else {
+            continue;
+        };
+        spending.insert(tenant);
+        let sessions = shared.dist.live_sessions(tenant).into_iter();
+        for other in sessions.filter(|session| session.node != own) {
+            news.entry(other.node)
+                .or_default()
+                .push(TenantDemand::new(tenant, &demands));
+        }
+    }
+    news
+}
+
+async fn tell(shared: &Shared, peers: &Peers, to: NodeId, round: u64, tenants: &[TenantDemand]) {
+    let node = shared.dist.node_session().node.0;
+    for some in tenants.chunks(TENANTS_AT_ONCE) {
+        let tenants = some.to_vec();
+        peers
+            .call(
+                to,
+                &Request::Spent {
+                    node,
+                    round,
+                    tenants,
+                },
+            )
+            .await;
+    }
+}

@@ -1,0 +1,129 @@
+//! The limits and settings of its tenant that a CONNECT has to pass. They come after the login, so that a stranger who
+//! knows a tenant's name cannot use them up.
+
+use std::sync::Arc;
+
+use tessera_limits::{ConnectionPermit, TenantLimits};
+use tessera_mqtt::{ClientId, ReasonCode};
+use tessera_session::{ConnectRequest, Refusal, Violation};
+use tessera_tenancy::{LimitCode, PrincipalId};
+
+use super::Connection;
+use super::completions::detail_of;
+use crate::connection_limits::is_allowed;
+use crate::stream::DeviceStream;
+use crate::tenants::Tenant;
+
+/// Counts a connection for the limit of its credential until the registry has it.
+#[derive(Debug)]
+pub(super) struct Connecting<'a> {
+    tenant: &'a Tenant,
+    principal: PrincipalId,
+}
+
+impl<S: DeviceStream> Connection<S> {
+    /// Checks the protocol version and the rates. Nothing of the tenant is loaded for a client that is refused here.
+    pub(super) fn admit(
+        &self,
+        limits: &TenantLimits,
+        principal: PrincipalId,
+        request: &ConnectRequest,
+    ) -> Result<(), Refusal> {
+        let allowed = limits.settings().protocol_versions;
+        if !is_allowed(request.connect.version, allowed) {
+            let text = "the tenant does not allow this version of MQTT";
+            let violation = Violation::new(ReasonCode::UnsupportedProtocolVersion, text);
+            return Err(Refusal::from(
+                &violation.of_limit("protocol_versions", allowed.as_str()),
+            ));
+        }
+        // With the principal, so that no other credential can use up the connections of a client.
+        let client = request
+            .client_id
+            .as_ref()
+            .map(|id| (principal, id.as_bytes()));
+        let clock = self.shared.clock;
+        let admitted = limits.admit_connect(client, clock.instant_at(clock.now()));
+        admitted.map_err(|refusal| Refusal {
+            reason: ReasonCode::ConnectionRateExceeded,
+            ..at_limit(&refusal)
+        })
+    }
+
+    /// From here on the connection has the limits of its tenant.
+    pub(super) fn take_limits(
+        &mut self,
+        tenant: &Tenant,
+        request: &ConnectRequest,
+    ) -> Result<(), Refusal> {
+        let limits = tenant.connection_limits.current(&tenant.limits);
+        // A decoder with limits of its own takes more memory.
+        if limits.packet_bytes_max != self.shared.decode_limits.packet_bytes_max {
+            self.decoder.limits_mut().packet_bytes_max = limits.packet_bytes_max;
+        }
+        let checked = self.inbound.set_limits(limits, request.client_id.as_ref());
+        let refused_will = checked.map_err(|violation| Refusal::from(&violation))?;
+        if let Some(reason) = refused_will.or(request.refused_will) {
+            self.note_refused(reason);
+        }
+        Ok(())
+    }
+
+    /// Counts the connection for the tenant's limit. At the limit, a client can still replace its own connection.
+    pub(super) fn permit(
+        &self,
+        limits: &Arc<TenantLimits>,
+        principal: PrincipalId,
+        client: &ClientId,
+    ) -> Result<ConnectionPermit, Refusal> {
+        let previous = self
+            .shared
+            .registry
+            .permit_of(limits.tenant(), principal, client);
+        let permit = previous.map_or_else(|| limits.try_connect(), |permit| permit.take_over());
+        permit.map_err(|refusal| at_limit(&refusal))
+    }
+
+    /// The same for the limit of its credential, if there is one.
+    pub(super) fn count_for_credential<'a>(
+        &self,
+        tenant: &'a Tenant,
+        principal: PrincipalId,
+        client: &ClientId,
+    ) -> Result<Option<Connecting<'a>>, Refusal> {
+        const LIMIT: LimitCode = LimitCode::CredentialConnectionsMax;
+        let Some(max) = tenant.limits.limit(LIMIT) else {
+            return Ok(None);
+        };
+        let (max, registry) = (
+            usize::try_from(max).unwrap_or(usize::MAX),
+            &self.shared.registry,
+        );
+        let mut connecting = tenant.connecting.lock();
+        let others = connecting.get(&principal).copied().unwrap_or(0);
+        if others + registry.count_of(tenant.id, principal, max) >= max
+            && registry.permit_of(tenant.id, principal, client).is_none()
+        {
+            return Err(at_limit(&tenant.limits.refuse(LIMIT)));
+        }
+        connecting.insert(principal, others + 1);
+        Ok(Some(Connecting { tenant, principal }))
+    }
+}
+
+impl Drop for Connecting<'_> {
+    fn drop(&mut self) {
+        let mut connecting = self.tenant.connecting.lock();
+        if let Some(count @ 2..) = connecting.remove(&self.principal) {
+            connecting.insert(self.principal, count - 1);
+        }
+    }
+}
+
+/// The answer to a CONNECT that a limit refuses.
+pub(super) fn at_limit(refusal: &tessera_limits::Refusal) -> Refusal {
+    Refusal {
+        detail: detail_of(refusal),
+        ..Refusal::new(ReasonCode::QuotaExceeded, "")
+    }
+}

@@ -1,0 +1,97 @@
+//! The limits and settings that are fixed for a connection when it begins, because CONNACK promises them.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tessera_limits::TenantLimits;
+use tessera_mqtt::{ProtocolVersion, Qos};
+use tessera_session::ServerLimits;
+use tessera_tenancy::{
+    LimitCode, LimitValues, MaximumQos, ProtocolVersions, RetainAvailable,
+    SharedSubscriptionsAvailable, SubscriptionIdsAvailable, TenantSettings,
+    WildcardSubscriptionsAvailable,
+};
+
+/// Those of one tenant, with the generation that they are from. Its connections share them.
+#[derive(Debug, Default)]
+pub(crate) struct ConnectionLimits(Mutex<Option<(u64, Arc<ServerLimits>)>>);
+
+impl ConnectionLimits {
+    pub(crate) fn current(&self, limits: &TenantLimits) -> Arc<ServerLimits> {
+        // Before the values: if they change in between, they are only read once more.
+        let generation = limits.generation();
+        let mut known = self.0.lock();
+        known.take_if(|(of, _)| *of != generation);
+        let (_, current) =
+            known.get_or_insert_with(|| (generation, Arc::new(limits.read(server_limits))));
+        Arc::clone(current)
+    }
+}
+
+/// What holds until the tenant is known: the most that any tenant can have.
+pub(crate) fn before_login() -> ServerLimits {
+    server_limits(
+        &LimitValues::from_defaults(|_| None),
+        &TenantSettings::default(),
+    )
+}
+
+pub(crate) const fn is_allowed(version: ProtocolVersion, allowed: ProtocolVersions) -> bool {
+    match allowed {
+        ProtocolVersions::All => true,
+        ProtocolVersions::Only3 => !version.is_v5(),
+        ProtocolVersions::From311 => !matches!(version, ProtocolVersion::V31),
+        ProtocolVersions::Only5 => version.is_v5(),
+    }
+}
+
+fn server_limits(values: &LimitValues, settings: &TenantSettings) -> ServerLimits {
+    let short = |value| u16::try_from(value).unwrap_or(u16::MAX);
+    let long = |value| u32::try_from(value).unwrap_or(u32::MAX);
+    let size = |code| usize::try_from(values.at_most(code)).unwrap_or(usize::MAX);
+    ServerLimits {
+        receive_maximum: short(values.at_most(LimitCode::ReceiveMaximum)),
+        packet_bytes_max: long(values.at_most(LimitCode::PacketBytesMax)),
+        topic_alias_maximum: short(values.at_most(LimitCode::TopicAliasesMax)),
+        maximum_qos: match settings.maximum_qos {
+            MaximumQos::AtMostOnce => Qos::AtMostOnce,
+            MaximumQos::AtLeastOnce => Qos::AtLeastOnce,
+            MaximumQos::ExactlyOnce => Qos::ExactlyOnce,
+        },
+        keep_alive_max_seconds: values.get(LimitCode::KeepAliveMaxSeconds).map(short),
+        session_expiry_max_seconds: long(values.at_most(LimitCode::SessionExpiryMaxSeconds)),
+        message_expiry_max_seconds: values.get(LimitCode::MessageExpiryMaxSeconds).map(long),
+        client_id_bytes_max: size(LimitCode::ClientIdBytesMax),
+        will_bytes_max: size(LimitCode::WillBytesMax),
+        topic_levels_max: size(LimitCode::TopicLevelsMax),
+        topic_bytes_max: size(LimitCode::TopicBytesMax),
+        filters_per_packet_max: size(LimitCode::FiltersPerPacketMax),
+        retain_available: settings.retain_available == RetainAvailable::Yes,
+        wildcards_available: settings.wildcard_subscriptions_available
+            == WildcardSubscriptionsAvailable::Yes,
+        shared_available: settings.shared_subscriptions_available
+            == SharedSubscriptionsAvailable::Yes,
+        subscription_ids_available: settings.subscription_ids_available
+            == SubscriptionIdsAvailable::Yes,
+        ..ServerLimits::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_mqtt::DecodeLimits;
+
+    use super::*;
+
+    #[test]
+    fn a_tenant_from_before_these_limits_keeps_what_it_had() {
+        let before = ServerLimits {
+            will_bytes_max: DecodeLimits::CONNECT_BYTES_MAX as usize,
+            ..ServerLimits::default()
+        };
+        assert_eq!(
+            server_limits(&LimitValues::UNSET, &TenantSettings::default()),
+            before
+        );
+    }
+}

@@ -1,0 +1,237 @@
+//! Measures what tenants use of their limits: for their events, and for reports to the control plane.
+//!
+//! Each node knows the usage of all nodes. Only the one that leads a tenant's sessions tells it, so that each event
+//! comes once. How often a limit was exceeded, each node tells for itself.
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tessera_events::Event;
+use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
+use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
+
+use crate::shared::Shared;
+
+/// The percentages at which a tenant gets an event.
+const LEVELS: [u16; 3] = [80, 95, 100];
+/// Usage has to fall so many points below a level before its event comes again.
+const LEVEL_MARGIN: u16 = 5;
+/// Tenants without traffic whose stores are read in one round. What they have changes too: it expires.
+const IDLE_PER_ROUND: usize = 256;
+/// Tenants that are measured before other tasks run.
+const TENANTS_PER_TURN: usize = 16;
+
+/// Measures all tenants, round by round.
+#[derive(Debug)]
+pub struct UsageMeter {
+    shared: Arc<Shared>,
+    seen: HashMap<TenantId, Seen>,
+    round: usize,
+    measured_at: Duration,
+    reports: UsageReports,
+}
+
+/// What was measured and is not reported yet: at most one entry for each tenant. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub struct UsageReports(Arc<Mutex<Unreported>>);
+
+#[derive(Debug, Default)]
+struct Unreported {
+    /// Who has waited longest comes first.
+    order: VecDeque<TenantId>,
+    tenants: HashMap<TenantId, TenantUsage>,
+}
+
+/// What the last round saw of one tenant.
+#[derive(Debug, Default)]
+struct Seen {
+    spent: PerRate<u64>,
+    /// Its connections here, and the generation of its limits.
+    state: (u64, u64),
+    was_active: bool,
+    exceeded: BTreeMap<LimitCode, u64>,
+    /// `None`: this node has not reported it.
+    used: Option<Vec<(LimitCode, LimitUsage)>>,
+    levels: BTreeMap<LimitCode, u16>,
+}
+
+impl UsageMeter {
+    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+        Self {
+            shared,
+            seen: HashMap::new(),
+            round: 0,
+            measured_at: Duration::ZERO,
+            reports: UsageReports::default(),
+        }
+    }
+
+    /// Where the results are taken from. Measuring does not wait for that.
+    pub fn reports(&self) -> UsageReports {
+        self.reports.clone()
+    }
+
+    /// One round. A rate is the average since the round before.
+    pub async fn measure(&mut self) {
+        let now = self.shared.clock.now();
+        let time = now.saturating_sub(std::mem::replace(&mut self.measured_at, now));
+        let tenants = self.shared.limits.tenants();
+        let rounds = tenants.len().div_ceil(IDLE_PER_ROUND);
+        // Deleted tenants stay behind in the former map.
+        let mut former = std::mem::replace(&mut self.seen, HashMap::with_capacity(tenants.len()));
+        self.round = self.round.wrapping_add(1);
+        for (at, limits) in tenants.iter().enumerate() {
+            let mut seen = former.remove(&limits.tenant()).unwrap_or_default();
+            limits.forget_old_connects(self.shared.clock.instant_at(now));
+            self.measure_tenant(limits, &mut seen, time, at % rounds == self.round % rounds);
+            self.seen.insert(limits.tenant(), seen);
+            if at % TENANTS_PER_TURN == 0 {
+                tokio::task::yield_now().await;
+            }
+        }
+    }
+
+    fn measure_tenant(
+        &self,
+        limits: &TenantLimits,
+        seen: &mut Seen,
+        time: Duration,
+        is_its_turn: bool,
+    ) {
+        let exceeded = seen.newly_exceeded(limits);
+        self.shared.metrics.limits_exceeded.add(&exceeded);
+        let (spent, state) = (limits.spent(), (limits.connections(), limits.generation()));
+        let before = std::mem::replace(&mut seen.spent, spent);
+        let is_active = std::mem::replace(&mut seen.state, state) != state || spent != before;
+        // Once more after the traffic has ended, so that the rates show 0.
+        let was_active = std::mem::replace(&mut seen.was_active, is_active);
+        let mut used = None;
+        if is_active || was_active || is_its_turn {
+            let rates =
+                std::array::from_fn(|at| per_second(spent[at].saturating_sub(before[at]), time));
+            let now = self.used(limits, rates, &exceeded);
+            if now != seen.used {
+                self.tell_levels(limits, &mut seen.levels, now.as_deref().unwrap_or_default());
+                seen.used.clone_from(&now);
+                used = now.map(by_name);
+            }
+        }
+        if used.is_some() || !exceeded.is_empty() {
+            self.reports.add(TenantUsage {
+                tenant: limits.tenant(),
+                used,
+                exceeded: by_name(exceeded),
+            });
+        }
+    }
+
+    /// The limits of which something is used. `None`: another node tells, or a store cannot be read now.
+    fn used(
+        &self,
+        limits: &TenantLimits,
+        rates: PerRate<u64>,
+        exceeded: &BTreeMap<LimitCode, u64>,
+    ) -> Option<Vec<(LimitCode, LimitUsage)>> {
+        if !self.shared.inbox.leads_tenant(limits.tenant()) {
+            return None;
+        }
+        let totals = self.shared.totals(limits).ok()?;
+        let rates = TenantRate::ALL.map(TenantRate::code).into_iter().zip(rates);
+        let used = totals
+            .into_iter()
+            .chain(rates)
+            .filter(|(_, usage)| *usage > 0);
+        let used = used.map(|(code, usage)| {
+            let percent =
+                value_of(limits, code).map_or(0, |value| usage.saturating_mul(100) / value.max(1));
+            let percent = match u16::try_from(percent).unwrap_or(u16::MAX) {
+                // Bytes and rates are refused a little below their limit.
+                95..100 if exceeded.contains_key(&code) => 100,
+                percent => percent,
+            };
+            (code, LimitUsage { usage, percent })
+        });
+        Some(used.collect())
+    }
+
+    /// Tells an event for each limit whose usage has risen to a higher level.
+    fn tell_levels(
+        &self,
+        limits: &TenantLimits,
+        levels: &mut BTreeMap<LimitCode, u16>,
+        used: &[(LimitCode, LimitUsage)],
+    ) {
+        let former = std::mem::take(levels);
+        for &(code, LimitUsage { usage, percent }) in used {
+            let told = former.get(&code).copied();
+            let level = level_of(percent);
+            if level > told
+                && let (Some(percent), Some(value)) = (level, value_of(limits, code))
+            {
+                let event = || Event::LimitUsage {
+                    limit: code.name(),
+                    value,
+                    usage,
+                    percent,
+                };
+                let events = self.shared.events.of_tenant(limits.tenant());
+                events.report(|| self.shared.seams.now_ms(), event);
+            }
+            let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
+            levels.extend(level.max(kept).map(|level| (code, level)));
+        }
+    }
+}
+
+impl UsageReports {
+    /// The next tenants to report, at most `max`.
+    pub fn take(&self, max: usize) -> Vec<TenantUsage> {
+        let Unreported { order, tenants } = &mut *self.0.lock();
+        let next = order.drain(..max.min(order.len()));
+        next.filter_map(|tenant| tenants.remove(&tenant)).collect()
+    }
+
+    fn add(&self, mut new: TenantUsage) {
+        let mut unreported = self.0.lock();
+        match unreported.tenants.remove(&new.tenant) {
+            None => unreported.order.push_back(new.tenant),
+            Some(earlier) => {
+                new.used = new.used.or(earlier.used);
+                for (name, count) in earlier.exceeded {
+                    *new.exceeded.entry(name).or_default() += count;
+                }
+            }
+        }
+        unreported.tenants.insert(new.tenant, new);
+    }
+}
+
+impl Seen {
+    fn newly_exceeded(&mut self, limits: &TenantLimits) -> BTreeMap<LimitCode, u64> {
+        let counts = LIMITS
+            .iter()
+            .map(|row| (row.code, limits.refusals(row.code)));
+        let new = counts.filter(|(_, count)| *count > 0).map(|(code, count)| {
+            let before = self.exceeded.insert(code, count).unwrap_or(0);
+            (code, count.saturating_sub(before))
+        });
+        new.filter(|(_, more)| *more > 0).collect()
+    }
+}
+
+fn level_of(percent: u16) -> Option<u16> {
+    LEVELS.into_iter().rfind(|level| percent >= *level)
+}
+
+fn value_of(limits: &TenantLimits, code: LimitCode) -> Option<u64> {
+    limits.read(|values, _| values.get(code).or_else(|| values.observed(code)))
+}
+
+fn by_name<T>(values: impl IntoIterator<Item = (LimitCode, T)>) -> BTreeMap<String, T> {
+    values
+        .into_iter()
+        .map(|(code, value)| (code.name().to_owned(), value))
+        .collect()
+}

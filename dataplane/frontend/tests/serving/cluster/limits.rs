@@ -1,0 +1,84 @@
+//! The nodes keep a tenant's limits together.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tessera_mqtt::Qos;
+use tessera_tenancy::LimitCode;
+
+use super::nodes::{Cluster, NODES};
+use crate::client::Hello;
+use crate::harness::{ACME, BETA, free, free_but, set_tenant};
+use crate::usage::{measure, race};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn of_many_clients_on_all_nodes_one_gets_the_last_connection() {
+    let cluster = Cluster::start().await;
+    cluster.change(&set_tenant(BETA, free_but(LimitCode::Connections, 4)));
+    let mut connected = Vec::new();
+    for name in ["a", "b", "c"] {
+        connected.push(cluster.connected(1, &Hello::new(BETA, name)).await);
+    }
+    let nodes = NODES.into_iter().cycle().take(64);
+    let devices = join_all(nodes.map(|node| cluster.device(node))).await;
+    let mut winners = race(devices, &Hello::new(BETA, "racer")).await;
+    assert_eq!(winners.len(), 1);
+    // At the limit a client can move to another node, and the place of one that leaves is free.
+    connected.push(cluster.connected(2, &Hello::new(BETA, "a")).await);
+    winners.remove(0).farewell().await;
+    cluster.connected(3, &Hello::new(BETA, "next")).await;
+    assert!(!connected[0].is_served().await && connected[1].is_served().await);
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn receivers_on_another_node_are_charged_where_the_publisher_is() {
+    let cluster = Cluster::start().await;
+    // The burst has room for one copy.
+    cluster.change(&set_tenant(
+        ACME,
+        free().observing(LimitCode::OutboundBytesPerSecond, 1_000),
+    ));
+    let mut receivers = Vec::new();
+    for name in ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"] {
+        let mut receiver = cluster.connected(2, &Hello::new(ACME, name)).await;
+        receiver.subscribe("t", Qos::AtLeastOnce).await;
+        receivers.push(receiver);
+    }
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
+    publisher
+        .publish_acknowledged("t", &"x".repeat(1_900))
+        .await;
+    publisher.publish_acknowledged("t", "x").await;
+    let report = measure(&mut cluster.frontend(1).usage_meter())
+        .await
+        .unwrap();
+    assert_eq!(report.exceeded["outbound_bytes_per_second"], 1);
+    assert_eq!(receivers[0].receive_all(2).await.len(), 2);
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_node_that_reports_usage_hears_what_the_others_spend() {
+    let cluster = Cluster::start().await;
+    // Whichever node reports, one of the two is on another.
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
+    let mut subscriber = cluster.connected(2, &Hello::new(ACME, "subscriber")).await;
+    let heard = async {
+        for node in NODES.into_iter().cycle() {
+            publisher.publish_acknowledged("a", "x").await;
+            subscriber.subscribe("b", Qos::AtMostOnce).await;
+            let report = measure(&mut cluster.frontend(node).usage_meter()).await;
+            let used = report.and_then(|report| report.used).unwrap_or_default();
+            if used.contains_key("publishes_per_second")
+                && used.contains_key("subscribes_per_second")
+            {
+                return;
+            }
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), heard)
+        .await
+        .unwrap();
+    cluster.stop().await;
+}

@@ -1,0 +1,91 @@
+//! What a tenant may do, as the configuration says it now.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use tessera_tenancy::{
+    LimitCode, LimitValues, PlanSlug, TenantRecord, TenantSettings, TenantStatus,
+};
+
+use crate::refusal::{Refusal, RefusalCause};
+use crate::shares::{PerRate, TenantRate};
+
+/// Whether a tenant may do anything at all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TenantStanding {
+    /// Serves devices, within its limits.
+    Active,
+    /// Serves none until it is resumed.
+    Suspended,
+    /// Does not exist any more. Only connections from before still see it.
+    Removed,
+}
+
+/// All that a change replaces.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Terms {
+    pub(crate) generation: u64,
+    pub(crate) standing: TenantStanding,
+    pub(crate) plan: PlanSlug,
+    pub(crate) limits: LimitValues,
+    pub(crate) settings: TenantSettings,
+    /// The value of each rate, enforced or observed.
+    pub(crate) rates: PerRate<Option<u64>>,
+    /// Whether each connection has rates of its own.
+    pub(crate) has_client_rates: bool,
+    /// How many nodes share the rates.
+    pub(crate) nodes: NonZeroU32,
+}
+
+impl Terms {
+    pub(crate) fn of(generation: u64, record: &TenantRecord, nodes: NonZeroU32) -> Self {
+        let limits = &record.limits;
+        let client_rates = [
+            LimitCode::ClientPublishesPerSecond,
+            LimitCode::ClientInboundBytesPerSecond,
+        ];
+        Self {
+            generation,
+            standing: match record.status {
+                TenantStatus::Active => TenantStanding::Active,
+                TenantStatus::Suspended => TenantStanding::Suspended,
+            },
+            plan: record.plan.clone(),
+            limits: limits.clone(),
+            settings: record.settings.effective(),
+            rates: TenantRate::ALL.map(|rate| {
+                limits
+                    .get(rate.code())
+                    .or_else(|| limits.observed(rate.code()))
+            }),
+            has_client_rates: client_rates.iter().any(|code| limits.get(*code).is_some()),
+            nodes,
+        }
+    }
+
+    /// Refuses everything unless the tenant is active.
+    #[inline]
+    pub(crate) fn check_standing(&self, limit: LimitCode) -> Result<(), Refusal> {
+        let cause = match self.standing {
+            TenantStanding::Active => return Ok(()),
+            TenantStanding::Suspended => RefusalCause::TenantSuspended,
+            TenantStanding::Removed => RefusalCause::TenantRemoved,
+        };
+        Err(Refusal {
+            value: 0,
+            cause,
+            ..self.reached(limit, None)
+        })
+    }
+
+    #[cold]
+    pub(crate) fn reached(&self, limit: LimitCode, retry_after: Option<Duration>) -> Refusal {
+        Refusal {
+            limit,
+            value: self.limits.at_most(limit),
+            plan: self.plan.clone(),
+            cause: RefusalCause::LimitReached,
+            retry_after,
+        }
+    }
+}

@@ -1,0 +1,376 @@
+//! Every limit, a row each.
+
+use super::at_limit::{self, AtLimit};
+
+const KIB: u64 = 1 << 10;
+const MIB: u64 = 1 << 20;
+const GIB: u64 = 1 << 30;
+const DAY: u64 = 24 * 60 * 60;
+
+/// What a new plan grants. `None` is unlimited. The plan `dev` has the `if_unset` of each row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PlanDefaults {
+    /// The plan that costs nothing.
+    pub free: Option<u64>,
+    /// The plan of small businesses.
+    pub pro: Option<u64>,
+    /// The plan of big ones.
+    pub enterprise: Option<u64>,
+}
+
+const fn plans(free: Option<u64>, pro: Option<u64>, enterprise: Option<u64>) -> PlanDefaults {
+    PlanDefaults {
+        free,
+        pro,
+        enterprise,
+    }
+}
+
+const fn all_plans(value: Option<u64>) -> PlanDefaults {
+    plans(value, value, value)
+}
+
+/// How a limit is counted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LimitKind {
+    /// What the tenant has on all nodes together.
+    Total,
+    /// What it does per second on all nodes together.
+    Rate,
+    /// Counted for each of these: a client, a credential, a node.
+    Each(&'static str),
+    /// Fixed for a connection when it begins.
+    Connection,
+    /// Enforced by the control plane.
+    Api,
+}
+
+impl LimitKind {
+    /// Whose total it bounds.
+    pub const fn scope(self) -> &'static str {
+        match self {
+            Self::Total | Self::Rate | Self::Api => "tenant",
+            Self::Each(scope) => scope,
+            Self::Connection => "connection",
+        }
+    }
+
+    /// Whether nodes report how much is used. Only such a limit can be observed instead of enforced.
+    pub const fn is_measured(self) -> bool {
+        matches!(self, Self::Total | Self::Rate)
+    }
+
+    /// Whether nodes report how often it was exceeded.
+    pub const fn is_counted(self) -> bool {
+        matches!(self, Self::Total | Self::Rate | Self::Each(_))
+    }
+}
+
+/// One limit: all that the product says of it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LimitRow {
+    /// Which one.
+    pub code: LimitCode,
+    /// Its name in REST, in reasons, in the database and in what nodes receive.
+    pub name: &'static str,
+    /// What its value counts.
+    pub unit: &'static str,
+    /// How it is counted.
+    pub kind: LimitKind,
+    /// What each plan grants in a new installation.
+    pub defaults: PlanDefaults,
+    /// The largest value that may be set.
+    pub value_max: u64,
+    /// The value if none was ever set. `None` is unlimited.
+    pub if_unset: Option<u64>,
+    /// What a device sees at the limit.
+    pub at_limit: AtLimit,
+    /// What it bounds, for people.
+    pub doc: &'static str,
+}
+
+limits! {
+    /// Devices connected at once, over all nodes.
+    Connections {
+        name: "connections", unit: "connections",
+        kind: LimitKind::Total, at_limit: at_limit::CONNECTIONS,
+        defaults: plans(Some(100), Some(10_000), Some(1_000_000)),
+        value_max: 10_000_000, if_unset: None,
+    }
+    /// PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
+    /// passes.
+    PublishesPerSecond {
+        name: "publishes_per_second", unit: "messages per second",
+        kind: LimitKind::Rate, at_limit: at_limit::WAIT,
+        defaults: plans(Some(100), Some(5_000), Some(200_000)),
+        value_max: 100_000_000, if_unset: None,
+    }
+    /// Stored sessions, online or not. A client that has one only for a shared subscription counts, but is not
+    /// refused.
+    Sessions {
+        name: "sessions", unit: "sessions",
+        kind: LimitKind::Total, at_limit: at_limit::SESSIONS,
+        defaults: plans(Some(100), Some(20_000), Some(2_000_000)),
+        value_max: 100_000_000, if_unset: None,
+    }
+    /// Bytes in the queues of all stored sessions. A message in two queues counts twice.
+    SessionBytes {
+        name: "session_bytes", unit: "bytes",
+        kind: LimitKind::Total, at_limit: at_limit::QUEUE,
+        defaults: plans(Some(100 * MIB), Some(20 * GIB), Some(1_024 * GIB)),
+        value_max: 1_024 * 1_024 * GIB, if_unset: None,
+    }
+    /// Subscriptions of all stored sessions.
+    Subscriptions {
+        name: "subscriptions", unit: "subscriptions",
+        kind: LimitKind::Total, at_limit: at_limit::SUBSCRIBE,
+        defaults: plans(Some(1_000), Some(200_000), Some(20_000_000)),
+        value_max: 1_000_000_000, if_unset: None,
+    }
+    /// Topics with a retained message.
+    RetainedMessages {
+        name: "retained_messages", unit: "messages",
+        kind: LimitKind::Total, at_limit: at_limit::RETAIN,
+        defaults: plans(Some(500), Some(50_000), Some(5_000_000)),
+        value_max: 1_000_000_000, if_unset: Some(1_000_000),
+    }
+    /// Bytes of all retained messages, with their topics and properties.
+    RetainedBytes {
+        name: "retained_bytes", unit: "bytes",
+        kind: LimitKind::Total, at_limit: at_limit::RETAIN,
+        defaults: plans(Some(10 * MIB), Some(5 * GIB), Some(500 * GIB)),
+        value_max: 1_024 * 1_024 * GIB, if_unset: Some(GIB),
+    }
+    /// New connections per second. Wrong logins do not count.
+    ConnectsPerSecond {
+        name: "connects_per_second", unit: "connections per second",
+        kind: LimitKind::Rate, at_limit: at_limit::CONNECT_RATE,
+        defaults: plans(Some(20), Some(500), Some(10_000)),
+        value_max: 10_000_000, if_unset: None,
+    }
+    /// Filters per second in SUBSCRIBE and UNSUBSCRIBE packets.
+    SubscribesPerSecond {
+        name: "subscribes_per_second", unit: "filters per second",
+        kind: LimitKind::Rate, at_limit: at_limit::SLOWER_SUBSCRIBE,
+        defaults: plans(Some(50), Some(2_000), Some(50_000)),
+        value_max: 100_000_000, if_unset: None,
+    }
+    /// Bytes of published messages per second: topics, payloads and properties.
+    InboundBytesPerSecond {
+        name: "inbound_bytes_per_second", unit: "bytes per second",
+        kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
+        defaults: plans(Some(128 * KIB), Some(10 * MIB), Some(GIB)),
+        value_max: 1_024 * GIB, if_unset: None,
+    }
+    /// Published messages per second, counted once for each receiver.
+    DeliveriesPerSecond {
+        name: "deliveries_per_second", unit: "messages per second",
+        kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
+        defaults: plans(Some(1_000), Some(50_000), Some(2_000_000)),
+        value_max: 1_000_000_000, if_unset: None,
+    }
+    /// Bytes of published messages per second, counted once for each receiver.
+    OutboundBytesPerSecond {
+        name: "outbound_bytes_per_second", unit: "bytes per second",
+        kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
+        defaults: plans(Some(MIB), Some(50 * MIB), Some(5 * GIB)),
+        value_max: 1_024 * GIB, if_unset: None,
+    }
+    /// Bytes per second that go into stored queues or are retained. Each copy counts at least 1,024 bytes.
+    StoredBytesPerSecond {
+        name: "stored_bytes_per_second", unit: "bytes per second",
+        kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
+        defaults: plans(Some(256 * KIB), Some(20 * MIB), Some(2 * GIB)),
+        value_max: 1_024 * GIB, if_unset: None,
+    }
+    /// Subscriptions of sessions that end with their connection, on one node.
+    TransientSubscriptions {
+        name: "transient_subscriptions", unit: "subscriptions",
+        kind: LimitKind::Each("node"), at_limit: at_limit::SUBSCRIBE,
+        defaults: plans(Some(1_000), Some(100_000), Some(10_000_000)),
+        value_max: 1_000_000_000, if_unset: None,
+    }
+    /// Devices connected at once with one credential, on one node.
+    CredentialConnectionsMax {
+        name: "credential_connections_max", unit: "connections",
+        kind: LimitKind::Each("credential"), at_limit: at_limit::CONNECTIONS,
+        defaults: all_plans(None),
+        value_max: 1_000, if_unset: None,
+    }
+    /// Members of one shared subscription.
+    ShareMembersMax {
+        name: "share_members_max", unit: "clients",
+        kind: LimitKind::Each("shared subscription"), at_limit: at_limit::SUBSCRIBE,
+        defaults: plans(Some(100), Some(1_000), Some(10_000)),
+        value_max: 10_000_000, if_unset: None,
+    }
+    /// Subscriptions of one client.
+    ClientSubscriptionsMax {
+        name: "client_subscriptions_max", unit: "subscriptions",
+        kind: LimitKind::Each("client"), at_limit: at_limit::SUBSCRIBE,
+        defaults: plans(Some(100), Some(1_000), Some(10_000)),
+        value_max: 10_000, if_unset: Some(10_000),
+    }
+    /// Messages in the queue of one stored session.
+    QueueMessages {
+        name: "queue_messages", unit: "messages",
+        kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
+        defaults: plans(Some(1_000), Some(10_000), Some(100_000)),
+        value_max: 10_000_000, if_unset: Some(100_000),
+    }
+    /// Bytes in the queue of one stored session.
+    QueueBytes {
+        name: "queue_bytes", unit: "bytes",
+        kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
+        defaults: plans(Some(4 * MIB), Some(64 * MIB), Some(GIB)),
+        value_max: 64 * GIB, if_unset: Some(64 * MIB),
+    }
+    /// New connections per minute with one client identifier, on one node.
+    ClientConnectsPerMinute {
+        name: "client_connects_per_minute", unit: "connections per minute",
+        kind: LimitKind::Each("client"), at_limit: at_limit::CONNECT_RATE,
+        defaults: all_plans(None),
+        value_max: 60_000, if_unset: None,
+    }
+    /// PUBLISH packets per second of one connection.
+    ClientPublishesPerSecond {
+        name: "client_publishes_per_second", unit: "messages per second",
+        kind: LimitKind::Each("client"), at_limit: at_limit::WAIT,
+        defaults: all_plans(None),
+        value_max: 100_000_000, if_unset: None,
+    }
+    /// Bytes of published messages per second of one connection.
+    ClientInboundBytesPerSecond {
+        name: "client_inbound_bytes_per_second", unit: "bytes per second",
+        kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_PUBLISH,
+        defaults: all_plans(None),
+        value_max: 1_024 * GIB, if_unset: None,
+    }
+    /// Bytes of one packet after CONNECT.
+    PacketBytesMax {
+        name: "packet_bytes_max", unit: "bytes",
+        kind: LimitKind::Connection, at_limit: at_limit::PACKET,
+        defaults: plans(Some(256 * KIB), Some(MIB), Some(MIB)),
+        value_max: MIB, if_unset: Some(MIB),
+    }
+    /// Messages of one client that wait for their acknowledgement.
+    ReceiveMaximum {
+        name: "receive_maximum", unit: "messages",
+        kind: LimitKind::Connection, at_limit: at_limit::IN_FLIGHT,
+        defaults: all_plans(Some(100)),
+        value_max: 1_024, if_unset: Some(100),
+    }
+    /// Levels of a topic name or filter.
+    TopicLevelsMax {
+        name: "topic_levels_max", unit: "levels",
+        kind: LimitKind::Connection, at_limit: at_limit::TOPIC,
+        defaults: all_plans(Some(32)),
+        value_max: 128, if_unset: Some(32),
+    }
+    /// Bytes of a topic name or filter.
+    TopicBytesMax {
+        name: "topic_bytes_max", unit: "bytes",
+        kind: LimitKind::Connection, at_limit: at_limit::TOPIC,
+        defaults: all_plans(Some(1_024)),
+        value_max: 1_024, if_unset: Some(1_024),
+    }
+    /// Topic aliases that one client may define.
+    TopicAliasesMax {
+        name: "topic_aliases_max", unit: "aliases",
+        kind: LimitKind::Connection, at_limit: at_limit::ALIAS,
+        defaults: all_plans(Some(16)),
+        value_max: 256, if_unset: Some(16),
+    }
+    /// Filters in one SUBSCRIBE packet.
+    FiltersPerPacketMax {
+        name: "filters_per_packet_max", unit: "filters",
+        kind: LimitKind::Connection, at_limit: at_limit::SUBSCRIBE,
+        defaults: all_plans(Some(1_024)),
+        value_max: 1_024, if_unset: Some(1_024),
+    }
+    /// Bytes of a client identifier.
+    ClientIdBytesMax {
+        name: "client_id_bytes_max", unit: "bytes",
+        kind: LimitKind::Connection, at_limit: at_limit::CLIENT_ID,
+        defaults: all_plans(Some(256)),
+        value_max: 256, if_unset: Some(256),
+    }
+    /// Bytes of a will: topic, payload and properties.
+    WillBytesMax {
+        name: "will_bytes_max", unit: "bytes",
+        kind: LimitKind::Connection, at_limit: at_limit::WILL,
+        defaults: plans(Some(4 * KIB), Some(16 * KIB), Some(64 * KIB)),
+        value_max: 72 * KIB, if_unset: Some(72 * KIB),
+    }
+    /// The longest keep alive.
+    KeepAliveMaxSeconds {
+        name: "keep_alive_max_seconds", unit: "seconds",
+        kind: LimitKind::Connection, at_limit: at_limit::KEEP_ALIVE,
+        defaults: plans(Some(1_200), Some(1_200), None),
+        value_max: 65_535, if_unset: None,
+    }
+    /// How long a stored session stays without a connection.
+    SessionExpiryMaxSeconds {
+        name: "session_expiry_max_seconds", unit: "seconds",
+        kind: LimitKind::Connection, at_limit: at_limit::SESSION_EXPIRY,
+        defaults: plans(Some(DAY), Some(7 * DAY), Some(365 * DAY)),
+        value_max: u32::MAX as u64, if_unset: Some(DAY),
+    }
+    /// How long a message stays queued or retained.
+    MessageExpiryMaxSeconds {
+        name: "message_expiry_max_seconds", unit: "seconds",
+        kind: LimitKind::Connection, at_limit: at_limit::MESSAGE_EXPIRY,
+        defaults: all_plans(None),
+        value_max: u32::MAX as u64, if_unset: None,
+    }
+    /// Credentials of devices.
+    Credentials {
+        name: "credentials", unit: "credentials",
+        kind: LimitKind::Api, at_limit: at_limit::FORBIDDEN,
+        defaults: plans(Some(1_000), Some(20_000), Some(2_000_000)),
+        value_max: 2_000_000, if_unset: Some(2_000_000),
+    }
+    /// REST requests per second with the tenant's own API keys, at one control plane.
+    ApiRequestsPerSecond {
+        name: "api_requests_per_second", unit: "requests per second",
+        kind: LimitKind::Api, at_limit: at_limit::TOO_MANY_REQUESTS,
+        defaults: all_plans(None),
+        value_max: 1_000_000, if_unset: None,
+    }
+}
+
+impl LimitCode {
+    /// Its row.
+    pub fn row(self) -> &'static LimitRow {
+        &LIMITS[self.index()]
+    }
+
+    /// Its name in REST, in reasons, in the database and in what nodes receive.
+    pub fn name(self) -> &'static str {
+        self.row().name
+    }
+
+    /// Its place in [`LIMITS`].
+    pub const fn index(self) -> usize {
+        self as usize
+    }
+
+    /// The limit that has this name.
+    pub fn named(name: &str) -> Option<Self> {
+        let row = LIMITS.iter().find(|row| row.name == name);
+        row.map(|row| row.code)
+    }
+}
+
+impl std::fmt::Display for LimitCode {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl LimitRow {
+    /// The sentence that a refused device or caller reads.
+    pub fn reason(&self, value: u64, plan: &str) -> String {
+        format!("{} {value} reached on plan {plan}", self.name)
+    }
+}
