@@ -13,6 +13,7 @@ mod dev;
 mod devices;
 mod doctor;
 mod every_client;
+mod every_limit;
 mod figures;
 mod first_message;
 mod full_disk;
