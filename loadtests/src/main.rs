@@ -4,6 +4,7 @@
 //! # Contents
 //! - `compare`: measures Tessera and other brokers, one after the other.
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
+//! - `noisy_neighbour`: measures a quiet tenant beside twelve kinds of load of another one.
 //! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
 //! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
@@ -34,6 +35,7 @@ mod fan_out;
 mod interruption;
 mod kill_rounds;
 mod memory;
+mod noisy_neighbour;
 mod pairs;
 mod read_your_subscribe;
 mod report;
@@ -66,6 +68,8 @@ enum Scenario {
     Cost(cost::CostOptions),
     /// Measures throughput and latency of pairs: each publisher sends to one subscriber
     Pairs(pairs::PairsOptions),
+    /// Measures the latency of a quiet tenant of a running `tessera dev`, alone and beside the load of another tenant
+    NoisyNeighbour(noisy_neighbour::NeighbourOptions),
     /// Kills the node of a running `tessera dev` under load, and looks for acknowledged messages that are missing
     KillRounds(kill_rounds::KillOptions),
     /// Kills the node of a running `tessera dev` while clients do everything that MQTT allows, and checks ten rules
@@ -99,6 +103,7 @@ async fn main() -> anyhow::Result<()> {
             Ok(())
         }
         Scenario::Cost(options) => cost::run(&options).await,
+        Scenario::NoisyNeighbour(options) => options.run(arguments.target.ready_file()).await,
         Scenario::Pairs(options) => {
             let target = arguments.target.resolve()?;
             pairs::run(&target, &options).await?.print();
