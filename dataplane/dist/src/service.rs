@@ -156,6 +156,11 @@ impl Dist {
         Ok(is_there.inspect_err(|_| self.own.lose(&start, end.as_deref()))?)
     }
 
+    /// This node.
+    pub const fn node(&self) -> NodeId {
+        self.node
+    }
+
     /// This node's session in the shard of a tenant. Its transient routes name it.
     pub fn node_session(&self, tenant: TenantId) -> NodeSession {
         self.session_of(self.own.get(tenant.as_bytes()))

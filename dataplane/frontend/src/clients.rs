@@ -104,7 +104,7 @@ impl Frontend {
         let offline = known.iter().filter(|known| known.connected.is_none());
         let principals = offline.filter_map(|known| Some(known.stored.as_ref()?.principal));
         let usernames = self.usernames(tenant, principals.collect()).await?;
-        let own = self.shared.dist.node_session(tenant).node;
+        let own = self.shared.dist.node();
         let described = known.into_iter();
         Ok(described
             .filter_map(|known| known.described(&usernames, own))

@@ -39,6 +39,7 @@ mod run;
 mod serve;
 mod tenant_settings;
 mod unused_data;
+mod usage;
 
 pub use cluster::{
     ClusterError, ClusterLevel, ClusterOptions, JoinOptions, OperatorError, join_token,

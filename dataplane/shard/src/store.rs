@@ -10,6 +10,7 @@ use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 
 use crate::digest::StateDigest;
 use crate::error::{ChangeError, ProposeError, ReadError, RowError};
@@ -28,10 +29,10 @@ use crate::status::ShardStatus;
 use crate::submission::Submission;
 use crate::walks::{StepBudget, Walks};
 
-/// Pause before a tenant's shard is looked for again: the new shard of a split starts a moment after the split.
-const SPLIT_PAUSE: Duration = Duration::from_millis(20);
-/// After so many pauses, this node has no replica for the tenant.
-const SPLIT_PAUSES_MAX: usize = 50;
+/// How long a read waits for its shard to have a leader: the time of a split or a hand-over, not that of an election.
+const LEADER_WAIT: Duration = Duration::from_secs(1);
+/// Pause before it looks again.
+const LEADER_PAUSE: Duration = Duration::from_millis(20);
 
 /// The shards of one store that have a replica on this node. Cheap to clone. Keeps its engine open.
 pub struct Store<M>(Arc<Inner<M>>);
@@ -133,15 +134,19 @@ impl<M: StateMachine> Store<M> {
     /// Returns the tenant's shard, when this node has applied everything that was committed for the tenant before the
     /// call. Only for stores that keep all rows of a tenant in one shard.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<Shard<M>, ReadError> {
-        for _ in 0..SPLIT_PAUSES_MAX {
-            if let Some(shard) = self.find_shard(tenant, &[])
-                && shard
+        let begun = Instant::now();
+        while begun.elapsed() < LEADER_WAIT {
+            if let Some(shard) = self.find_shard(tenant, &[]) {
+                match shard
                     .read_linearizable(|rows| Ok(rows.covers(tenant.as_bytes())))
-                    .await?
-            {
-                return Ok(shard);
+                    .await
+                {
+                    Ok(true) => return Ok(shard),
+                    Ok(false) | Err(ReadError::NotLeader { .. }) => {}
+                    Err(error) => return Err(error),
+                }
             }
-            tokio::time::sleep(SPLIT_PAUSE).await;
+            sleep(LEADER_PAUSE).await;
         }
         Err(ReadError::NotLeader { leader: None })
     }

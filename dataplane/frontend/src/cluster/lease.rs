@@ -119,7 +119,7 @@ async fn ask(
     };
     match peers.call(leader, &request).await? {
         Response::Renewed(outcomes) => Some(outcomes.into_iter().map(Into::into).collect()),
-        Response::Done | Response::Delivered | Response::Gone | Response::Unavailable => None,
+        Response::Done | Response::Delivered(_) | Response::Gone | Response::Unavailable => None,
     }
 }
 

@@ -5,6 +5,7 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -12,6 +13,7 @@ use tokio::time::Instant;
 use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::open_store;
+use crate::wire::{Envelope, Request};
 use crate::{
     Engine, EngineOptions, Faults, Layout, Members, Place, PlaceState, Replication, ShardStatus,
     Slot,
@@ -210,6 +212,36 @@ fn with_more_nodes_each_has_fewer_ranges_also_one_that_was_down_meanwhile() {
             }
         }
         cluster.cluster.end().await;
+    });
+}
+
+#[test]
+fn a_replica_is_created_whole_also_if_the_leader_does_not_wait_for_it() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(69);
+        cluster.begin(&[1], 1).await;
+        cluster.start(2).await;
+        let (_, shard) = cluster.led().await;
+        let (status, record) = (
+            shard.status(),
+            shard.replica().state.group.extent().to_record(0),
+        );
+        let envelope = Envelope {
+            cluster: cluster.options(2).cluster,
+            kind: status.kind,
+            shard: status.id,
+            epoch: status.epoch,
+        };
+        let request = Request::CreateReplica(record, 0).encode(&envelope).unwrap();
+        let node = &cluster.nodes[&2];
+        assert_eq!(
+            node.engine
+                .handle_request(NodeId(1), request)
+                .now_or_never(),
+            None
+        );
+        until(|| node.store.shards().next()).await;
+        cluster.end().await;
     });
 }
 

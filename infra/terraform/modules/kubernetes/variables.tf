@@ -33,7 +33,7 @@ variable "values" {
 }
 
 variable "timeout_seconds" {
-  description = "How long to wait for all pods. A new node copies all data first."
+  description = "How long to wait for all pods. A new node copies its data first."
   type        = number
   default     = 1800
 }
