@@ -29,6 +29,9 @@ pub(crate) enum DurableError {
     /// A shard did not accept the message, or did not say whether it did.
     #[error("not stored: {0}")]
     Store(String),
+    /// A shard has no leader, or cannot commit.
+    #[error("not stored: the shard does not answer")]
+    Unavailable,
     /// A shard did not answer in time.
     #[error("not stored within {DURABLE_TIMEOUT:?}")]
     Timeout,
@@ -45,13 +48,23 @@ impl DurableError {
     pub(crate) const fn is_refusal(&self) -> bool {
         match self {
             Self::RetainedFull(_) | Self::QueueFull(_) | Self::DiskFull => true,
-            Self::Store(_) | Self::Timeout | Self::NoLease | Self::Link(_) => false,
+            Self::Store(_) | Self::Unavailable | Self::Timeout | Self::NoLease | Self::Link(_) => {
+                false
+            }
         }
+    }
+
+    /// Whether the message is still on its way to a shard.
+    pub(crate) const fn may_be_stored_later(&self) -> bool {
+        matches!(self, Self::Unavailable | Self::Timeout)
     }
 }
 
 impl From<InsertError> for DurableError {
     fn from(error: InsertError) -> Self {
+        if error == InsertError::Propose(ProposeError::Unavailable) {
+            return Self::Unavailable;
+        }
         if error == InsertError::Propose(ProposeError::DiskFull) {
             return Self::DiskFull;
         }
@@ -61,6 +74,9 @@ impl From<InsertError> for DurableError {
 
 impl From<PutError> for DurableError {
     fn from(error: PutError) -> Self {
+        if error == PutError::Propose(ProposeError::Unavailable) {
+            return Self::Unavailable;
+        }
         if error == PutError::Propose(ProposeError::DiskFull) {
             return Self::DiskFull;
         }

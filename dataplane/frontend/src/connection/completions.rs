@@ -21,14 +21,7 @@ pub(crate) enum Completion {
     /// A PUBLISH was handed to all receivers: it can be acknowledged, or must be refused.
     Publish {
         ticket: Ticket,
-        outcome: PublishOutcome,
-        /// See [`Session::waiting_bytes`](super::session::Session::waiting_bytes).
-        waiting_bytes: usize,
-    },
-    /// The same for a QoS 2 PUBLISH of a persistent session.
-    PublishOnce {
-        ticket: Ticket,
-        outcome: Result<PublishOutcome, PublishOnceError>,
+        outcome: Result<PublishOutcome, PublishError>,
         /// See [`Session::waiting_bytes`](super::session::Session::waiting_bytes).
         waiting_bytes: usize,
     },
@@ -52,9 +45,9 @@ pub(crate) enum Completion {
     Acknowledged { outcome: Result<(), SessionError> },
 }
 
-/// Why a QoS 2 PUBLISH can be neither accepted nor refused. The client has to connect again and send it again.
+/// Why a PUBLISH can be neither accepted nor refused. The client has to connect again and send it again.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum PublishOnceError {
+pub(crate) enum PublishError {
     /// Some receivers may have the message, and others not.
     #[error(transparent)]
     NotStored(#[from] DurableError),

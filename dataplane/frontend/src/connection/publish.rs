@@ -10,7 +10,7 @@ use tessera_shard::DiskState;
 use tokio::io::Interest;
 use tokio::sync::oneshot;
 
-use super::completions::{Completion, PublishOnceError, PublishOutcome};
+use super::completions::{Completion, PublishError, PublishOutcome};
 use super::rate::RateDecision;
 use super::session::Session;
 use super::steps::{LargeFanOut, Once, ReceivedPublish, Step};
@@ -286,10 +286,14 @@ impl Session {
             waiting_bytes,
         } = unstored;
         let stored = stored_or_refused(all(durable), shared, can_refuse);
+        let is_persistent = self.inbox.is_persistent();
         self.completions.push(async move {
             let outcome = match stored.await {
-                Ok(()) => PublishOutcome::plain(ReasonCode::Success),
-                Err(error) => refusal_of(&error),
+                Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
+                // A refused message could arrive behind later ones that the client sends through another node. So the
+                // connection ends, and the client sends all of them again in order.
+                Err(error) if is_persistent && error.may_be_stored_later() => Err(error.into()),
+                Err(error) => Ok(refusal_of(&error)),
             };
             Completion::Publish {
                 ticket,
@@ -339,12 +343,12 @@ impl Session {
                 Err(error) if on_refusal == OnRefusal::Tell && error.is_refusal() => released
                     .await
                     .map(|()| refusal_of(&error))
-                    .map_err(PublishOnceError::from),
+                    .map_err(PublishError::from),
                 // Some receivers may have the message. After a refusal the client would send it as a new one, and
                 // they would get it twice. So the connection ends, and the client sends the same one again.
                 Err(error) => Err(error.into()),
             };
-            Completion::PublishOnce {
+            Completion::Publish {
                 ticket,
                 outcome,
                 waiting_bytes,
@@ -394,9 +398,10 @@ fn refusal_of(error: &DurableError) -> PublishOutcome {
             return PublishOutcome::full(error.to_string(), full.of.name(), full.max);
         }
         DurableError::DiskFull | DurableError::Link(_) => ReasonCode::QuotaExceeded,
-        DurableError::Store(_) | DurableError::Timeout | DurableError::NoLease => {
-            ReasonCode::UnspecifiedError
-        }
+        DurableError::Store(_)
+        | DurableError::Unavailable
+        | DurableError::Timeout
+        | DurableError::NoLease => ReasonCode::UnspecifiedError,
     };
     PublishOutcome::refused(code, error.to_string())
 }

@@ -153,14 +153,6 @@ impl<S: DeviceStream> Connection<S> {
                 waiting_bytes,
             } => {
                 self.note_not_waiting(waiting_bytes);
-                self.complete_publish(ticket, outcome)
-            }
-            Completion::PublishOnce {
-                ticket,
-                outcome,
-                waiting_bytes,
-            } => {
-                self.note_not_waiting(waiting_bytes);
                 match outcome {
                     Ok(outcome) => self.complete_publish(ticket, outcome),
                     Err(error) => {

@@ -204,7 +204,7 @@ impl Session {
             let tenant = session.tenant;
             tracing::debug!(%tenant, %error, "subscriptions not confirmed");
             let has_ended = error == SessionError::Stale
-                && matches!(task_shared.inbox.has_session(&session), Ok(false));
+                && matches!(task_shared.inbox.has_session(&session).await, Ok(false));
             if has_ended {
                 // The routes of the ended session may have been removed before these were added.
                 let dist = &task_shared.dist;

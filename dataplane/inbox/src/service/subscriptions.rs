@@ -146,12 +146,14 @@ impl Inbox {
         Ok(self.inner.store.walk(tenant, step).await?)
     }
 
-    /// Whether this session exists, as far as this node has applied the log. It does not matter who
-    /// owns it.
-    pub fn has_session(&self, session: &SessionRef) -> Result<bool, ReadError> {
+    /// Whether this session exists, whoever owns it. It sees everything that was committed before the call: this node may not
+    /// yet have applied the command that created the session.
+    pub async fn has_session(&self, session: &SessionRef) -> Result<bool, ReadError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let shard = self.inner.store.catch_up(tenant).await?;
         let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
-        Ok(row.is_some_and(|row| row.incarnation == session.incarnation.0))
+        // Fails if the replica was removed meanwhile. Its successor may not have all sessions yet.
+        shard.read(|_rows| Ok(row.is_some_and(|row| row.incarnation == session.incarnation.0)))
     }
 
     fn submit_filters(
