@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
 use tessera_tenancy::TenantId;
 
+use crate::clock::Clock;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
 
 /// What one tenant's connections did since this process started. Everything is counted for all tenants together
@@ -21,6 +22,8 @@ pub(crate) struct TenantCounts {
     retained: Counter,
     metrics: Arc<Metrics>,
     pub(crate) events: TenantEvents,
+    /// The front end's clock. It is here so that no outbox needs a copy.
+    pub(crate) clock: Clock,
 }
 
 impl TenantCounts {
@@ -87,14 +90,16 @@ pub(crate) struct AllCounts {
     tenants: Mutex<HashMap<TenantId, Arc<TenantCounts>>>,
     metrics: Arc<Metrics>,
     events: Events,
+    clock: Clock,
 }
 
 impl AllCounts {
-    pub(crate) fn new(metrics: Arc<Metrics>, events: Events) -> Self {
+    pub(crate) fn new(metrics: Arc<Metrics>, events: Events, clock: Clock) -> Self {
         Self {
             tenants: Mutex::default(),
             metrics,
             events,
+            clock,
         }
     }
 
@@ -110,6 +115,7 @@ impl AllCounts {
                 dropped: Drops::default(),
                 retained: Counter::default(),
                 events: self.events.of_tenant(tenant),
+                clock: self.clock,
                 metrics: Arc::clone(&self.metrics),
             })
         });

@@ -223,6 +223,7 @@ fn assemble(services: Services, seams: Seams) -> Shared {
             .map(inbox_bounds)
             .unwrap_or_default()
     });
+    let clock = Clock::start();
     Shared {
         writers: Writers::new(services.config.clone()),
         login: Login::new(services.config.clone(), services.server_key, services.login),
@@ -242,10 +243,10 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         expiring: Expiring::default(),
         turns: Turns::new(),
         wheel: Wheel::new(),
-        counts: AllCounts::new(Arc::clone(&metrics), services.events.clone()),
+        counts: AllCounts::new(Arc::clone(&metrics), services.events.clone(), clock),
         events: services.events,
         metrics,
-        clock: Clock::start(),
+        clock,
         seams,
         tasks: TaskTracker::new(),
         shutdown: CancellationToken::new(),

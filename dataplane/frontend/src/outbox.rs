@@ -32,7 +32,6 @@ use self::held::HeldPublishers;
 use self::wake::Wake;
 use crate::bounds::OUTBOX_BYTES_MAX;
 use crate::buffers;
-use crate::clock::Clock;
 use crate::counts::TenantCounts;
 use crate::keep_alive::{KeepAlive, Watched};
 use crate::metrics::DropReason;
@@ -154,7 +153,6 @@ pub(crate) struct Outbox {
     permit: PermitRef,
     keep_alive: KeepAlive,
     address: IpAddr,
-    clock: Clock,
     counts: Arc<TenantCounts>,
     state: Mutex<State>,
     /// Locked during each write to the client. Once it has a reason, no more is written.
@@ -165,12 +163,7 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
-    pub(crate) fn new(
-        recipient: Recipient,
-        outbound: Outbound,
-        clock: Clock,
-        counts: Arc<TenantCounts>,
-    ) -> Self {
+    pub(crate) fn new(recipient: Recipient, outbound: Outbound, counts: Arc<TenantCounts>) -> Self {
         let key = ConnectionKey {
             principal: recipient.identity.principal,
             connection: recipient.connection,
@@ -194,7 +187,6 @@ impl Outbox {
             permit: recipient.permit,
             keep_alive: recipient.keep_alive,
             address: recipient.address,
-            clock,
             counts,
             state: Mutex::new(state),
             fence: Mutex::default(),
@@ -459,7 +451,7 @@ impl Outbox {
             outbound, buffer, ..
         } = state;
         *buffer = buffers::take_small();
-        let written = outbound.flush(self.clock.now(), buffer);
+        let written = outbound.flush(self.counts.clock.now(), buffer);
         if written == 0 {
             buffers::give_back(std::mem::take(buffer));
         } else {
@@ -571,6 +563,6 @@ impl Owner for Outbox {
             subscription_ids: grant.subscription_ids,
             expires_at: grant.expires_at,
         };
-        self.deliver(message, &grant, None, self.clock.now()) != Delivery::Closed
+        self.deliver(message, &grant, None, self.counts.clock.now()) != Delivery::Closed
     }
 }

@@ -310,7 +310,6 @@ impl<S: DeviceStream> Connection<S> {
         Arc::new(Outbox::new(
             recipient,
             Outbound::new(config),
-            self.shared.clock,
             Arc::clone(&tenant.counts),
         ))
     }

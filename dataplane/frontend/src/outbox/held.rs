@@ -207,7 +207,7 @@ impl Outbox {
         self.count_left(state);
         let progress = &mut state.held.get_mut().progress;
         progress.has_taken |= self.reads.swap(false, Ordering::Relaxed);
-        progress.update(self.clock.now());
+        progress.update(self.counts.clock.now());
         if progress.has_stalled && state.outbound.is_holding() {
             let dropped = drop_messages(state, overflow);
             self.counts.add_dropped(DropReason::QueueFull, dropped);
@@ -223,7 +223,7 @@ impl Outbox {
         if buffer.capacity() == 0 {
             *buffer = buffers::take_small();
         }
-        let written = outbound.flush(self.clock.now(), buffer);
+        let written = outbound.flush(self.counts.clock.now(), buffer);
         if buffer.is_empty() {
             buffers::give_back(std::mem::take(buffer));
         }

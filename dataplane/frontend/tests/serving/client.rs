@@ -159,6 +159,7 @@ impl Device {
 
     /// Sends CONNECT with this password and returns the CONNACK.
     pub(crate) async fn hello_with_password(&mut self, hello: &Hello, password: &str) -> ConnAck {
+        self.speak(hello.version);
         let mut connect = hello.packet();
         connect.password = Some(Password::new(password.to_owned()));
         self.send(&Packet::Connect(Box::new(connect))).await;
@@ -170,6 +171,7 @@ impl Device {
 
     /// Sends CONNECT and other packets with one write.
     pub(crate) async fn hello_and(&mut self, hello: &Hello, then: &[Packet]) -> ConnAck {
+        self.speak(hello.version);
         let mut out = BytesMut::new();
         encode(
             &Packet::Connect(Box::new(hello.packet())),

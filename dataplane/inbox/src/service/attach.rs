@@ -60,7 +60,7 @@ impl Inbox {
         let mut abandoned = Abandoned {
             inbox: self,
             key: Some(key.clone()),
-            will: WillEnd::PublishedUnlessBack,
+            will: None,
         };
         let stored = match self.attach_stored(&request).await {
             Ok(stored) => stored,
@@ -117,7 +117,7 @@ impl Inbox {
         let mut abandoned = Abandoned {
             inbox: self,
             key: Some(key),
-            will,
+            will: Some(will),
         };
         if session.kind == SessionKind::Transient {
             self.end_will(session, will).await?;
@@ -443,8 +443,9 @@ pub(super) struct Abandoned<'a> {
     pub(super) inbox: &'a Inbox,
     /// `None`: the client has a connection, or is offline.
     pub(super) key: Option<SessionKey>,
-    /// What happens to the client's will.
-    pub(super) will: WillEnd,
+    /// What happens to the client's will. `None`: an attach has failed, which does not change how the connection before
+    /// it has ended.
+    pub(super) will: Option<WillEnd>,
 }
 
 impl Drop for Abandoned<'_> {
@@ -453,7 +454,10 @@ impl Drop for Abandoned<'_> {
         self.inbox.inner.taken_elsewhere.lock().remove(&key);
         let mut abandoned = self.inbox.inner.abandoned.lock();
         if abandoned.len() < ABANDONED_MAX {
-            abandoned.insert(key, self.will);
+            let going_offline = self.inbox.inner.going_offline.lock();
+            let before = abandoned.get(&key).or_else(|| going_offline.get(&key));
+            let will = self.will.or(before.copied());
+            abandoned.insert(key, will.unwrap_or(WillEnd::PublishedUnlessBack));
         } else {
             self.inbox
                 .inner

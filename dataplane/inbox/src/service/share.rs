@@ -135,7 +135,7 @@ impl Inbox {
         let mut abandoned = Abandoned {
             inbox: self,
             key: Some(key.clone()),
-            will: WillEnd::PublishedUnlessBack,
+            will: Some(WillEnd::PublishedUnlessBack),
         };
         let command = Command::StoreSession(StoreSession {
             client,
