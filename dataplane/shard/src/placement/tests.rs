@@ -100,7 +100,8 @@ impl Cluster {
     }
 
     fn settle(&mut self) {
-        let has_settled = (0..ROUNDS_MAX).any(|_| !self.take_steps());
+        // A node hands over one range in each round.
+        let has_settled = (0..ROUNDS_MAX + self.ranges.len()).any(|_| !self.take_steps());
         assert!(has_settled, "it goes on for ever: {self:?}");
     }
 

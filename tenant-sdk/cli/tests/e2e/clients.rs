@@ -92,6 +92,8 @@ pub(crate) mod v311 {
             options.set_credentials(&login.username, &login.password);
             let bytes_max = usize::try_from(PACKET_BYTES_MAX).unwrap();
             options.set_max_packet_size(bytes_max, bytes_max);
+            // This client sends PINGREQ only while a test waits for it, and a test may do other things for minutes.
+            options.set_keep_alive(std::time::Duration::from_mins(10));
             set(&mut options);
             let (client, events) = AsyncClient::new(options, 16);
             let mut connected = Self {
