@@ -456,7 +456,7 @@ impl Drop for Abandoned<'_> {
         if abandoned.len() < ABANDONED_MAX {
             let going_offline = self.inbox.inner.going_offline.lock();
             let before = abandoned.get(&key).or_else(|| going_offline.get(&key));
-            let will = self.will.or(before.copied());
+            let will = self.will.or_else(|| before.copied());
             abandoned.insert(key, will.unwrap_or(WillEnd::PublishedUnlessBack));
         } else {
             self.inbox
