@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_tenancy::{Answer, NodeAnswer, NodeId, Question, QuestionBatch, QuestionId, TenantId};
+use tessera_tenancy::{
+    Answer, Ask, NodeAnswer, NodeId, Question, QuestionBatch, QuestionId, TenantId,
+};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -174,11 +176,19 @@ impl OpenQuestions {
     /// The questions that the node has not fetched.
     fn take(&mut self, node: NodeId) -> Vec<Question> {
         let unsent = self.open.values_mut();
-        let unsent = unsent.filter_map(|open| {
-            let is_for_it = open.unsent.remove(&node);
-            is_for_it.then(|| open.question.clone())
-        });
-        unsent.take(QuestionBatch::QUESTIONS_MAX).collect()
+        let unsent = unsent.filter(|open| open.unsent.contains(&node));
+        let is_large = |open: &&mut OpenQuestion| matches!(open.question.ask, Ask::Backup { .. });
+        let (large, small): (Vec<_>, Vec<_>) = unsent.partition(is_large);
+        // One large question may fill most of a batch.
+        let (batch, count_max) = match small.len() {
+            0 => (large, 1),
+            _ => (small, QuestionBatch::QUESTIONS_MAX),
+        };
+        let send = |open: &mut OpenQuestion| {
+            open.unsent.remove(&node);
+            open.question.clone()
+        };
+        batch.into_iter().take(count_max).map(send).collect()
     }
 
     fn take_answer(&mut self, answer: NodeAnswer) {
@@ -214,7 +224,8 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use tessera_tenancy::{Ask, ClientAct};
+    use tessera_tenancy::ClientAct;
+    use tessera_tenancy::backup::BackupOrder;
 
     const NODES: [NodeId; 2] = [NodeId(1), NodeId(2)];
     const SHORT: Duration = Duration::from_millis(20);
@@ -255,6 +266,20 @@ mod tests {
         let ((), (), answers) = tokio::join!(one, other, asking);
         let expected = NODES.map(|node| (node, Answer::Unavailable));
         assert_eq!((answers.answers, answers.missing), (expected.into(), 0));
+    }
+
+    #[test]
+    fn an_order_of_a_backup_is_alone_in_its_batch() {
+        let mut open = OpenQuestions::default();
+        for id in 1..=4 {
+            let mut question = question(id, 1);
+            if id % 2 == 1 {
+                let order = BackupOrder::Describe;
+                question.ask = Ask::Backup { order };
+            }
+            open.begin(question, &NODES, Instant::now()).unwrap();
+        }
+        assert_eq!([(); 4].map(|()| open.take(NODES[0]).len()), [2, 1, 1, 0]);
     }
 
     #[tokio::test]

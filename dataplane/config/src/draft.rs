@@ -323,9 +323,11 @@ impl<'a> Draft<'a> {
                 }
             }
         }
-        if let Some(former) = former {
-            let key = keys::former(tenant, self.slot, id);
-            self.put(key, rows::encode_credential(former));
+        let key = keys::former(tenant, self.slot, id);
+        match former {
+            Some(former) => self.put(key, rows::encode_credential(former)),
+            // A restore may have brought the credential back after an earlier removal.
+            None => self.delete(key),
         }
         Ok(())
     }

@@ -49,7 +49,7 @@ impl Frontend {
                 let client = ClientId::try_from(client_id.as_str())?;
                 self.act(tenant, client, act).await
             }
-            Ask::Cluster { .. } | Ask::Unknown => Ok(Answer::Unavailable),
+            Ask::Cluster { .. } | Ask::Backup { .. } | Ask::Unknown => Ok(Answer::Unavailable),
         }
     }
 
@@ -94,7 +94,9 @@ fn without_data(ask: &Ask) -> Answer {
             act: ClientAct::Subscriptions { .. },
             ..
         } => Answer::Absent,
-        Ask::Client { .. } | Ask::Cluster { .. } | Ask::Unknown => Answer::Unavailable,
+        Ask::Client { .. } | Ask::Cluster { .. } | Ask::Backup { .. } | Ask::Unknown => {
+            Answer::Unavailable
+        }
     }
 }
 

@@ -7,6 +7,7 @@ mod change;
 mod ended;
 mod erase;
 mod insert;
+mod load;
 mod overflow;
 mod publish;
 mod registration;
@@ -64,6 +65,8 @@ struct Pending {
     wills_due: BTreeMap<TenantId, u64>,
     /// Tenants with ended sessions that still have rows.
     ended: BTreeSet<TenantId>,
+    /// A backup was loaded.
+    is_loaded: bool,
 }
 
 /// What a command did besides changing rows.
@@ -77,6 +80,8 @@ pub(crate) struct Effects {
     pub(crate) will_due_ms: Option<u64>,
     /// Whether a session has ended and still has rows.
     pub(crate) has_ended: bool,
+    /// Whether a backup was loaded: no command has told what is due in it, and who was online.
+    pub(crate) is_loaded: bool,
 }
 
 impl Machine {
@@ -107,6 +112,9 @@ impl Machine {
         }
         if effects.has_ended {
             self.pending.lock().ended.insert(tenant);
+        }
+        if effects.is_loaded {
+            self.pending.lock().is_loaded = true;
         }
         if effects.grown_queues.is_empty() || self.registry.is_empty() {
             return;
@@ -154,6 +162,9 @@ impl StateMachine for Machine {
         for tenant in pending.ended {
             self.ended.note(tenant, 0);
         }
+        if pending.is_loaded {
+            self.full_scan_due.store(true, Ordering::Release);
+        }
         let mut owners: Vec<_> = pending.owners.into_values().collect();
         owners.sort_unstable_by_key(|(place, _)| *place);
         for (_, owner) in owners {
@@ -196,6 +207,16 @@ pub(crate) fn apply_command(
     if *command == Command::Erase {
         let erased = erase::erase(rows, tenant)?;
         return Ok((Answer::Erased(erased), Effects::default()));
+    }
+    if let Command::Load { page } = command {
+        return Ok((load::load(rows, tenant, page)?, Effects::default()));
+    }
+    if *command == Command::FinishLoad {
+        let effects = Effects {
+            is_loaded: true,
+            ..Effects::default()
+        };
+        return Ok((load::finish(rows, tenant)?, effects));
     }
     let mut change = Change::begin(cx, rows, tenant)?;
     if change.figures.is_erased {
@@ -260,7 +281,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, Ro
             dispatch(change, &bounded.1)
         }
         // Handled above.
-        Command::Erase => Ok(Answer::Malformed),
+        Command::Erase | Command::Load { .. } | Command::FinishLoad => Ok(Answer::Malformed),
     }
 }
 

@@ -173,6 +173,14 @@ impl Batch {
         })
     }
 
+    /// The bytes of a batch, with a larger log index.
+    pub(crate) fn with_index_raised(value: &[u8], by: u64) -> Option<Vec<u8>> {
+        let header = Header::read(value)?;
+        let index = header.index.checked_add(by)?;
+        let header = Header { index, ..header };
+        Some([&header.write()[..], &value[HEADER_LEN..]].concat())
+    }
+
     /// The sequence number of the first reference, if that of the last one is `last`.
     pub(crate) fn first(&self, last: u64) -> u64 {
         let count = u64::try_from(self.references.len()).unwrap_or(u64::MAX);

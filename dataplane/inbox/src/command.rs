@@ -8,6 +8,7 @@
 //! [`Answer::Malformed`](crate::answer::Answer::Malformed) and changes nothing.
 
 mod fields;
+mod kind;
 mod subscriptions;
 
 use std::borrow::Cow;
@@ -121,6 +122,10 @@ pub(crate) enum Command<'a> {
     /// Removes some rows of a deleted tenant. From the first such command on, other commands of the
     /// tenant are refused.
     Erase,
+    /// Stores some rows of a backup. Other commands of the tenant are refused until [`Self::FinishLoad`].
+    Load { page: &'a [u8] },
+    /// All rows of a backup are stored.
+    FinishLoad,
     /// Another command, with the limits of its tenant.
     Bounded(Box<(TenantBounds, Self)>),
 }
@@ -215,35 +220,6 @@ pub(crate) struct InsertTarget<'a> {
     pub(crate) sent_below: u64,
 }
 
-mod kind {
-    pub(super) const EXPIRE: u8 = 4;
-    /// With one filter. Written by an earlier version.
-    pub(super) const SUBSCRIBE_ONE: u8 = 5;
-    pub(super) const UNSUBSCRIBE_ONE: u8 = 6;
-    pub(super) const CONFIRM_ONE: u8 = 7;
-    pub(super) const INSERT: u8 = 8;
-    pub(super) const ACKNOWLEDGE: u8 = 9;
-    pub(super) const MARK: u8 = 10;
-    pub(super) const PUBLISHING: u8 = 11;
-    pub(super) const PUBLISH_RECEIVED: u8 = 12;
-    pub(super) const PUBLISH_RELEASED: u8 = 13;
-    pub(super) const END_WILL: u8 = 16;
-    pub(super) const FORGET_WILL: u8 = 17;
-    pub(super) const UNREGISTER: u8 = 20;
-    pub(super) const STORE_SESSION: u8 = 22;
-    pub(super) const TAKE_SHARED: u8 = 23;
-    pub(super) const ATTACH: u8 = 24;
-    pub(super) const DETACH: u8 = 25;
-    pub(super) const SET_OFFLINE: u8 = 26;
-    pub(super) const SUBSCRIBE: u8 = 27;
-    pub(super) const UNSUBSCRIBE: u8 = 28;
-    pub(super) const CONFIRM: u8 = 29;
-    pub(super) const REMOVE_ENDED: u8 = 30;
-    pub(super) const ERASE: u8 = 32;
-    pub(super) const INSERT_ALL: u8 = 33;
-    pub(super) const BOUNDED: u8 = 34;
-}
-
 impl<'a> Command<'a> {
     /// The bytes for the log.
     pub(crate) fn encode(&self) -> Bytes {
@@ -272,9 +248,12 @@ impl<'a> Command<'a> {
             | Self::PublishReleased { .. }
             | Self::EndWill { .. }
             | Self::ForgetWill { .. }
+            | Self::FinishLoad
             | Self::Erase => DiskUse::Frees,
             Self::Attach(_) | Self::StoreSession(_) | Self::Publishing { .. } => DiskUse::Serves,
-            Self::Subscribe { .. } | Self::Insert(_) | Self::InsertAll(_) => DiskUse::Stores,
+            Self::Subscribe { .. } | Self::Insert(_) | Self::InsertAll(_) | Self::Load { .. } => {
+                DiskUse::Stores
+            }
             Self::Bounded(bounded) => bounded.1.disk_use(),
         }
     }
@@ -343,12 +322,7 @@ impl<'a> Command<'a> {
                 fence,
                 sequence,
                 mark,
-            } => {
-                fence
-                    .write(out.u8(kind::MARK))
-                    .varint(*sequence)
-                    .raw(&mark.encode());
-            }
+            } => write_mark(out, *fence, *sequence, *mark),
             Self::Publishing { fence, id } => {
                 fence.write(out.u8(kind::PUBLISHING)).u16(*id);
             }
@@ -369,6 +343,12 @@ impl<'a> Command<'a> {
             Self::Erase => {
                 out.u8(kind::ERASE);
             }
+            Self::Load { page } => {
+                out.u8(kind::LOAD).blob(page);
+            }
+            Self::FinishLoad => {
+                out.u8(kind::FINISH_LOAD);
+            }
             Self::Bounded(bounded) => {
                 bounded.0.write(out.u8(kind::BOUNDED));
                 bounded.1.write(out);
@@ -386,16 +366,27 @@ impl From<&Command<'_>> for Submission {
     }
 }
 
+fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
+    let out = fence.write(out.u8(kind::MARK));
+    out.varint(sequence).raw(&mark.encode());
+}
+
+/// Outer `None`: the bytes cannot be read.
+fn read_seconds(reader: &mut Reader<'_>) -> Option<Option<u32>> {
+    reader
+        .optional_varint()?
+        .map(u32::try_from)
+        .transpose()
+        .ok()
+}
+
 fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
     Some(match kind {
         kind::ATTACH => Command::Attach(Attach::read(reader)?),
         kind::STORE_SESSION => Command::StoreSession(StoreSession::read(reader)?),
         kind::DETACH => Command::Detach {
             fence: Fence::read(reader)?,
-            expiry_seconds: match reader.optional_varint()? {
-                None => None,
-                Some(seconds) => Some(seconds.try_into().ok()?),
-            },
+            expiry_seconds: read_seconds(reader)?,
             sent_below: reader.varint()?,
             will: read_will_end(reader)?,
         },
@@ -463,6 +454,10 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             number: reader.varint()?,
         },
         kind::ERASE => Command::Erase,
+        kind::LOAD => Command::Load {
+            page: reader.blob()?,
+        },
+        kind::FINISH_LOAD => Command::FinishLoad,
         kind::INSERT_ALL => Command::InsertAll(read_inserts(reader)?),
         _ => return None,
     })

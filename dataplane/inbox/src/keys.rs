@@ -346,6 +346,11 @@ pub(crate) fn to_erase(tenant: TenantId) -> [Span; 2] {
     [tenant_span(tenant, DUE), clients_and_blocks]
 }
 
+/// All sessions, and what else has a client identifier in its key.
+pub(crate) fn all_clients(tenant: TenantId) -> Span {
+    (tenant_part(tenant, CLIENT), tenant_part(tenant, BLOCK))
+}
+
 /// Sessions, and what else has a client identifier in its key, after the client `after`. Shorter identifiers come
 /// first; those over `len_max` bytes are left out.
 pub(crate) fn clients_after(tenant: TenantId, after: Option<&[u8]>, len_max: u16) -> Span {

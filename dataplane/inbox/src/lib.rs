@@ -28,6 +28,7 @@
 //!   limits.
 //! - `query`, `scan`, `clients`: reads. `registry`, `shared_members`, `client_lock`, `progress`: what is only
 //!   in memory.
+//! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
 //!   client.
 //!
@@ -93,6 +94,7 @@
 
 mod answer;
 mod apply;
+mod backup;
 mod batch;
 mod body;
 mod bounds;
@@ -114,6 +116,7 @@ mod shared_members;
 mod tenant_bounds;
 mod will;
 
+pub use backup::{BadSessions, SessionsCheck};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
 pub use error::{AttachError, InsertError, SessionError};
@@ -122,7 +125,7 @@ pub use queue::{
     SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
 pub use registration::{Nodes, Registration};
-pub use service::{Inbox, LiveOutcome};
+pub use service::{Inbox, LiveOutcome, RoutesCursor, SessionRoutes};
 pub use session::{
     AttachRequest, Attached, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
     NewSubscription, Owner, SessionEnd, SessionKind, SessionRef, StoredSubscription,

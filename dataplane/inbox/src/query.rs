@@ -381,7 +381,7 @@ fn collect<T>(
     decoded((!damaged).then_some(found), what)
 }
 
-fn read_subscription(filter: &[u8], value: &[u8]) -> Option<StoredSubscription> {
+pub(crate) fn read_subscription(filter: &[u8], value: &[u8]) -> Option<StoredSubscription> {
     let row = SubscriptionRow::decode(value)?;
     Some(StoredSubscription {
         filter: read_filter(filter)?,

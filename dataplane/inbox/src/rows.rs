@@ -24,7 +24,7 @@ pub(crate) struct TenantRow {
     pub(crate) block_index: u64,
     /// … and the number of its block in that entry.
     pub(crate) block_chunk: u32,
-    /// The tenant was deleted. Its rows are being removed in steps.
+    /// Its rows are being removed, or loaded from a backup, in steps.
     pub(crate) is_erased: bool,
     /// Clients that are registered with a node.
     pub(crate) registrations: u64,

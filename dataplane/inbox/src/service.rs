@@ -1,6 +1,7 @@
 //! The service that a node calls.
 
 mod attach;
+mod backup;
 mod clients;
 mod ended;
 mod erase;
@@ -38,6 +39,7 @@ use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
 use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
 
+pub use backup::{RoutesCursor, SessionRoutes};
 use expire::Round;
 
 /// What happened to a message that is not queued.

@@ -69,7 +69,7 @@ impl ControlPlane {
     /// For the connections to it.
     pub(crate) fn http(&self) -> ClientBuilder {
         // The environment's proxies are for the internet; the control plane is named exactly.
-        let builder = reqwest::Client::builder().no_proxy();
+        let builder = reqwest::Client::builder().no_proxy().http1_only();
         match &self.authorities {
             Some(authorities) => builder.tls_certs_only(authorities.clone()),
             None => builder,

@@ -24,7 +24,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Tenants that are removed at the same time, including those whose last report is not accepted yet.
 const TENANTS_MAX: usize = 64;
 /// How long to wait for the connections of a deleted tenant to end before its data is removed.
-const CONNECTIONS_END_MAX: Duration = Duration::from_secs(30);
+pub(crate) const CONNECTIONS_END_MAX: Duration = Duration::from_secs(30);
 /// The pause after a step is so many times as long as the step, …
 const REST_FACTOR: u32 = 2;
 /// … but not shorter than this.
@@ -133,7 +133,7 @@ impl Eraser {
         let _turn = self.turn.lock().await;
         let started = Instant::now();
         let step = self.step(tenant).await;
-        tokio::time::sleep((started.elapsed() * REST_FACTOR).max(REST_MIN)).await;
+        rest_after(started).await;
         step
     }
 
@@ -222,4 +222,9 @@ impl Eraser {
             }
         }
     }
+}
+
+/// The pause after a step that began at this time.
+pub(crate) async fn rest_after(started: Instant) {
+    tokio::time::sleep((started.elapsed() * REST_FACTOR).max(REST_MIN)).await;
 }

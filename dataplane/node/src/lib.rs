@@ -10,6 +10,7 @@
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
 //!   routes without a session.
+//! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
 //! - `disk`: where the configuration is stored. `clock`: the time that the stores use.
 //! - `admin`: `/healthz`, `/readyz`, `/metrics`, `/tenants/{id}`. `figures`: what a tenant has here.
 //!
@@ -20,6 +21,7 @@
 //! - The node id, the cluster id and a growing incarnation are on disk before anything is served.
 
 mod admin;
+mod backup;
 mod clock;
 mod cluster;
 mod control_plane;

@@ -1,4 +1,4 @@
-//! Answers questions of the control plane about devices and about the cluster.
+//! Answers questions of the control plane about devices, about the cluster and for backups.
 //!
 //! ```text
 //! POST /internal/v1/questions ─ waits for questions ─> Frontend ─> POST /internal/v1/answers, one for each
@@ -9,6 +9,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join;
 use reqwest::StatusCode;
 use tessera_frontend::Frontend;
 use tessera_tenancy::{
@@ -20,6 +21,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::debug;
 
+use crate::backup::Backups;
 use crate::cluster::Orders;
 use crate::control_plane::ControlPlane;
 
@@ -59,6 +61,7 @@ pub(crate) struct Questions {
     frontend: Frontend,
     /// `None`: the node is alone.
     orders: Option<Arc<Orders>>,
+    backups: Arc<Backups>,
 }
 
 impl Questions {
@@ -68,6 +71,7 @@ impl Questions {
         node: NodeId,
         frontend: Frontend,
         orders: Option<Arc<Orders>>,
+        backups: Arc<Backups>,
     ) -> Result<Self, reqwest::Error> {
         let http = control_plane.http().build()?;
         Ok(Self {
@@ -77,6 +81,7 @@ impl Questions {
             node,
             frontend,
             orders,
+            backups,
         })
     }
 
@@ -84,7 +89,8 @@ impl Questions {
     pub(crate) async fn run(self, shutdown: CancellationToken) {
         let answering = TaskTracker::new();
         let fetching = self.answer_all(&answering, &shutdown);
-        shutdown.run_until_cancelled(fetching).await;
+        let tidying = Arc::clone(&self.backups).keep_tidy();
+        shutdown.run_until_cancelled(join(fetching, tidying)).await;
         answering.close();
         answering.wait().await;
     }
@@ -153,6 +159,10 @@ impl Questions {
         let id = question.id;
         let answer = match question.ask {
             Ask::Cluster { order } => Ok(self.follow(order).await),
+            Ask::Backup { order } => Ok(match question.tenant {
+                Some(tenant) => Arc::clone(&self.backups).answer(tenant, order).await,
+                None => Answer::Unavailable,
+            }),
             Ask::Clients { .. } | Ask::Client { .. } | Ask::Unknown => {
                 self.frontend.answer(question).await
             }

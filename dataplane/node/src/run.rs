@@ -17,6 +17,7 @@ use tokio_util::task::TaskTracker;
 use tracing::info;
 
 use crate::admin::{self, Admin, Life};
+use crate::backup::{BackupParts, Backups};
 use crate::clock::StoreClock;
 use crate::cluster::{ClusterMember, ServingMember};
 use crate::control_plane::ControlPlane;
@@ -303,7 +304,16 @@ impl Node {
     ) -> Result<Questions, NodeError> {
         let (key, node) = (options.push_key.clone(), self.identity.node);
         let orders = member.map(|member| Arc::clone(&member.orders));
-        Questions::new(control_plane, key, node, frontend.clone(), orders)
+        let parts = BackupParts {
+            config: self.config.clone(),
+            frontend: frontend.clone(),
+            stores: self.stores.clone(),
+            clock: self.clock.shared(),
+            server_keys: options.server_key.fingerprints(),
+            orders: orders.clone(),
+        };
+        let backups = Backups::new(&options.data_dir, parts);
+        Questions::new(control_plane, key, node, frontend.clone(), orders, backups)
             .map_err(|error| NodeError::Setup(error.to_string()))
     }
 

@@ -1,5 +1,6 @@
 //! The service that a node calls.
 
+mod backup;
 mod erase;
 mod expire;
 
@@ -23,6 +24,8 @@ use crate::path::path_of;
 use crate::publisher::Origin;
 use crate::query;
 use crate::search::Search;
+
+pub use backup::RetainedPage;
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;

@@ -10,7 +10,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tessera_mqtt::{Message, Qos, TopicFilter, TopicName};
-use tessera_retain::{PutError, PutOutcome, PutRequest, Retain, RetainBounds, TenantFigures};
+use tessera_retain::{
+    PutError, PutOutcome, PutRequest, Retain, RetainBounds, RetainedPage, TenantFigures,
+};
 use tessera_shard::{Capacity, DiskState, Engine, EngineOptions, ProposeError};
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, PrincipalId, TenantId};
 
@@ -299,4 +301,24 @@ async fn a_deleted_tenant_is_erased_over_a_restart_and_its_neighbours_stay() {
     for whose in [tenants[0], tenants[2]] {
         assert_eq!(node.matching(whose, "#").await.len(), 1);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restored_messages_expire_at_the_same_time_as_before() {
+    let node = Node::start().await;
+    let [from, to] = [1, 2].map(|byte| TenantId::from_bytes([byte; 16]));
+    for (topic, expiry_seconds) in [("a", None), ("b", Some(100)), ("c", Some(10))] {
+        node.put_for(from, topic, "x", expiry_seconds).await;
+    }
+    let (mut pages, _figures) = node.retain().export(from).await.unwrap();
+    node.put(from, "later", "x").await;
+    node.clock_ms.fetch_add(99_000, Ordering::Relaxed);
+    while let Some(page) = pages.next_page().await.unwrap() {
+        let page = RetainedPage::read(&page.into(), node.now_ms()).unwrap();
+        node.retain().load(to, &page).await.unwrap();
+    }
+    let kept = ["a", "b"].map(|topic| (topic.to_owned(), "x".to_owned()));
+    assert_eq!(node.matching(to, "#").await, kept);
+    node.clock_ms.fetch_add(1_000, Ordering::Relaxed);
+    assert_eq!(node.matching(to, "#").await, kept[..1]);
 }

@@ -4,6 +4,7 @@
 //! - [`Writer`], [`Reader`]: the fields of their keys, values, commands and answers.
 //! - [`DueTenants`]: which tenants have something that expires, and when. [`ExpiryRound`]: their turns.
 //! - [`tenants_after`], [`erase_span`]: which tenants there are, and removing one.
+//! - [`Pages`], [`read_page`]: the rows of a tenant in a backup.
 //! - `MemoryRows` (feature `memory`): rows without an engine, for tests.
 
 mod due;
@@ -12,6 +13,7 @@ mod erase;
 #[cfg(feature = "memory")]
 mod memory_rows;
 mod names;
+mod pages;
 mod round;
 
 pub use due::DueTenants;
@@ -23,4 +25,5 @@ pub use erase::{
 #[cfg(feature = "memory")]
 pub use memory_rows::MemoryRows;
 pub use names::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
+pub use pages::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
 pub use round::{ExpiryRound, NOT_LEADER_PAUSE_MS};

@@ -113,6 +113,7 @@ impl WebhookSettings {
             .map_err(|_other| WebhookError::Secret(options.secret_file.clone()))?;
         let mut client = Client::builder()
             .no_proxy()
+            .http1_only()
             .redirect(redirect::Policy::none())
             .timeout(REQUEST_TIME_MAX);
         if url.scheme() == "http" {

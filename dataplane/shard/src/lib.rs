@@ -28,7 +28,8 @@
 //! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
 //!   each other, the format of the messages, both ends, and a transport for engines in one process.
 //! - [`recover_alone`]: lets one node go on when most others are lost for ever.
-//! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps.
+//! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps. [`Frozen`]: the
+//!   same for the rows of one moment.
 //! - `space`, `digest`, `status`: how full the disk is; whether replicas are equal; the state of a
 //!   replica.
 //! - [`Seams`], [`Disk`], [`Workers`], `runtime`, `watched`: what a simulation replaces to make
@@ -121,6 +122,7 @@ mod error;
 mod fair;
 mod fence;
 mod folder;
+mod frozen;
 mod growth;
 mod identity;
 mod link;
@@ -166,6 +168,7 @@ pub use disk::{Disk, DiskFile};
 pub use engine::{Engine, WeakEngine};
 pub use error::{ChangeError, OpenError, ProposeError, ReadError, RowError};
 pub use fence::FenceCause;
+pub use frozen::Frozen;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
 pub use local::{LocalStore, LocalStoreError};
 pub use local_network::{Faults, LocalNetwork};

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::digest::StateDigest;
 use crate::error::{ChangeError, ProposeError, ReadError, RowError};
+use crate::frozen::Frozen;
 use crate::log::LogChecksum;
 use crate::machine::{Rows, Scope, StateMachine};
 use crate::members::Members;
@@ -24,7 +25,7 @@ use crate::range::{KeyRange, ShardId};
 use crate::replica::Replica;
 use crate::replicas::{MakeMachine, Replicas};
 use crate::space::DiskState;
-use crate::state::Extent;
+use crate::state::{Extent, View};
 use crate::status::ShardStatus;
 use crate::submission::Submission;
 use crate::walks::{StepBudget, Walks};
@@ -216,6 +217,21 @@ impl<M: StateMachine> Store<M> {
         };
         let walked = self.walks().run(tenant, walk).await;
         walked.ok_or(ReadError::Closed)?
+    }
+
+    /// The rows of a tenant at one moment, with everything that was committed before the call. Only
+    /// for stores that keep all rows of a tenant in one shard.
+    pub async fn freeze(&self, tenant: TenantId) -> Result<Frozen, ReadError> {
+        let shard = self.catch_up(tenant).await?;
+        let view = shard.0.replica.state.view(View::now)?;
+        if !view.covers(tenant.as_bytes()) {
+            return Err(RowError::OutsideRange { shard: shard.id() }.into());
+        }
+        Ok(Frozen {
+            tenant,
+            view: Arc::new(view),
+            walks: self.walks().clone(),
+        })
     }
 
     /// Runs the long reads of all stores of this node.

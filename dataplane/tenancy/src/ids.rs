@@ -103,6 +103,14 @@ typed_id! {
     QuestionId, "que_"
 }
 typed_id! {
+    /// A backup.
+    BackupId, "bak_"
+}
+typed_id! {
+    /// One attempt to restore a tenant through one node.
+    AttemptId, "att_"
+}
+typed_id! {
     /// The identity behind a credential. Each client identifier belongs to one principal.
     PrincipalId, "prn_"
 }

@@ -12,7 +12,7 @@
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed.
-//! - [`report`]: what nodes report to it. [`question`]: what it asks them.
+//! - [`report`]: what nodes report to it. [`question`]: what it asks them. [`backup`]: its orders for backups.
 //!
 //! # Invariants
 //! - No I/O, no clock, no randomness: random bytes are arguments.
@@ -20,6 +20,7 @@
 
 #![warn(missing_docs)]
 
+pub mod backup;
 pub mod change;
 pub mod history;
 pub mod ids;
@@ -47,8 +48,8 @@ pub use cluster_order::ClusterOrder;
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{
-    ApiKeyId, ClusterId, CredentialId, IdParseError, Incarnation, NodeId, ObjectId, OperationId,
-    OrganizationId, PrincipalId, QuestionId, TenantId,
+    ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, NodeId,
+    ObjectId, OperationId, OrganizationId, PrincipalId, QuestionId, TenantId,
 };
 pub use key_file::KeyFileError;
 pub use limits::LimitValues;

@@ -7,6 +7,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::backup::{BackupAnswer, BackupOrder};
 use crate::cluster_order::ClusterOrder;
 use crate::ids::{NodeId, QuestionId, TenantId};
 
@@ -71,6 +72,11 @@ pub enum Ask {
     Cluster {
         /// What the node is to do.
         order: ClusterOrder,
+    },
+    /// A step of a backup or a restore: [`Answer::Backup`]. It may be large, so it is alone in its batch.
+    Backup {
+        /// What the node is to do.
+        order: BackupOrder,
     },
     /// A kind that this version does not know.
     #[serde(other)]
@@ -140,6 +146,11 @@ pub enum Answer {
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.
         status: serde_json::Value,
+    },
+    /// A step of a backup or a restore was carried out.
+    Backup {
+        /// Its result.
+        answer: BackupAnswer,
     },
     /// It is done.
     Done,

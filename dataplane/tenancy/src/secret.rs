@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use subtle::ConstantTimeEq as _;
 
+use crate::backup::Checksum;
 use crate::hex::{decode_hex, encode_hex};
 use crate::key_file::{KeyFileError, read_keys};
 
@@ -251,6 +252,14 @@ impl ServerKey {
     /// What is stored instead of the secret.
     pub fn digest(&self, secret: &[u8]) -> SecretDigest {
         digest_under(&self.current, secret)
+    }
+
+    /// A name for each key, from which the key cannot be computed. Installations compare them to find out whether one
+    /// knows the secrets of the other.
+    pub fn fingerprints(&self) -> Vec<Checksum> {
+        let keys = std::iter::once(&self.current).chain(&self.former);
+        keys.map(|key| Checksum::of(digest_under(key, b"fingerprint of a server key").as_bytes()))
+            .collect()
     }
 
     /// Whether a secret is the one that is stored as `known`. All keys are tried, whichever fits.

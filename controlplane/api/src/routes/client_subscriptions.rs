@@ -104,6 +104,7 @@ async fn subscriptions(
         | Answer::Done
         | Answer::Refused { .. }
         | Answer::Cluster { .. }
+        | Answer::Backup { .. }
         | Answer::Unavailable
         | Answer::Unknown => None,
     };
@@ -144,6 +145,7 @@ async fn change(
         | Answer::Clients(_)
         | Answer::Subscriptions(_)
         | Answer::Cluster { .. }
+        | Answer::Backup { .. }
         | Answer::Unavailable
         | Answer::Unknown => Ok(StatusCode::NO_CONTENT),
     }

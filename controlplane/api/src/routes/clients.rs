@@ -161,6 +161,7 @@ async fn ask_clients(
         | Answer::Refused { .. }
         | Answer::Absent
         | Answer::Cluster { .. }
+        | Answer::Backup { .. }
         | Answer::Unavailable
         | Answer::Unknown => None,
     };

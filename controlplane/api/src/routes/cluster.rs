@@ -141,6 +141,7 @@ async fn ask_member(app: &App, order: ClusterOrder) -> Result<Value, ApiError> {
         | Answer::Clients(_)
         | Answer::Subscriptions(_)
         | Answer::Done
+        | Answer::Backup { .. }
         | Answer::Unavailable
         | Answer::Unknown => Err(alone()),
     }

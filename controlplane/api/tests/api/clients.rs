@@ -140,7 +140,7 @@ fn answer_from(clients: Vec<ClientState>) -> impl Fn(&Question) -> Answer + Send
             } => return Answer::Absent,
             Ask::Client { .. } => return Answer::Done,
             Ask::Cluster { .. } => return Answer::Absent,
-            Ask::Unknown => return Answer::Unavailable,
+            Ask::Backup { .. } | Ask::Unknown => return Answer::Unavailable,
         };
         Answer::Clients(ClientPage {
             more: chosen.len() > max,

@@ -1,5 +1,6 @@
 //! `apply` and `query` over rows in memory.
 
+mod backups;
 mod invariants;
 mod messages;
 mod model;

@@ -306,6 +306,8 @@ fn golden_of_wills() -> Vec<(Command<'static>, &'static str)> {
             "011100026331 ac02",
         ),
         (Command::Erase, "0120"),
+        (Command::Load { page: b"p" }, "01300170"),
+        (Command::FinishLoad, "0131"),
     ]
 }
 

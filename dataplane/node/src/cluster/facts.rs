@@ -17,8 +17,10 @@ impl ClusterLevel {
     pub const FIRST: Self = Self(1);
     /// A node has only the data of its tenants, and passes other connections on.
     const SLICES: Self = Self(2);
+    /// Sessions can be loaded from a backup.
+    pub(crate) const RESTORE: Self = Self(3);
     /// The highest level that this version knows.
-    pub const LATEST: Self = Self::SLICES;
+    pub const LATEST: Self = Self::RESTORE;
 
     /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
     pub(super) fn of<'m>(members: impl Iterator<Item = &'m Member>) -> Option<Self> {

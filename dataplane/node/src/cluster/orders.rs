@@ -60,6 +60,11 @@ pub(crate) struct Orders {
 }
 
 impl Orders {
+    /// The level of the cluster, as far as this node knows.
+    pub(crate) fn level(&self) -> ClusterLevel {
+        super::places::level_of(&self.membership.members().borrow())
+    }
+
     /// Returns the status if that was asked for, otherwise null.
     pub(crate) async fn follow(self: &Arc<Self>, order: ClusterOrder) -> Answer {
         self.handle(Request::Order(order))

@@ -475,6 +475,21 @@ proptest! {
     }
 
     #[test]
+    fn a_restore_changes_no_queue(
+        rounds in prop::collection::vec(prop::collection::vec(op(), 0..20), 3),
+        is_former: bool,
+    ) {
+        let mut world = World::new();
+        world.is_former = is_former;
+        let mut model = Model::new();
+        for ops in rounds {
+            ops.into_iter().for_each(|op| step(&mut world, &mut model, op));
+            world.restore_all();
+            check(&world, &model);
+        }
+    }
+
+    #[test]
     fn the_same_commands_make_the_same_rows(ops in prop::collection::vec(op(), 0..40)) {
         let run = |ops: &[Op]| {
             let mut world = World::new();

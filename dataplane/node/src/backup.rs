@@ -1,0 +1,298 @@
+//! Carries out the orders of `tessera backup` and `tessera restore`, which come as questions of the control plane.
+//!
+//! A backup first writes the tenant's data into a file on this node (`export`), so that a slow or interrupted download
+//! keeps no old pages of the state in use. A restore first receives such a file and checks it (`check`), and only then
+//! replaces the data (`load`). Each of the three is a job that works only while its order is repeated.
+
+mod check;
+mod error;
+mod export;
+mod files;
+mod load;
+mod records;
+
+use std::collections::HashMap;
+use std::ops::ControlFlow;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use parking_lot::Mutex;
+use tessera_config::Config;
+use tessera_frontend::{Frontend, Stores};
+use tessera_shard::{Clock, DiskState};
+use tessera_tenancy::backup::{BackupAnswer, BackupNode, BackupOrder, Checksum};
+use tessera_tenancy::{Answer, TenantId};
+use tokio::runtime::Handle;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::cluster::{ClusterLevel, Orders};
+
+use check::Check;
+use error::BackupError;
+use export::Export;
+use files::Files;
+use load::Load;
+
+/// How long one order works on its job.
+const WORK_TIME: Duration = Duration::from_secs(1);
+/// Jobs at the same time. Further ones wait.
+const JOBS_MAX: usize = 8;
+/// After so long without an order, a job gives way to others. An export then ends: it keeps old pages in use.
+const IDLE_AFTER: Duration = Duration::from_secs(15);
+/// After so long without an order, every job is forgotten. Its order then begins it again.
+const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
+/// How often to look for jobs and files that nobody needs any more.
+const TIDY_EVERY: Duration = Duration::from_secs(5);
+/// Pause before the answer to an order that has to wait for other jobs.
+const WAIT_PAUSE: Duration = Duration::from_millis(200);
+
+/// What backups need of the node.
+pub(crate) struct BackupParts {
+    pub(crate) config: Config,
+    pub(crate) frontend: Frontend,
+    pub(crate) stores: Stores,
+    pub(crate) clock: Clock,
+    pub(crate) server_keys: Vec<Checksum>,
+    /// `None`: the node is alone.
+    pub(crate) orders: Option<Arc<Orders>>,
+}
+
+/// See the module.
+pub(crate) struct Backups {
+    parts: BackupParts,
+    files: Files,
+    /// A tenant has one job at a time.
+    jobs: Mutex<HashMap<TenantId, Place>>,
+}
+
+/// The place of a tenant's job.
+struct Place {
+    order: BackupOrder,
+    used_at: Instant,
+    /// `None`: an order works on it now.
+    job: Option<Job>,
+}
+
+enum Job {
+    Export(Box<Export>),
+    Check(Box<Check>),
+    Load(Box<Load>),
+}
+
+/// What an order finds in its tenant's place.
+enum Found {
+    Nothing,
+    Job(Job),
+    /// Other work goes on.
+    Taken,
+}
+
+impl Backups {
+    pub(crate) fn new(data_dir: &Path, parts: BackupParts) -> Arc<Self> {
+        Arc::new(Self {
+            parts,
+            files: Files::new(data_dir.join("backups")),
+            jobs: Mutex::default(),
+        })
+    }
+
+    /// Carries out an order, on a thread that serves no sockets: it computes checksums and waits for files.
+    pub(crate) async fn answer(self: Arc<Self>, tenant: TenantId, order: BackupOrder) -> Answer {
+        let dropped = CancellationToken::new();
+        let _guard = dropped.clone().drop_guard();
+        let answer = tokio::task::spawn_blocking(move || {
+            Handle::current().block_on(dropped.run_until_cancelled(self.follow(tenant, order)))
+        });
+        match answer.await {
+            Ok(Some(answer)) => Answer::Backup {
+                answer: answer.unwrap_or_else(|error| error.into_answer(tenant)),
+            },
+            Ok(None) | Err(_) => Answer::Unavailable,
+        }
+    }
+
+    /// Removes jobs and files that nobody has used for long. Never returns.
+    pub(crate) async fn keep_tidy(self: Arc<Self>) {
+        loop {
+            let this = Arc::clone(&self);
+            let tidy = move || {
+                this.jobs.lock().retain(|_, place| place.is_needed());
+                this.files.remove_unused();
+            };
+            // After a panic, the next round tries again.
+            drop(tokio::task::spawn_blocking(tidy).await);
+            tokio::time::sleep(TIDY_EVERY).await;
+        }
+    }
+
+    async fn follow(
+        &self,
+        tenant: TenantId,
+        order: BackupOrder,
+    ) -> Result<BackupAnswer, BackupError> {
+        match order {
+            BackupOrder::Describe => Ok(BackupAnswer::Node(BackupNode {
+                has_tenant: self.has(tenant),
+                server_keys: self.parts.server_keys.clone(),
+            })),
+            BackupOrder::Read { file, offset } => {
+                let base64 = BASE64.encode(self.files.read(tenant, file, offset)?);
+                Ok(BackupAnswer::Chunk { base64 })
+            }
+            BackupOrder::Write {
+                file,
+                offset,
+                base64,
+            } => {
+                self.expect_room()?;
+                let chunk = BASE64.decode(base64).map_err(|_| BackupError::Damaged)?;
+                let bytes = self.files.receive(tenant, file, offset, &chunk)?;
+                Ok(BackupAnswer::Received { bytes })
+            }
+            BackupOrder::Remove { file } => {
+                self.files.remove(tenant, file)?;
+                Ok(BackupAnswer::Done)
+            }
+            BackupOrder::Export { .. } | BackupOrder::Check { .. } | BackupOrder::Load { .. } => {
+                self.work(tenant, order).await
+            }
+        }
+    }
+
+    /// Works on the job of an order for some time.
+    async fn work(
+        &self,
+        tenant: TenantId,
+        order: BackupOrder,
+    ) -> Result<BackupAnswer, BackupError> {
+        let found = self.take(tenant, &order);
+        let job = match found {
+            Found::Job(job) => Ok(job),
+            Found::Nothing => self.begin(tenant, &order).await,
+            Found::Taken => {
+                tokio::time::sleep(WAIT_PAUSE).await;
+                return Ok(BackupAnswer::Working);
+            }
+        };
+        let mut job = job.inspect_err(|_| self.put_back(tenant, None))?;
+        let answer = self.steps(&mut job).await;
+        let goes_on = match &answer {
+            Ok(answer) => *answer == BackupAnswer::Working,
+            Err(error) => error.may_pass(),
+        };
+        self.put_back(tenant, goes_on.then_some(job));
+        answer
+    }
+
+    async fn begin(&self, tenant: TenantId, order: &BackupOrder) -> Result<Job, BackupError> {
+        if !self.has(tenant) {
+            return Err(BackupError::NoTenant);
+        }
+        if let BackupOrder::Check { file } = order {
+            self.expect_level()?;
+            return Ok(Job::Check(Check::begin(&self.files, tenant, *file)?.into()));
+        }
+        if let BackupOrder::Load { file, .. } = order {
+            self.expect_level()?;
+            return Ok(Job::Load(Load::begin(&self.files, tenant, *file)?.into()));
+        }
+        let (stores, now_ms) = (&self.parts.stores, (self.parts.clock)());
+        let export = Export::begin(stores, &self.files, tenant, now_ms).await?;
+        Ok(Job::Export(export.into()))
+    }
+
+    async fn steps(&self, job: &mut Job) -> Result<BackupAnswer, BackupError> {
+        let BackupParts {
+            config,
+            frontend,
+            stores,
+            clock,
+            ..
+        } = &self.parts;
+        let begun = Instant::now();
+        while begun.elapsed() < WORK_TIME {
+            let step = match job {
+                Job::Export(export) => {
+                    self.expect_room()?;
+                    export.step(&self.files).await?
+                }
+                Job::Check(check) => check.step(&self.files)?,
+                Job::Load(load) => load.step(config, frontend, stores, clock()).await?,
+            };
+            if let ControlFlow::Break(answer) = step {
+                return Ok(answer);
+            }
+        }
+        Ok(BackupAnswer::Working)
+    }
+
+    /// Takes the place of a tenant for an order, until [`put_back`](Self::put_back).
+    fn take(&self, tenant: TenantId, order: &BackupOrder) -> Found {
+        let mut jobs = self.jobs.lock();
+        if let Some(place) = jobs.get_mut(&tenant).filter(|place| place.order == *order) {
+            return place.job.take().map_or(Found::Taken, Found::Job);
+        }
+        let is_full = jobs.len() >= JOBS_MAX;
+        jobs.retain(|of, place| !(place.is_idle() && (is_full || *of == tenant)));
+        if jobs.len() >= JOBS_MAX || jobs.contains_key(&tenant) {
+            return Found::Taken;
+        }
+        let place = Place {
+            order: order.clone(),
+            used_at: Instant::now(),
+            job: None,
+        };
+        jobs.insert(tenant, place);
+        Found::Nothing
+    }
+
+    /// `None`: the job has ended.
+    fn put_back(&self, tenant: TenantId, job: Option<Job>) {
+        let mut jobs = self.jobs.lock();
+        match jobs.get_mut(&tenant) {
+            Some(place) if job.is_some() => (place.job, place.used_at) = (job, Instant::now()),
+            Some(_) | None => drop(jobs.remove(&tenant)),
+        }
+    }
+
+    fn has(&self, tenant: TenantId) -> bool {
+        let stores = &self.parts.stores;
+        stores.dist.has(tenant) && stores.inbox.has(tenant) && stores.retain.has(tenant)
+    }
+
+    /// The files of backups must not take the last space, which devices need.
+    fn expect_room(&self) -> Result<(), BackupError> {
+        match *self.parts.stores.inbox.disk_state().borrow() {
+            DiskState::Normal => Ok(()),
+            DiskState::High | DiskState::Full => Err(BackupError::NoRoom),
+        }
+    }
+
+    fn expect_level(&self) -> Result<(), BackupError> {
+        match &self.parts.orders {
+            Some(orders) if orders.level() < ClusterLevel::RESTORE => Err(BackupError::Level),
+            Some(_) | None => Ok(()),
+        }
+    }
+}
+
+impl Place {
+    fn is_idle(&self) -> bool {
+        self.job.is_some() && self.used_at.elapsed() >= IDLE_AFTER
+    }
+
+    fn is_needed(&self) -> bool {
+        let is_idle_export = self.is_idle() && matches!(self.job, Some(Job::Export(_)));
+        !is_idle_export && self.used_at.elapsed() < FORGOTTEN_AFTER
+    }
+}
+
+impl std::fmt::Debug for Backups {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Backups").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,67 @@
+//! Checks a file that has arrived for a restore: its checksum, and that this version can load all of it.
+
+use std::fs::File;
+use std::ops::ControlFlow;
+
+use tessera_inbox::SessionsCheck;
+use tessera_retain::RetainedPage;
+use tessera_tenancy::TenantId;
+use tessera_tenancy::backup::{BackupAnswer, Checksum};
+
+use super::error::BackupError;
+use super::files::Files;
+use super::records::{Record, Records};
+
+/// See the module. A file that fails is removed, so that the next attempt sends it again.
+pub(super) struct Check {
+    tenant: TenantId,
+    file: Checksum,
+    records: Records<File>,
+    sessions: SessionsCheck,
+}
+
+impl Check {
+    pub(super) fn begin(
+        files: &Files,
+        tenant: TenantId,
+        file: Checksum,
+    ) -> Result<Self, BackupError> {
+        let records = Records::open(files.open_received(tenant, file)?);
+        if records.is_err() {
+            files.remove(tenant, file)?;
+        }
+        Ok(Self {
+            tenant,
+            file,
+            records: records?,
+            sessions: SessionsCheck::default(),
+        })
+    }
+
+    /// Checks one page.
+    pub(super) fn step(&mut self, files: &Files) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+        let step = self.check_next();
+        match &step {
+            Ok(ControlFlow::Continue(())) => {}
+            Ok(ControlFlow::Break(_)) => files.accept(self.tenant, self.file)?,
+            Err(_) => files.remove(self.tenant, self.file)?,
+        }
+        step
+    }
+
+    fn check_next(&mut self) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+        match self.records.read()? {
+            Some(Record::Sessions(page)) => self.sessions.add(&page)?,
+            Some(Record::Retained(page)) => {
+                // At the time 0 nothing has expired, so every message is read.
+                RetainedPage::read(&page, 0).ok_or(BackupError::UnknownForm)?;
+            }
+            None if self.records.checksum() != self.file => return Err(BackupError::Damaged),
+            None => {
+                self.sessions.finish()?;
+                return Ok(ControlFlow::Break(BackupAnswer::Done));
+            }
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+}

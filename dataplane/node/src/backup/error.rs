@@ -1,0 +1,69 @@
+//! Why an order of a backup or a restore was not carried out.
+
+use std::io;
+
+use tessera_inbox::BadSessions;
+use tessera_shard::ReadError;
+use tessera_tenancy::TenantId;
+use tessera_tenancy::backup::BackupAnswer;
+use tracing::warn;
+
+use crate::cluster::ClusterLevel;
+
+/// See the module. Operators read these texts.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum BackupError {
+    #[error("the node does not have the tenant any more")]
+    NoTenant,
+    #[error("the node does not have the file")]
+    NoFile,
+    #[error("the node's disk is nearly full, and it needs room for one copy of the tenant's data")]
+    NoRoom,
+    #[error("the node cannot use its folder `backups`: {0}")]
+    File(#[from] io::Error),
+    #[error("a restore needs level {0} of the cluster: run `tessera cluster raise-level {0}`", ClusterLevel::RESTORE.0)]
+    Level,
+    #[error("the data has not arrived as the backup has it")]
+    Damaged,
+    #[error("the data is not in a form that this version knows")]
+    UnknownForm,
+    #[error("the data cannot be loaded: {0}")]
+    Sessions(#[from] BadSessions),
+    #[error("the node does not know yet that the tenant is suspended")]
+    NotSuspended,
+    #[error(
+        "a device of the tenant has stored something meanwhile: check that all nodes reach the control plane"
+    )]
+    InUse,
+    #[error("a store cannot do it now: {0}")]
+    Store(String),
+}
+
+impl BackupError {
+    pub(super) fn of_store(error: impl std::fmt::Display) -> Self {
+        Self::Store(error.to_string())
+    }
+
+    /// Whether the same step may work in a moment.
+    pub(super) const fn may_pass(&self) -> bool {
+        matches!(self, Self::NotSuspended | Self::Store(_))
+    }
+
+    pub(super) fn into_answer(self, tenant: TenantId) -> BackupAnswer {
+        let reason = self.to_string();
+        if matches!(self, Self::NoFile) {
+            return BackupAnswer::NoFile;
+        }
+        if self.may_pass() {
+            return BackupAnswer::Delayed { reason };
+        }
+        warn!(%tenant, reason, "a backup or a restore has failed");
+        BackupAnswer::Failed { reason }
+    }
+}
+
+impl From<ReadError> for BackupError {
+    fn from(error: ReadError) -> Self {
+        Self::of_store(error)
+    }
+}

@@ -1,0 +1,199 @@
+//! Replaces the data of a suspended tenant with that of a file. Each step is bounded, may be repeated, and is followed
+//! by a pause, so that other tenants do not become slower.
+
+use std::fs::File;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use tessera_config::Config;
+use tessera_dist::{Dist, OwnerEpoch, Receiver, RouteError, RouteOptions};
+use tessera_frontend::{Frontend, Stores};
+use tessera_inbox::{RoutesCursor, SessionError, SessionRoutes, StoredSubscription};
+use tessera_retain::RetainedPage;
+use tessera_tenancy::backup::{BackupAnswer, Checksum};
+use tessera_tenancy::{TenantId, TenantStatus};
+use tokio::time::{Instant, sleep};
+use tracing::info;
+
+use super::error::BackupError;
+use super::files::Files;
+use super::records::{Record, Records};
+use crate::eraser::{CONNECTIONS_END_MAX, rest_after};
+
+/// Pause before it looks again whether the tenant's connections have ended.
+const LOOK_PAUSE: Duration = Duration::from_millis(20);
+
+/// See the module.
+pub(super) struct Load {
+    tenant: TenantId,
+    records: Records<File>,
+    stage: Stage,
+}
+
+/// ```text
+/// Disconnecting ─> Erasing ─> Reading <─> Storing
+///                                └─> Routes ─> Finishing
+/// ```
+enum Stage {
+    /// The tenant's connections are ending. They could still store something.
+    Disconnecting {
+        since: Instant,
+    },
+    Erasing,
+    Reading,
+    Storing(Record),
+    /// Routes are made from the sessions, so the two always fit together.
+    Routes(RoutesCursor),
+    Finishing,
+}
+
+impl Load {
+    pub(super) fn begin(
+        files: &Files,
+        tenant: TenantId,
+        file: Checksum,
+    ) -> Result<Self, BackupError> {
+        let since = Instant::now();
+        Ok(Self {
+            tenant,
+            records: Records::open(files.open(tenant, file)?)?,
+            stage: Stage::Disconnecting { since },
+        })
+    }
+
+    pub(super) async fn step(
+        &mut self,
+        config: &Config,
+        frontend: &Frontend,
+        stores: &Stores,
+        now_ms: u64,
+    ) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+        let (tenant, started) = (self.tenant, Instant::now());
+        if config.tenant(tenant).map(|known| known.status) != Some(TenantStatus::Suspended) {
+            return Err(BackupError::NotSuspended);
+        }
+        self.stage = match &self.stage {
+            Stage::Disconnecting { since } => disconnect(frontend, stores, tenant, *since).await?,
+            Stage::Erasing => erase(stores, tenant).await?,
+            Stage::Reading => {
+                let routes = || Stage::Routes(RoutesCursor::default());
+                self.stage = self.records.read()?.map_or_else(routes, Stage::Storing);
+                return Ok(ControlFlow::Continue(()));
+            }
+            Stage::Storing(record) => store(stores, tenant, record, now_ms).await?,
+            Stage::Routes(from) => add_routes(stores, tenant, from.clone()).await?,
+            Stage::Finishing => {
+                let finished = stores.inbox.finish_load(tenant).await;
+                finished.map_err(BackupError::of_store)?;
+                info!(%tenant, "the data of a tenant is restored");
+                return Ok(ControlFlow::Break(BackupAnswer::Done));
+            }
+        };
+        rest_after(started).await;
+        Ok(ControlFlow::Continue(()))
+    }
+}
+
+async fn disconnect(
+    frontend: &Frontend,
+    stores: &Stores,
+    tenant: TenantId,
+    since: Instant,
+) -> Result<Stage, BackupError> {
+    let is_in_use =
+        frontend.has_connections(tenant) || stores.inbox.figures(tenant)?.connections > 0;
+    if !is_in_use || since.elapsed() >= CONNECTIONS_END_MAX {
+        return Ok(Stage::Erasing);
+    }
+    sleep(LOOK_PAUSE).await;
+    Ok(Stage::Disconnecting { since })
+}
+
+/// Sessions go before retained messages, because their wills may still become retained ones.
+async fn erase(stores: &Stores, tenant: TenantId) -> Result<Stage, BackupError> {
+    let Stores {
+        dist,
+        inbox,
+        retain,
+        ..
+    } = stores;
+    let has_more = dist
+        .erase(tenant)
+        .await
+        .map_err(BackupError::of_store)?
+        .more
+        || inbox
+            .erase(tenant)
+            .await
+            .map_err(BackupError::of_store)?
+            .more
+        || retain
+            .erase(tenant)
+            .await
+            .map_err(BackupError::of_store)?
+            .more;
+    Ok(if has_more {
+        Stage::Erasing
+    } else {
+        Stage::Reading
+    })
+}
+
+async fn store(
+    stores: &Stores,
+    tenant: TenantId,
+    record: &Record,
+    now_ms: u64,
+) -> Result<Stage, BackupError> {
+    match record {
+        Record::Sessions(page) => match stores.inbox.load(tenant, page).await {
+            Err(SessionError::Stale) => return Err(BackupError::InUse),
+            loaded => loaded.map_err(BackupError::of_store)?,
+        },
+        Record::Retained(page) => {
+            let page = RetainedPage::read(page, now_ms).ok_or(BackupError::UnknownForm)?;
+            let loaded = stores.retain.load(tenant, &page).await;
+            loaded.map_err(BackupError::of_store)?;
+        }
+    }
+    Ok(Stage::Reading)
+}
+
+async fn add_routes(
+    stores: &Stores,
+    tenant: TenantId,
+    from: RoutesCursor,
+) -> Result<Stage, BackupError> {
+    let (sessions, next) = stores.inbox.routes_needed(tenant, from).await?;
+    let sessions = sessions.into_iter();
+    let adding = sessions.map(|session| add_routes_of(&stores.dist, tenant, session));
+    try_join_all(adding).await.map_err(BackupError::of_store)?;
+    Ok(next.map_or(Stage::Finishing, Stage::Routes))
+}
+
+async fn add_routes_of(
+    dist: &Dist,
+    tenant: TenantId,
+    session: SessionRoutes,
+) -> Result<(), RouteError> {
+    let receiver = Receiver::Persistent {
+        client: session.client,
+        incarnation: session.incarnation,
+    };
+    let subscriptions = session.subscriptions.iter();
+    let routes: Vec<_> = subscriptions
+        .map(|one| (&one.filter, options_of(one)))
+        .collect();
+    dist.add_routes(tenant, &receiver, &routes, OwnerEpoch::NONE)
+        .await
+}
+
+const fn options_of(subscription: &StoredSubscription) -> RouteOptions {
+    RouteOptions {
+        qos: subscription.options.qos,
+        no_local: subscription.options.no_local,
+        retain_as_published: subscription.options.retain_as_published,
+        subscription_id: subscription.subscription_id,
+    }
+}

@@ -1,0 +1,143 @@
+//! The form of the file with a tenant's data.
+//!
+//! ```text
+//! "tessera data 1\n" · Unix ms(8) · record…
+//! record = kind(1) · length(4) · page
+//! ```
+//! Kind 1 is a page of sessions, kind 2 one of retained messages. Routes follow from the sessions, so they are left out.
+
+use std::io::{self, Read, Write};
+
+use bytes::Bytes;
+use tessera_shard::COMMAND_BYTES_MAX;
+use tessera_tenancy::backup::{Checksum, Checksummer};
+
+use super::error::BackupError;
+
+/// How the file begins. Another form gets another number.
+const FORM: &[u8; 15] = b"tessera data 1\n";
+const SESSIONS: u8 = 1;
+const RETAINED: u8 = 2;
+
+/// A page of one store.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Record {
+    Sessions(Bytes),
+    Retained(Bytes),
+}
+
+/// Writes or reads a file, and computes its checksum on the way.
+#[derive(Debug)]
+pub(super) struct Records<F> {
+    pub(super) file: F,
+    pub(super) bytes: u64,
+    checksummer: Checksummer,
+}
+
+impl<F> Records<F> {
+    fn new(file: F) -> Self {
+        Self {
+            file,
+            bytes: 0,
+            checksummer: Checksummer::default(),
+        }
+    }
+
+    /// The checksum of all bytes so far.
+    pub(super) fn checksum(&self) -> Checksum {
+        self.checksummer.checksum()
+    }
+
+    fn count(&mut self, bytes: &[u8]) {
+        self.checksummer.add(bytes);
+        self.bytes += bytes.len() as u64;
+    }
+}
+
+impl<F: Write> Records<F> {
+    pub(super) fn create(file: F, now_ms: u64) -> io::Result<Self> {
+        let mut records = Self::new(file);
+        records.put(&[&FORM[..], &now_ms.to_be_bytes()].concat())?;
+        Ok(records)
+    }
+
+    pub(super) fn write(&mut self, record: &Record) -> io::Result<()> {
+        let (kind, page) = match record {
+            Record::Sessions(page) => (SESSIONS, page),
+            Record::Retained(page) => (RETAINED, page),
+        };
+        let len = u32::try_from(page.len()).map_err(io::Error::other)?;
+        self.put(&[&[kind][..], &len.to_be_bytes(), page].concat())
+    }
+
+    fn put(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.count(bytes);
+        self.file.write_all(bytes)
+    }
+}
+
+impl<F: Read> Records<F> {
+    pub(super) fn open(file: F) -> Result<Self, BackupError> {
+        let mut records = Self::new(file);
+        let header = records.take(FORM.len() + size_of::<u64>())?;
+        let is_known = header.starts_with(FORM);
+        is_known.then_some(records).ok_or(BackupError::UnknownForm)
+    }
+
+    /// The next record; `None` at the end.
+    pub(super) fn read(&mut self) -> Result<Option<Record>, BackupError> {
+        let head = self.take(1 + size_of::<u32>())?;
+        let Some((kind, len)) = head.split_first() else {
+            return Ok(None);
+        };
+        let len = len.try_into().map_err(|_| BackupError::Damaged)?;
+        let len = u32::from_be_bytes(len) as usize;
+        let page = Bytes::from(self.take(len.min(COMMAND_BYTES_MAX))?);
+        match *kind {
+            _ if page.len() != len => Err(BackupError::Damaged),
+            SESSIONS => Ok(Some(Record::Sessions(page))),
+            RETAINED => Ok(Some(Record::Retained(page))),
+            _ => Err(BackupError::UnknownForm),
+        }
+    }
+
+    /// So many bytes, or fewer at the end of the file.
+    fn take(&mut self, len: usize) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::with_capacity(len);
+        (&mut self.file).take(len as u64).read_to_end(&mut bytes)?;
+        self.count(&bytes);
+        Ok(bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GOLDEN: &[u8] = b"tessera data 1\n\0\0\0\0\0\0\0\x07\x01\0\0\0\x02ab\x02\0\0\0\x01c";
+
+    fn read_all(bytes: &[u8]) -> Result<Vec<Record>, BackupError> {
+        let mut records = Records::open(bytes)?;
+        std::iter::from_fn(|| records.read().transpose()).collect()
+    }
+
+    #[test]
+    fn a_file_has_the_form_that_the_module_describes() {
+        let pages = [Record::Sessions("ab".into()), Record::Retained("c".into())];
+        let mut records = Records::create(Vec::new(), 7).unwrap();
+        pages.iter().for_each(|page| records.write(page).unwrap());
+        assert_eq!(records.file, GOLDEN);
+        assert_eq!(records.checksum(), Checksum::of(GOLDEN));
+        assert_eq!(read_all(GOLDEN).unwrap(), pages);
+    }
+
+    #[test]
+    fn a_record_that_is_cut_off_and_a_later_form_are_refused() {
+        for cut in 1..=5 {
+            let read = read_all(&GOLDEN[..GOLDEN.len() - cut]);
+            assert!(matches!(read, Err(BackupError::Damaged)), "{cut}");
+        }
+        let later = [b"tessera data 2\n", &GOLDEN[FORM.len()..]].concat();
+        assert!(matches!(read_all(&later), Err(BackupError::UnknownForm)));
+    }
+}

@@ -1,0 +1,177 @@
+//! The rows of a tenant as pages, for backups.
+//!
+//! ```text
+//! page = (length · key without the tenant · length · value)…
+//! ```
+//! A page does not name its tenant. So whatever it has, it can only become rows of the tenant that it is loaded for.
+
+use std::ops::ControlFlow;
+
+use tessera_shard::{Frozen, KEY_BYTES_MAX, ReadError, RowError, Rows, StepBudget};
+
+use crate::encoding::{Reader, Writer};
+
+/// Rows of one page. Loading them is one command, for which other tenants wait.
+const PAGE_ROWS_MAX: usize = 256;
+/// Bytes of one page. A larger row has a page of its own.
+const PAGE_BYTES_MAX: usize = 256 * 1024;
+/// Every key begins with so many bytes of its tenant.
+const TENANT_LEN: usize = 16;
+
+/// A whole key and its value.
+pub type OwnedRow = (Vec<u8>, Vec<u8>);
+
+/// What a row becomes in a backup. `None`: it is left out.
+pub type ToBackup = fn(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError>;
+
+/// Reads the rows of a tenant as they were at one moment, page by page.
+#[derive(Debug)]
+pub struct Pages {
+    frozen: Frozen,
+    /// The first key of the next page. `None`: there is no further page.
+    from: Option<Vec<u8>>,
+    until: Vec<u8>,
+    to_backup: ToBackup,
+}
+
+impl Pages {
+    /// The pages of the rows in a span.
+    pub fn new(frozen: Frozen, (from, until): (Vec<u8>, Vec<u8>), to_backup: ToBackup) -> Self {
+        Self {
+            frozen,
+            from: Some(from),
+            until,
+            to_backup,
+        }
+    }
+
+    /// The next page, which may be empty; `None` after the last one. It is read in turns with other tenants.
+    pub async fn next_page(&mut self) -> Result<Option<Vec<u8>>, ReadError> {
+        let Some(from) = self.from.clone() else {
+            return Ok(None);
+        };
+        let (mut page, until, to_backup) = (NewPage::at(from), self.until.clone(), self.to_backup);
+        let step = move |rows: &dyn Rows, budget: &mut StepBudget| {
+            let filled = page.fill(rows, &until, to_backup, budget)?;
+            Ok(filled.map_break(|next| (std::mem::take(&mut page.bytes), next)))
+        };
+        let (bytes, next) = self.frozen.walk(step).await?;
+        self.from = next;
+        Ok(Some(bytes))
+    }
+}
+
+/// The rows of a page, with keys that lack the tenant. `None`: the bytes are no page.
+pub fn read_page(page: &[u8]) -> Option<Vec<(&[u8], &[u8])>> {
+    let (mut reader, mut rows) = (Reader::new(page), Vec::new());
+    while !reader.rest().is_empty() {
+        let (key, value) = (reader.blob()?, reader.blob()?);
+        if rows.len() == PAGE_ROWS_MAX || TENANT_LEN + key.len() > KEY_BYTES_MAX {
+            return None;
+        }
+        rows.push((key, value));
+    }
+    Some(rows)
+}
+
+/// One row as it stands in a page.
+pub fn row_in_page((key, value): &OwnedRow) -> Vec<u8> {
+    let mut row = Writer::with_capacity(key.len() + value.len());
+    row.blob(key.get(TENANT_LEN..).unwrap_or_default());
+    row.blob(value);
+    row.finish()
+}
+
+/// A page that is being filled.
+struct NewPage {
+    bytes: Vec<u8>,
+    /// Rows that were read for it, with those that were left out.
+    rows: usize,
+    next_key: Vec<u8>,
+}
+
+impl NewPage {
+    const fn at(next_key: Vec<u8>) -> Self {
+        Self {
+            bytes: Vec::new(),
+            rows: 0,
+            next_key,
+        }
+    }
+
+    /// One step. `Break`: the page is finished, and the next one begins at this key.
+    fn fill(
+        &mut self,
+        rows: &dyn Rows,
+        until: &[u8],
+        to_backup: ToBackup,
+        budget: &mut StepBudget,
+    ) -> Result<ControlFlow<Option<Vec<u8>>>, RowError> {
+        let mut outcome = Ok(ControlFlow::Break(None));
+        rows.scan(&self.next_key.clone(), until, &mut |key, value| {
+            if !self.has_room(key.len() + value.len()) {
+                outcome = Ok(ControlFlow::Break(Some(key.to_vec())));
+            } else if !budget.take_row() {
+                self.next_key = key.to_vec();
+                outcome = Ok(ControlFlow::Continue(()));
+            } else if let Err(error) = self.add(to_backup(key, value)) {
+                outcome = Err(error);
+            } else {
+                return ControlFlow::Continue(());
+            }
+            ControlFlow::Break(())
+        })?;
+        outcome
+    }
+
+    const fn has_room(&self, bytes: usize) -> bool {
+        self.rows == 0 || (self.rows < PAGE_ROWS_MAX && self.bytes.len() + bytes <= PAGE_BYTES_MAX)
+    }
+
+    fn add(&mut self, row: Result<Option<OwnedRow>, RowError>) -> Result<(), RowError> {
+        self.rows += 1;
+        self.bytes.extend(row?.iter().flat_map(row_in_page));
+        Ok(())
+    }
+}
+
+#[cfg(all(test, feature = "memory"))]
+mod tests {
+    use super::*;
+    use crate::MemoryRows;
+
+    /// The number of rows in each page, if the values have these lengths.
+    fn rows_of_pages(lengths: &[usize]) -> Vec<usize> {
+        let mut rows = MemoryRows::default();
+        for (number, length) in lengths.iter().enumerate() {
+            let key = [&[1; TENANT_LEN][..], &number.to_be_bytes()].concat();
+            rows.0.insert(key, vec![7; *length]);
+        }
+        let same: ToBackup = |key, value| Ok(Some((key.to_vec(), value.to_vec())));
+        let (mut counts, mut page) = (Vec::new(), NewPage::at(Vec::new()));
+        loop {
+            let step = page.fill(&rows, &[], same, &mut StepBudget::of_rows(10));
+            if let ControlFlow::Break(next) = step.unwrap() {
+                counts.push(read_page(&page.bytes).unwrap().len());
+                let Some(next) = next else { return counts };
+                page = NewPage::at(next);
+            }
+        }
+    }
+
+    #[test]
+    fn a_page_is_bounded_in_rows_and_a_large_row_has_its_own() {
+        assert_eq!(rows_of_pages(&[1; PAGE_ROWS_MAX + 1]), [PAGE_ROWS_MAX, 1]);
+        assert_eq!(rows_of_pages(&[1, 1, PAGE_BYTES_MAX, 1]), [2, 1, 1]);
+    }
+
+    #[test]
+    fn a_page_that_is_cut_off_or_too_large_is_refused() {
+        let row = row_in_page(&(vec![1; TENANT_LEN + 1], vec![2]));
+        assert_eq!(read_page(&row), Some(vec![(&[1][..], &[2][..])]));
+        assert_eq!(read_page(&row[..row.len() - 1]), None);
+        assert_eq!(read_page(&row.repeat(PAGE_ROWS_MAX + 1)), None);
+        let long_key = row_in_page(&(vec![1; KEY_BYTES_MAX + 1], Vec::new()));
+        assert_eq!(read_page(&long_key), None);
+    }
+}

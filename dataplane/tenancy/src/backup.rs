@@ -1,0 +1,186 @@
+//! What a node does for a backup or a restore of one tenant.
+//!
+//! ```text
+//! backup:   Export… ─> Read… ─> Remove
+//! restore:  Write… ─> Check… ─> Load… ─> Remove
+//! ```
+//! In both, the tenant's data passes through a file on the node, which is named by its checksum. Each order takes a few
+//! seconds at most and may be repeated. So nothing goes on when the one who gives the orders has stopped.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use crate::hex::{decode_hex, encode_hex};
+use crate::ids::{AttemptId, BackupId};
+
+/// Bytes of a file that one order or answer carries. As base64 they fit into a question.
+pub const CHUNK_BYTES_MAX: usize = 512 * 1024;
+
+/// An order about the tenant of the question.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "order", rename_all = "snake_case")]
+pub enum BackupOrder {
+    /// Say what the node can do: [`BackupAnswer::Node`].
+    Describe,
+    /// Write the tenant's data into a file: [`BackupAnswer::Exported`].
+    Export {
+        /// For which backup.
+        backup: BackupId,
+    },
+    /// Send a part of a file: [`BackupAnswer::Chunk`].
+    Read {
+        /// Which file.
+        file: Checksum,
+        /// From which byte on.
+        offset: u64,
+    },
+    /// Take a part of a file, if it follows what the node has: [`BackupAnswer::Received`].
+    Write {
+        /// Which file.
+        file: Checksum,
+        /// The place of the first byte.
+        offset: u64,
+        /// The bytes. None, to ask how much the node has.
+        base64: String,
+    },
+    /// Check that a file is whole and that this version can load it: [`BackupAnswer::Done`].
+    Check {
+        /// Which file.
+        file: Checksum,
+    },
+    /// Replace the data of the suspended tenant with a file that was checked: [`BackupAnswer::Done`].
+    Load {
+        /// Which file.
+        file: Checksum,
+        /// The work of another attempt is not continued: other nodes may have changed the data since.
+        attempt: AttemptId,
+    },
+    /// Remove a file: [`BackupAnswer::Done`].
+    Remove {
+        /// Which file.
+        file: Checksum,
+    },
+}
+
+/// The answer to a [`BackupOrder`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "is", rename_all = "snake_case")]
+pub enum BackupAnswer {
+    /// What the node can do.
+    Node(BackupNode),
+    /// The file is ready.
+    Exported(ExportedFile),
+    /// A part of the file. It is empty at the file's end.
+    Chunk {
+        /// The bytes.
+        base64: String,
+    },
+    /// How much of the file the node has.
+    Received {
+        /// Its length.
+        bytes: u64,
+    },
+    /// It is done.
+    Done,
+    /// It is not finished: give the same order again.
+    Working,
+    /// The node does not have this file.
+    NoFile,
+    /// It cannot go on now. The same order may work in a moment.
+    Delayed {
+        /// Why.
+        reason: String,
+    },
+    /// It has failed.
+    Failed {
+        /// Why.
+        reason: String,
+    },
+}
+
+/// What a node can do for a tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupNode {
+    /// It has the tenant's replicas in all stores.
+    pub has_tenant: bool,
+    /// The fingerprints of the server keys that it accepts.
+    pub server_keys: Vec<Checksum>,
+}
+
+/// A file with the data of a tenant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExportedFile {
+    /// Its checksum.
+    pub checksum: Checksum,
+    /// Its length.
+    pub bytes: u64,
+    /// The moment whose data it has, in Unix milliseconds.
+    pub taken_at_ms: u64,
+    /// Stored sessions.
+    pub sessions: u64,
+    /// Messages in their queues.
+    pub queued_messages: u64,
+    /// Retained messages.
+    pub retained_messages: u64,
+}
+
+/// SHA-256: 64 hexadecimal digits.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Checksum([u8; 32]);
+
+/// Computes the [`Checksum`] of bytes that come in parts.
+#[derive(Debug, Clone, Default)]
+pub struct Checksummer(Sha256);
+
+impl Checksum {
+    /// The checksum of these bytes.
+    pub fn of(bytes: &[u8]) -> Self {
+        Self(Sha256::digest(bytes).into())
+    }
+
+    /// The 32 bytes.
+    pub const fn as_bytes(&self) -> &[u8; 32] {
+        &self.0
+    }
+}
+
+impl Checksummer {
+    /// Adds the next bytes.
+    pub fn add(&mut self, bytes: &[u8]) {
+        self.0.update(bytes);
+    }
+
+    /// The checksum of all bytes so far.
+    pub fn checksum(&self) -> Checksum {
+        Checksum(self.0.clone().finalize().into())
+    }
+}
+
+impl fmt::Display for Checksum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&encode_hex(&self.0))
+    }
+}
+
+impl fmt::Debug for Checksum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl Serialize for Checksum {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Checksum {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let bytes = decode_hex(&text).and_then(|bytes| bytes.try_into().ok());
+        let wrong = || serde::de::Error::custom("a checksum is 64 hexadecimal digits");
+        bytes.map(Self).ok_or_else(wrong)
+    }
+}
