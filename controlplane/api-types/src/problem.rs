@@ -131,6 +131,8 @@ error_codes! {
         "Change the topic filter or the policy of the credential; the detail says which rule it breaks.";
     ClusterRefuses = "cluster_refuses", 409, "Cluster refuses",
         "The cluster cannot carry out this order as it is now; the detail says why.";
+    RestoreInProgress = "restore_in_progress", 409, "Restore in progress",
+        "The tenant is being restored from a backup. If `tessera restore` was interrupted, run it again.";
     StaleRevision = "stale_revision", 412, "Stale revision",
         "It changed since you read it. Read it again and repeat with the `ETag` that is current.";
     BodyTooLarge = "body_too_large", 413, "Body too large",

@@ -9,6 +9,7 @@
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
 //! - [`precondition`]: `If-Match` against a resource's revision.
 //! - [`clients`]: puts together what several nodes know of a tenant's devices.
+//! - [`backup`]: what a backup has of a tenant besides its data; [`backup_call`]: the steps of backups and restores.
 //! - [`cursor`]: opaque, signed list positions.
 //! - [`idempotency`]: keys of repeatable requests, and how a stored answer is sealed.
 //! - [`secrets`]: which live secrets a credential keeps when it is rotated.
@@ -23,6 +24,8 @@
 //! - The stored answer to an idempotent request may hold a secret that is shown once, so it is
 //!   kept encrypted under the server key and the caller's own idempotency key.
 
+pub mod backup;
+pub mod backup_call;
 pub mod clients;
 pub mod cursor;
 pub mod explain;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use tessera_tenancy::{LIMITS, LimitCode, LimitRow, LimitValues};
 
 use crate::text::{Violation, member};
@@ -48,7 +49,7 @@ impl SeedPlan {
 }
 
 /// One override.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Override {
     /// The value; `None` is unlimited.
     pub limit: Option<u64>,
@@ -61,7 +62,7 @@ pub struct Override {
 }
 
 /// All overrides of a tenant, by name of the limit. One that this version does not know is kept.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overrides(BTreeMap<String, Override>);
 
 impl Overrides {

@@ -220,7 +220,7 @@ impl Tx {
     }
 
     /// Those that were inserted.
-    async fn insert_credentials(
+    pub(crate) async fn insert_credentials(
         &mut self,
         tenant: TenantId,
         new: &[CredentialNew],
@@ -315,7 +315,7 @@ impl Tx {
     }
 
     /// Records credentials that this transaction wrote, as they are now. At least one.
-    async fn announce_credentials(
+    pub(crate) async fn announce_credentials(
         &mut self,
         tenant: TenantId,
         ids: &[CredentialId],

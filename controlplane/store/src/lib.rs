@@ -10,6 +10,7 @@
 //!   configuration at one revision.
 //! - [`deletions`]: deleted tenants, until every node has removed their data; [`unknown_tenants`]: data that
 //!   nodes have of others.
+//! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`idempotency`]: stored answers; [`listen`]: notifications of changes.
 //! - [`nodes`]: what nodes have applied; [`reports`]: what else they report, each report counted once;
@@ -30,6 +31,7 @@
 //!   still has the tenant's data, and nothing but a deletion may erase it.
 
 pub mod api_keys;
+mod backups;
 pub mod changes;
 mod credential_proofs;
 pub mod credential_writes;
@@ -47,6 +49,7 @@ pub mod plans;
 pub mod quotas;
 pub mod refused_connections;
 pub mod reports;
+pub mod restores;
 pub mod snapshot;
 pub mod store;
 pub mod tenants;
@@ -75,6 +78,7 @@ pub use organizations::{
 pub use plans::PlanRow;
 pub use quotas::QuotaRows;
 pub use refused_connections::RefusedConnectionRow;
+pub use restores::{RestoreRow, RestoreStage};
 pub use snapshot::SnapshotReader;
 pub use store::{Store, StoreOptions, Tx, View};
 pub use tenants::{CreateTenantError, TenantNew, TenantRef, TenantRow, TenantUpdate};

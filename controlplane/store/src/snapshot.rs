@@ -35,6 +35,17 @@ enum Stage {
 impl Store {
     /// Begins to read the configuration as it is now.
     pub async fn snapshot(&self) -> Result<SnapshotReader, StoreError> {
+        let mut tx = self.begin_at_one_moment(View::Platform).await?;
+        let head = tx.config_head().await?;
+        Ok(SnapshotReader {
+            tx,
+            head,
+            stage: Stage::Tenants { after: Vec::new() },
+        })
+    }
+
+    /// Begins a transaction that only reads, and whose statements all see the same rows.
+    pub(crate) async fn begin_at_one_moment(&self, view: View) -> Result<Tx, StoreError> {
         let sql = self
             .pool
             .begin_with("begin isolation level repeatable read read only")
@@ -43,13 +54,8 @@ impl Store {
             sql,
             recorded: None,
         };
-        tx.set_view(View::Platform).await?;
-        let head = tx.config_head().await?;
-        Ok(SnapshotReader {
-            tx,
-            head,
-            stage: Stage::Tenants { after: Vec::new() },
-        })
+        tx.set_view(view).await?;
+        Ok(tx)
     }
 }
 

@@ -274,7 +274,7 @@ pub(crate) fn status_of(text: &str) -> Result<TenantStatus, StoreError> {
     }
 }
 
-const fn status_text(status: TenantStatus) -> &'static str {
+pub(crate) const fn status_text(status: TenantStatus) -> &'static str {
     match status {
         TenantStatus::Active => "active",
         TenantStatus::Suspended => "suspended",

@@ -9,6 +9,7 @@
 //! - [`output`]: tables for people, JSON for programs.
 //! - [`commands`]: the client commands: those that call the REST API, and `pub` and `sub`.
 //! - [`import`]: takes over the logins of another MQTT server.
+//! - [`backup`]: `backup` and `restore`.
 //! - [`serve`]: `node` and `control`. [`dev`]: development mode.
 //!
 //! # Invariants
@@ -17,6 +18,7 @@
 //! - Every secret that an option takes can also be given by an environment variable.
 
 mod access;
+mod backup;
 mod command_line;
 mod commands;
 mod context;

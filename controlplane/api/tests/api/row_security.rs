@@ -88,6 +88,7 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
         "tenant_objects",
         "refused_connections",
         "quota_usage",
+        "tenant_restores",
         "api_keys",
         "config_changes",
         "idempotent_answers",
@@ -237,6 +238,8 @@ async fn filled() -> Rig {
         "insert into tenant_erasures select tenant_id, '1' from deleted_tenants",
         "insert into former_credentials select tenant_id, credential_id, username, '[]'
             from credentials",
+        "insert into tenant_restores select tenant_id, tenant_id, 'node', '1', tenant_id, 'finished', 'active'
+            from tenants",
         "insert into refused_connections
             select tenant_id, 'r', now(), now(), 1, 'c', 'sensor', '', '', '' from credentials",
         "insert into tenant_objects select tenant_id, credential_id, 'policy', 'p', '{}' from credentials",

@@ -39,6 +39,17 @@ impl Deletion {
 }
 
 impl Client {
+    /// `POST /internal/v1/backups`: one step of a backup or a restore. Only for the command line: the steps may change with
+    /// each version.
+    #[doc(hidden)]
+    pub async fn backup_call<T: serde::de::DeserializeOwned>(
+        &self,
+        call: &impl serde::Serialize,
+    ) -> Result<T, Error> {
+        let request = Request::post(PathAndQuery::new(&["internal", "v1", "backups"]))?;
+        self.send(request.json(call)?).await?.json()
+    }
+
     /// `GET /v1/operations/{operation}`
     pub async fn operation(&self, operation: OperationId) -> Result<Operation, Error> {
         let path = PathAndQuery::new(&["v1", "operations", &operation.to_string()]);

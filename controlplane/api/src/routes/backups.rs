@@ -1,0 +1,146 @@
+//! `/internal/v1/backups`: the steps of `tessera backup` and `tessera restore`, for administrators of the platform. They
+//! are not part of the API document: only these two commands can put them together.
+
+mod restore;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::response::{IntoResponse, Json, Response};
+use axum::routing::post;
+use serde::Serialize;
+use tessera_api_types::ErrorCode;
+use tessera_domain::Scope;
+use tessera_domain::backup::SavedTenant;
+use tessera_domain::backup_call::{BackupCall, BackupNodes};
+use tessera_store::View;
+use tessera_tenancy::backup::{BackupAnswer, BackupOrder, CHUNK_BYTES_MAX};
+use tessera_tenancy::{Answer, Ask, NodeId, TenantId};
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::extract::read_body;
+use crate::read::Read;
+
+pub(crate) use restore::refuse_while_restoring;
+
+/// Longest call, in bytes: a tenant with as many objects and API keys as it may have.
+const CALL_LEN_MAX: usize = 8 << 20;
+/// How long a call may take: longer than a node has for an order.
+const CALL_LIMIT: Duration = Duration::from_secs(15);
+
+pub(crate) fn router() -> Router<Arc<App>> {
+    Router::new().route("/internal/v1/backups", post(take_call))
+}
+
+async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {
+    read.caller.require(Scope::TenantsManage)?;
+    let bytes = read_body(request, CALL_LEN_MAX).await?;
+    let call = serde_json::from_slice(&bytes).map_err(|error| {
+        let detail = format!("this version of the control plane cannot read the call: {error}");
+        ApiError::new(ErrorCode::MalformedJson, crate::quote::shortened(&detail))
+    })?;
+    let answer = tokio::time::timeout(CALL_LIMIT, answer(&read.app, call)).await;
+    answer.unwrap_or_else(|_| Err(ApiError::unavailable()))
+}
+
+async fn answer(app: &App, call: BackupCall) -> Result<Response, ApiError> {
+    Ok(match call {
+        BackupCall::Nodes(tenant) => json(nodes(app, tenant).await?),
+        BackupCall::Order(tenant, node, order) => json(pass_on(app, tenant, node, order).await?),
+        BackupCall::ReadTenant(tenant) => json(read_tenant(app, tenant).await?),
+        BackupCall::ReadCredentials(tenant, after) => {
+            json(app.store.saved_credentials(tenant, &after).await?)
+        }
+        BackupCall::Plan(wanted) => json(restore::plan(app, &wanted).await?),
+        BackupCall::Begin(wanted, node) => json(restore::begin(app, &wanted, node).await?),
+        BackupCall::Clear(attempt) => json(restore::clear(app, attempt).await?),
+        BackupCall::SetTenant(attempt, saved) => {
+            restore::set_tenant(app, attempt, &saved).await.map(json)?
+        }
+        BackupCall::AddCredentials(attempt, page) => restore::add_credentials(app, attempt, &page)
+            .await
+            .map(json)?,
+        BackupCall::Finish(attempt) => restore::finish(app, attempt).await.map(json)?,
+        BackupCall::End(backup, scope) => restore::end(app, backup, scope).await.map(json)?,
+    })
+}
+
+async fn nodes(app: &App, tenant: TenantId) -> Result<BackupNodes, ApiError> {
+    let order = BackupOrder::Describe;
+    let described = |answer| {
+        let Answer::Backup {
+            answer: BackupAnswer::Node(node),
+        } = answer
+        else {
+            return None;
+        };
+        Some(node)
+    };
+    let mut told = app
+        .ask(Some(tenant), Ask::Backup { order }, described)
+        .await?;
+    told.answers.sort_by_key(|(node, _)| *node);
+    Ok(BackupNodes {
+        server_keys: app.server_key.fingerprints(),
+        nodes: told.answers,
+        nodes_missing: told.nodes_missing,
+    })
+}
+
+async fn pass_on(
+    app: &App,
+    tenant: TenantId,
+    node: NodeId,
+    order: BackupOrder,
+) -> Result<BackupAnswer, ApiError> {
+    check_order(app, tenant, node, &order).await?;
+    let answer = app
+        .ask_one(Some(tenant), node, Ask::Backup { order })
+        .await?;
+    let Answer::Backup { answer } = answer else {
+        let detail = format!("node {node} knows no backups: upgrade it");
+        return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
+    };
+    Ok(answer)
+}
+
+async fn check_order(
+    app: &App,
+    tenant: TenantId,
+    node: NodeId,
+    order: &BackupOrder,
+) -> Result<(), ApiError> {
+    match order {
+        BackupOrder::Load { attempt, .. } => restore::check_load(app, tenant, node, *attempt).await,
+        BackupOrder::Export { .. } => expect_whole(app, tenant).await,
+        BackupOrder::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {
+            let detail = format!("a node takes at most {CHUNK_BYTES_MAX} bytes at once");
+            Err(ApiError::new(ErrorCode::BodyTooLarge, detail))
+        }
+        BackupOrder::Describe
+        | BackupOrder::Read { .. }
+        | BackupOrder::Write { .. }
+        | BackupOrder::Check { .. }
+        | BackupOrder::Remove { .. } => Ok(()),
+    }
+}
+
+async fn read_tenant(app: &App, tenant: TenantId) -> Result<Option<SavedTenant>, ApiError> {
+    let saved = app.store.saved_tenant(tenant).await?;
+    expect_whole(app, tenant).await?;
+    Ok(saved)
+}
+
+/// A backup of a tenant that is half restored would be of no use.
+async fn expect_whole(app: &App, tenant: TenantId) -> Result<(), ApiError> {
+    let mut tx = app.store.begin(View::Tenant(tenant)).await?;
+    refuse_while_restoring(&mut tx, tenant).await?;
+    Ok(tx.commit().await?)
+}
+
+fn json(answer: impl Serialize) -> Response {
+    Json(answer).into_response()
+}

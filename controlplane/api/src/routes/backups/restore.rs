@@ -1,0 +1,257 @@
+//! The steps of a restore in the database. After the tenant is found, a transaction sees no other one.
+
+use tessera_api_types::ErrorCode;
+use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_of};
+use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
+use tessera_store::{
+    OrganizationRef, RestoreRow, RestoreStage, TenantNew, TenantRef, TenantRow, TenantUpdate, Tx,
+    View,
+};
+use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::random::random_bytes;
+use crate::time_limits::WAIT_LIMIT;
+
+/// Refuses what needs a whole tenant.
+pub(crate) async fn refuse_while_restoring(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
+    let Some(RestoreRow { backup, .. }) = tx.unfinished_restore(tenant).await? else {
+        return Ok(());
+    };
+    let detail = format!("the restore of tenant {tenant} from backup {backup} is not finished");
+    Err(ApiError::new(ErrorCode::RestoreInProgress, detail))
+}
+
+pub(super) async fn plan(app: &App, wanted: &Restore) -> Result<RestoreTarget, ApiError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    let Some(tenant) = target_of(&mut tx, wanted).await? else {
+        return Ok(RestoreTarget::Missing);
+    };
+    let begun = tx.restore(tenant).await?;
+    tx.commit().await?;
+    Ok(match begun.filter(|row| is_of(row, wanted)) {
+        None => RestoreTarget::New(tenant),
+        Some(row) if row.stage == RestoreStage::Finished => RestoreTarget::Finished(tenant),
+        Some(row) => RestoreTarget::Begun(tenant, row.node),
+    })
+}
+
+pub(super) async fn begin(app: &App, wanted: &Restore, node: NodeId) -> Result<Attempt, ApiError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    let missing = || ApiError::no_such("tenant", wanted.tenant.slug.as_str());
+    let id = target_of(&mut tx, wanted).await?.ok_or_else(missing)?;
+    let (status, tenant) = match tx.lock_tenant(id).await? {
+        Some(tenant) => (tenant.status, tenant),
+        None => (
+            wanted.tenant.status,
+            create(&mut tx, id, &wanted.tenant).await?,
+        ),
+    };
+    tx.set_view(View::Tenant(id)).await?;
+    let former = tx.unfinished_restore(id).await?;
+    let row = next_attempt(former, wanted, node, status)?;
+    tx.set_restore(id, row).await?;
+    set_status(&mut tx, &tenant, TenantStatus::Suspended).await?;
+    commit(app, tx).await?;
+    tracing::info!(tenant = %id, backup = %row.backup, %node, "a restore begins or continues");
+    Ok(Attempt {
+        tenant: id,
+        id: row.attempt,
+    })
+}
+
+pub(super) async fn clear(app: &App, attempt: Attempt) -> Result<bool, ApiError> {
+    let (mut tx, _, row) = open(app, attempt).await?;
+    let has_more =
+        row.stage == RestoreStage::Clearing && tx.clear_credentials(attempt.tenant).await?;
+    commit(app, tx).await?;
+    Ok(has_more)
+}
+
+pub(super) async fn set_tenant(
+    app: &App,
+    attempt: Attempt,
+    saved: &SavedTenant,
+) -> Result<(), ApiError> {
+    saved.check()?;
+    let (mut tx, tenant, row) = open(app, attempt).await?;
+    if row.stage == RestoreStage::Clearing {
+        let stage = RestoreStage::Loading;
+        tx.set_restore(tenant.id, RestoreRow { stage, ..row })
+            .await?;
+        tx.set_saved_tenant(&tenant, saved).await?;
+    }
+    commit(app, tx).await
+}
+
+pub(super) async fn add_credentials(
+    app: &App,
+    attempt: Attempt,
+    page: &CredentialPage,
+) -> Result<(), ApiError> {
+    page.check()?;
+    let (mut tx, tenant, row) = open(app, attempt).await?;
+    if row.stage != RestoreStage::Loading {
+        return Err(replaced());
+    }
+    tx.add_saved_credentials(tenant.id, page).await?;
+    commit(app, tx).await
+}
+
+/// Only the node of the present attempt may change the tenant's data.
+pub(super) async fn check_load(
+    app: &App,
+    tenant: TenantId,
+    node: NodeId,
+    id: AttemptId,
+) -> Result<(), ApiError> {
+    let (tx, _, row) = open(app, Attempt { tenant, id }).await?;
+    tx.commit().await?;
+    let may_load = (row.node, row.stage) == (node, RestoreStage::Loading);
+    may_load.then_some(()).ok_or_else(replaced)
+}
+
+pub(super) async fn finish(app: &App, attempt: Attempt) -> Result<(), ApiError> {
+    let (mut tx, tenant, row) = open(app, attempt).await?;
+    if row.stage == RestoreStage::Loading {
+        let stage = RestoreStage::Finished;
+        tx.set_restore(tenant.id, RestoreRow { stage, ..row })
+            .await?;
+        set_status(&mut tx, &tenant, row.status_after).await?;
+        tracing::info!(tenant = %tenant.id, backup = %row.backup, "a restore is finished");
+    }
+    commit(app, tx).await
+}
+
+pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Result<(), ApiError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    let newest = tx.config_head().await?.newest;
+    tx.commit().await?;
+    app.hub
+        .wait_applied(&app.push_source(), newest, WAIT_LIMIT)
+        .await;
+    // Last, because a command that is interrupted before this must find its tenants finished.
+    let mut tx = app.store.begin(View::Platform).await?;
+    tx.forget_restores(backup, scope).await?;
+    Ok(tx.commit().await?)
+}
+
+/// The id of the tenant that the backup is for. `None`: there is none, and this restore creates none.
+async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, ApiError> {
+    let SavedTenant { slug, plan, .. } = &wanted.tenant;
+    let mut id = wanted.tenant.id;
+    while tx.was_deleted(id).await? {
+        id = successor_of(id);
+    }
+    let exists = tx.tenant(&TenantRef::Id(id)).await?.is_some();
+    if wanted.scope != RestoreScope::Tenant {
+        let begun = tx.unfinished_restore(id).await?;
+        if begun.is_some_and(|row| row.scope == RestoreScope::Tenant) {
+            // Data alone would leave half a configuration.
+            refuse_while_restoring(tx, id).await?;
+        }
+        return Ok(exists.then_some(id));
+    }
+    if !exists && let Some(other) = tx.tenant(&TenantRef::Slug(slug.clone())).await? {
+        let detail = format!(
+            "the backup is of tenant {}, but {slug} is another tenant here, {}. To replace that one, delete it first",
+            wanted.tenant.id, other.id
+        );
+        return Err(ApiError::new(ErrorCode::SlugTaken, detail));
+    }
+    if tx.plan(plan).await?.is_none() {
+        let detail = format!(
+            "the tenant has the plan {plan}, which does not exist here: create it with `tessera plan set`"
+        );
+        return Err(ApiError::new(ErrorCode::NotFound, detail));
+    }
+    Ok(Some(id))
+}
+
+async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<TenantRow, ApiError> {
+    let organization = match saved.organization {
+        Some(id) => tx.organization(&OrganizationRef::Id(id)).await?,
+        None => None,
+    };
+    let new = TenantNew {
+        id,
+        slug: saved.slug.clone(),
+        plan: saved.plan.clone(),
+        organization: organization.map(|row| row.id),
+        labels: saved.labels.clone(),
+    };
+    Ok(tx.create_tenant(&new).await?)
+}
+
+/// `status`: what the tenant has if no restore has suspended it.
+fn next_attempt(
+    former: Option<RestoreRow>,
+    wanted: &Restore,
+    node: NodeId,
+    status: TenantStatus,
+) -> Result<RestoreRow, ApiError> {
+    let attempt = AttemptId::from_bytes(random_bytes()?);
+    Ok(match former.filter(|row| is_of(row, wanted)) {
+        Some(row) if row.node == node => row,
+        Some(row) => RestoreRow {
+            node,
+            attempt,
+            ..row
+        },
+        None => RestoreRow {
+            backup: wanted.backup,
+            scope: wanted.scope,
+            node,
+            attempt,
+            stage: match wanted.scope {
+                RestoreScope::Tenant => RestoreStage::Clearing,
+                RestoreScope::TenantData | RestoreScope::Node => RestoreStage::Loading,
+            },
+            status_after: former.map_or(status, |row| row.status_after),
+        },
+    })
+}
+
+fn is_of(row: &RestoreRow, wanted: &Restore) -> bool {
+    (row.backup, row.scope) == (wanted.backup, wanted.scope)
+}
+
+/// Begins a step: locks the tenant, and refuses if another attempt has begun since.
+async fn open(app: &App, attempt: Attempt) -> Result<(Tx, TenantRow, RestoreRow), ApiError> {
+    let mut tx = app.store.begin(View::Tenant(attempt.tenant)).await?;
+    let deleted = || ApiError::no_such("tenant", &attempt.tenant.to_string());
+    let tenant = tx.lock_tenant(attempt.tenant).await?.ok_or_else(deleted)?;
+    let row = tx.restore(attempt.tenant).await?;
+    let row = row.filter(|row| row.attempt == attempt.id);
+    Ok((tx, tenant, row.ok_or_else(replaced)?))
+}
+
+async fn set_status(tx: &mut Tx, tenant: &TenantRow, status: TenantStatus) -> Result<(), ApiError> {
+    let update = TenantUpdate {
+        status,
+        ..tenant.as_update()
+    };
+    tx.update_tenant(tenant, &update).await?;
+    Ok(())
+}
+
+async fn commit(app: &App, tx: Tx) -> Result<(), ApiError> {
+    let recorded = tx.recorded();
+    tx.commit().await?;
+    if let Some(change) = recorded {
+        app.hub.note_commit(change);
+    }
+    Ok(())
+}
+
+fn replaced() -> ApiError {
+    let detail = "another command has taken over the restore of this tenant";
+    ApiError::new(ErrorCode::RestoreInProgress, detail)
+}
+
+impl From<BadConfig> for ApiError {
+    fn from(error: BadConfig) -> Self {
+        Self::new(ErrorCode::ValidationFailed, error.to_string())
+    }
+}

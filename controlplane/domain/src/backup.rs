@@ -1,0 +1,300 @@
+//! What a backup has of a tenant besides its data. These types are its stored form, as JSON.
+
+use std::collections::{BTreeMap, HashSet};
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::backup::Checksum;
+use tessera_tenancy::{
+    ApiKeyId, CertificateFingerprint, CredentialId, CredentialRecord, DeviceUsername, KeyId,
+    LimitValues, ObjectId, OrganizationId, PlanSlug, Policy, SecretDigest, SettingValues,
+    Statements, TenantId, TenantObject, TenantSlug, TenantStatus,
+};
+use time::OffsetDateTime;
+
+use crate::quota::Overrides;
+use crate::role::Role;
+
+/// Credentials of one page. Nodes get a page in one transaction, for which other changes wait.
+pub const CREDENTIALS_PER_PAGE: u32 = 250;
+
+/// A tenant, without its credentials.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedTenant {
+    /// Its id.
+    pub id: TenantId,
+    /// Its slug.
+    pub slug: TenantSlug,
+    /// Whether it was suspended.
+    pub status: TenantStatus,
+    /// Its plan.
+    pub plan: PlanSlug,
+    /// The version of the plan.
+    pub plan_version: u64,
+    /// What that version grants. In another installation the same number may grant something else.
+    pub plan_limits: LimitValues,
+    /// What overrides the plan.
+    pub overrides: Overrides,
+    /// Who owns it.
+    pub organization: Option<OrganizationId>,
+    /// Its labels.
+    pub labels: BTreeMap<String, String>,
+    /// Its settings.
+    pub settings: SettingValues,
+    /// Its shared policies, token issuers, certificate authorities and webhooks.
+    pub objects: BTreeMap<ObjectId, TenantObject>,
+    /// Its API keys.
+    pub api_keys: Vec<SavedApiKey>,
+}
+
+/// An API key of a tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedApiKey {
+    /// Its id.
+    pub id: ApiKeyId,
+    /// Its name for people.
+    pub name: String,
+    /// The name of its role.
+    pub role: String,
+    /// The public part of its text.
+    pub key_id: KeyId,
+    /// The digest of the secret.
+    pub digest: SecretDigest,
+    /// When it was created.
+    pub created_at: Moment,
+}
+
+/// At most [`CREDENTIALS_PER_PAGE`] credentials.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CredentialPage {
+    /// Credentials that exist, by user name.
+    Live(Vec<SavedCredential>),
+    /// Deleted ones whose messages may not all be delivered, by id.
+    Deleted(Vec<DeletedCredential>),
+}
+
+/// Where a page of credentials begins.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CredentialsAfter {
+    /// After this user name, or at the first one.
+    Live(Option<DeviceUsername>),
+    /// After this id, or at the first one.
+    Deleted(Option<CredentialId>),
+}
+
+/// A credential.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedCredential {
+    /// Its id. Sessions and stored messages name it.
+    pub id: CredentialId,
+    /// What it is. The newest secret and password come first.
+    pub record: CredentialRecord,
+    /// When it was created.
+    pub created_at: Moment,
+    /// When each secret was generated. That tells which server key it may need.
+    pub secrets_created_at: Vec<Moment>,
+}
+
+/// A deleted credential.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeletedCredential {
+    /// Its id.
+    pub id: CredentialId,
+    /// Its user name.
+    pub username: DeviceUsername,
+    /// What its stored messages are judged by.
+    pub statements: Statements,
+}
+
+/// A time, as RFC 3339 writes it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Moment(#[serde(with = "time::serde::rfc3339")] pub OffsetDateTime);
+
+/// Why the configuration of a backup cannot be restored.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum BadConfig {
+    /// Nodes would refuse it, and with it every later change of any tenant.
+    #[error("{0} is larger than this version allows")]
+    TooLarge(String),
+    /// It would reach beyond the tenant.
+    #[error("the API key {0} does not have the role of a tenant")]
+    Role(ApiKeyId),
+    /// The tenant was changed between two pages.
+    #[error("a credential has the policy {0}, which is missing")]
+    MissingPolicy(ObjectId),
+    /// The same.
+    #[error("two credentials accept the certificate {0}")]
+    SharedCertificate(CertificateFingerprint),
+}
+
+impl SavedTenant {
+    /// Checks the bounds that its types do not.
+    pub fn check(&self) -> Result<(), BadConfig> {
+        if self.objects.len() > TenantObject::COUNT_MAX {
+            return Err(BadConfig::TooLarge("the list of objects".to_owned()));
+        }
+        for (id, object) in &self.objects {
+            let bytes = serde_json::to_vec(object).map_or(usize::MAX, |json| json.len());
+            if bytes > TenantObject::JSON_BYTES_MAX {
+                return Err(BadConfig::TooLarge(id.to_string()));
+            }
+        }
+        let is_of_tenant = |role: &str| role.parse().is_ok_and(|role: Role| !role.is_platform());
+        let wrong = self.api_keys.iter().find(|key| !is_of_tenant(&key.role));
+        wrong.map_or(Ok(()), |key| Err(BadConfig::Role(key.id)))
+    }
+}
+
+impl CredentialPage {
+    /// Checks the bounds that its types do not.
+    pub fn check(&self) -> Result<(), BadConfig> {
+        if self.count() > CREDENTIALS_PER_PAGE as usize {
+            return Err(BadConfig::TooLarge("a page of credentials".to_owned()));
+        }
+        let wrong = self.live().iter().find(|one| !one.is_within_bounds());
+        wrong.map_or(Ok(()), |one| Err(BadConfig::TooLarge(one.id.to_string())))
+    }
+
+    /// How many credentials it has.
+    pub const fn count(&self) -> usize {
+        match self {
+            Self::Live(page) => page.len(),
+            Self::Deleted(page) => page.len(),
+        }
+    }
+
+    /// Those that exist.
+    pub fn live(&self) -> &[SavedCredential] {
+        match self {
+            Self::Live(page) => page,
+            Self::Deleted(_) => &[],
+        }
+    }
+
+    /// Where the next page begins. `None`: this is the last one.
+    pub fn next(&self) -> Option<CredentialsAfter> {
+        let is_full = self.count() >= CREDENTIALS_PER_PAGE as usize;
+        match self {
+            Self::Live(page) if is_full => {
+                let last = page.last().map(|one| one.record.username.clone());
+                Some(CredentialsAfter::Live(last))
+            }
+            Self::Live(_) => Some(CredentialsAfter::Deleted(None)),
+            Self::Deleted(page) if is_full => {
+                Some(CredentialsAfter::Deleted(page.last().map(|one| one.id)))
+            }
+            Self::Deleted(_) => None,
+        }
+    }
+}
+
+impl SavedCredential {
+    const fn is_within_bounds(&self) -> bool {
+        let record = &self.record;
+        record.secrets.len() <= CredentialRecord::SECRETS_MAX
+            && record.passwords.len() <= CredentialRecord::PASSWORDS_MAX
+            && record.certificates.len() <= CredentialRecord::CERTIFICATES_MAX
+    }
+}
+
+/// Checks that pages, which were read at different moments, fit each other and their tenant.
+#[derive(Debug, Default)]
+pub struct ConfigCheck {
+    policies: HashSet<ObjectId>,
+    certificates: HashSet<CertificateFingerprint>,
+}
+
+impl ConfigCheck {
+    /// Checks the next page.
+    pub fn add(&mut self, page: &CredentialPage) -> Result<(), BadConfig> {
+        page.check()?;
+        for SavedCredential { record, .. } in page.live() {
+            if let Policy::Shared(id) = record.policy {
+                self.policies.insert(id);
+            }
+            let mut certificates = record.certificates.iter();
+            if let Some(shared) = certificates.find(|one| !self.certificates.insert(**one)) {
+                return Err(BadConfig::SharedCertificate(*shared));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the tenant, after all pages.
+    pub fn finish(&self, tenant: &SavedTenant) -> Result<(), BadConfig> {
+        tenant.check()?;
+        let is_policy =
+            |id: &ObjectId| matches!(tenant.objects.get(id), Some(TenantObject::Policy(_)));
+        let missing = self.policies.iter().find(|id| !is_policy(id));
+        missing.map_or(Ok(()), |id| Err(BadConfig::MissingPolicy(*id)))
+    }
+}
+
+/// The id under which a deleted tenant is restored. Its own id is never used again: a node that was away would still erase
+/// that tenant's data. The new id follows from the old one, so the next restore of the same backup finds the tenant.
+pub fn successor_of(deleted: TenantId) -> TenantId {
+    let hash = Checksum::of(&[b"successor of ", &deleted.as_bytes()[..]].concat());
+    TenantId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn tenant(role: &str) -> SavedTenant {
+        let key = json!({"id": ApiKeyId::from_bytes([2; 16]), "name": "shop", "role": role,
+            "key_id": "AAAAAAAA", "digest": "00".repeat(32), "created_at": "2026-01-01T00:00:00Z"});
+        let tenant = json!({"id": TenantId::from_bytes([1; 16]), "slug": "acme", "status": "active",
+            "plan": "pro", "plan_version": 1, "plan_limits": {}, "organization": null, "labels": {},
+            "overrides": {"connections": {"limit": 5, "reason": null, "observe": false, "ends_at": null}},
+            "settings": {}, "objects": {}, "api_keys": [key]});
+        serde_json::from_value(tenant).unwrap()
+    }
+
+    fn page(policy: Policy, certificates: &[u8]) -> CredentialPage {
+        let certificates = certificates.iter();
+        let certificates = certificates.map(|byte| CertificateFingerprint::from_bytes([*byte; 32]));
+        CredentialPage::Live(vec![SavedCredential {
+            id: CredentialId::from_bytes([3; 16]),
+            record: CredentialRecord {
+                certificates: certificates.collect(),
+                ..CredentialRecord::new("sensor".parse().unwrap(), policy)
+            },
+            created_at: Moment(OffsetDateTime::UNIX_EPOCH),
+            secrets_created_at: Vec::new(),
+        }])
+    }
+
+    fn check(pages: &[CredentialPage], role: &str) -> Result<(), BadConfig> {
+        let mut check = ConfigCheck::default();
+        pages.iter().try_for_each(|page| check.add(page))?;
+        check.finish(&tenant(role))
+    }
+
+    #[test]
+    fn what_nodes_or_the_database_would_refuse_is_found() {
+        let with = |certificates| page(Policy::AllowAll, certificates);
+        let check_pages = |pages: &[CredentialPage]| check(pages, "tenant-admin");
+        assert_eq!(check_pages(&[with(&[1]), with(&[2])]), Ok(()));
+        let twice = check_pages(&[with(&[1]), with(&[1])]);
+        assert!(matches!(twice, Err(BadConfig::SharedCertificate(_))));
+        let too_many = check_pages(&[with(&[1, 2, 3])]);
+        assert!(matches!(too_many, Err(BadConfig::TooLarge(_))));
+        let policy = ObjectId::from_bytes([4; 16]);
+        let missing = check_pages(&[page(Policy::Shared(policy), &[])]);
+        assert_eq!(missing, Err(BadConfig::MissingPolicy(policy)));
+    }
+
+    #[test]
+    fn a_backup_brings_no_key_of_the_platform() {
+        let checked = check(&[], "platform-admin");
+        assert!(matches!(checked, Err(BadConfig::Role(_))));
+    }
+}

@@ -1,0 +1,113 @@
+//! What `tessera backup` and `tessera restore` ask of the control plane. Each call is short and may be repeated.
+//!
+//! ```text
+//! restore:  Plan ─> (the node gets the data and checks it) ─> Begin ─> Clear… ─> SetTenant ─> AddCredentials…
+//!                                                               └─ only the data ─> (the node loads it) <─┘
+//!                                                                                          └─> Finish ─> End
+//! ```
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::backup::{BackupNode, BackupOrder, Checksum};
+use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
+
+use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant};
+
+/// One call. Those that name no answer are answered with null.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BackupCall {
+    /// What the nodes can do for a tenant, which need not exist: [`BackupNodes`].
+    Nodes(TenantId),
+    /// Passes an order on to a node, and its [`BackupAnswer`](tessera_tenancy::backup::BackupAnswer) back.
+    Order(TenantId, NodeId, BackupOrder),
+    /// Reads a [`SavedTenant`]; null if there is no such tenant.
+    ReadTenant(TenantId),
+    /// Reads a [`CredentialPage`].
+    ReadCredentials(TenantId, CredentialsAfter),
+    /// Finds the [`RestoreTarget`], and changes nothing.
+    Plan(Box<Restore>),
+    /// Suspends the tenant, or creates it suspended. The answer is the [`Attempt`]: the former one, if backup and node
+    /// are the same.
+    Begin(Box<Restore>, NodeId),
+    /// Deletes some of the tenant's credentials. The answer says whether there are more.
+    Clear(Attempt),
+    /// Replaces all of the tenant but its credentials.
+    SetTenant(Attempt, Box<SavedTenant>),
+    /// Adds credentials.
+    AddCredentials(Attempt, CredentialPage),
+    /// Ends the suspension. Until `End`, the tenant is not restored from this backup again.
+    Finish(Attempt),
+    /// All tenants of the command are finished. Returns when the nodes know it.
+    End(BackupId, RestoreScope),
+}
+
+/// The nodes that have answered.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupNodes {
+    /// The fingerprints of the server keys that the control plane accepts.
+    pub server_keys: Vec<Checksum>,
+    /// By id.
+    pub nodes: Vec<(NodeId, BackupNode)>,
+    /// How many live nodes have not answered.
+    pub nodes_missing: u32,
+}
+
+/// The restore of one tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Restore {
+    /// From which backup.
+    pub backup: BackupId,
+    /// By which command.
+    pub scope: RestoreScope,
+    /// The tenant as the backup has it.
+    pub tenant: SavedTenant,
+}
+
+/// What a command restores.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RestoreScope {
+    /// The configuration and the data of one tenant.
+    Tenant,
+    /// The data of one tenant.
+    TenantData,
+    /// The data of all tenants.
+    Node,
+}
+
+impl RestoreScope {
+    /// All of them.
+    pub const ALL: [Self; 3] = [Self::Tenant, Self::TenantData, Self::Node];
+
+    /// The name in the database.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Tenant => "tenant",
+            Self::TenantData => "tenant_data",
+            Self::Node => "node",
+        }
+    }
+}
+
+/// Which tenant of this installation a restore is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RestoreTarget {
+    /// None: it does not exist, and data alone makes no tenant.
+    Missing,
+    /// This one, which is created if it does not exist.
+    New(TenantId),
+    /// This one. An interrupted command has begun it through this node.
+    Begun(TenantId, NodeId),
+    /// This one. An interrupted command has finished it.
+    Finished(TenantId),
+}
+
+/// A restore that has begun.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempt {
+    /// Which tenant.
+    pub tenant: TenantId,
+    /// Calls with the id of a former attempt are refused.
+    pub id: AttemptId,
+}

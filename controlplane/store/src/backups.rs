@@ -1,0 +1,398 @@
+//! Reads the configuration of a tenant for a backup, and replaces it with that of one.
+//!
+//! Whoever replaces it has locked the tenant.
+
+use tessera_domain::backup::{
+    CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
+    SavedCredential, SavedTenant,
+};
+use tessera_tenancy::{
+    ChangeBody, CredentialId, CredentialRecord, ObjectType, Policy, TenantId, TenantObject,
+};
+
+use crate::api_keys::{API_KEYS_MAX, ApiKeyRow};
+use crate::convert::{from_json, id_bytes, parsed, to_json};
+use crate::credential_writes::{CredentialNew, SecretNew, WriteCredentialError};
+use crate::credentials::CredentialRow;
+use crate::error::StoreError;
+use crate::objects::{CreateObjectError, ObjectRow};
+use crate::store::{Store, Tx, View};
+use crate::tenants::{TenantRef, TenantRow, TenantUpdate};
+
+const OBJECT_TYPES: [ObjectType; 5] = [
+    ObjectType::Policy,
+    ObjectType::TokenIssuer,
+    ObjectType::CertificateAuthority,
+    ObjectType::LoginWebhook,
+    ObjectType::EventWebhook,
+];
+
+impl Store {
+    /// A tenant at one moment, without its credentials.
+    pub async fn saved_tenant(&self, id: TenantId) -> Result<Option<SavedTenant>, StoreError> {
+        let mut tx = self.begin_at_one_moment(View::Tenant(id)).await?;
+        let Some(tenant) = tx.tenant(&TenantRef::Id(id)).await? else {
+            return Ok(None);
+        };
+        let (quotas, objects) = (tx.quotas(id).await?, tx.all_objects(id).await?);
+        let api_keys = tx.api_keys(Some(id), None, API_KEYS_MAX).await?;
+        tx.commit().await?;
+        Ok(Some(SavedTenant {
+            id,
+            slug: tenant.slug,
+            status: tenant.status,
+            plan: tenant.plan,
+            plan_version: quotas.plan_version,
+            plan_limits: quotas.granted,
+            overrides: quotas.overrides,
+            organization: tenant.organization,
+            labels: tenant.labels,
+            settings: tenant.settings,
+            objects: objects
+                .into_iter()
+                .map(|row| (row.id, row.object))
+                .collect(),
+            api_keys: api_keys.into_iter().map(saved_api_key).collect(),
+        }))
+    }
+
+    /// A page of a tenant's credentials at one moment.
+    pub async fn saved_credentials(
+        &self,
+        tenant: TenantId,
+        after: &CredentialsAfter,
+    ) -> Result<CredentialPage, StoreError> {
+        let mut tx = self.begin_at_one_moment(View::Tenant(tenant)).await?;
+        let page = match after {
+            CredentialsAfter::Live(after) => {
+                let after = after.as_ref().map_or("", |name| name.as_str());
+                let rows = tx.credentials(tenant, after, CREDENTIALS_PER_PAGE).await?;
+                CredentialPage::Live(rows.iter().map(saved_credential).collect())
+            }
+            CredentialsAfter::Deleted(after) => {
+                CredentialPage::Deleted(tx.deleted_credentials(tenant, *after).await?)
+            }
+        };
+        tx.commit().await?;
+        Ok(page)
+    }
+}
+
+impl Tx {
+    /// Deletes the API keys of a tenant, and some of its credentials. Returns whether there are more.
+    pub async fn clear_credentials(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
+        let (id, limit) = (tenant.as_bytes(), i64::from(CREDENTIALS_PER_PAGE));
+        self.run(sqlx::query!(
+            "delete from api_keys where tenant_id = $1",
+            id
+        ))
+        .await?;
+        let statement = sqlx::query!(
+            r#"delete from former_credentials where tenant_id = $1 and credential_id in
+                (select credential_id from former_credentials where tenant_id = $1 limit $2)"#,
+            id,
+            limit
+        );
+        if self.run(statement).await? > 0 {
+            return Ok(true);
+        }
+        let deleted = sqlx::query_scalar!(
+            r#"delete from credentials where tenant_id = $1 and credential_id in
+                (select credential_id from credentials where tenant_id = $1 limit $2)
+            returning credential_id"#,
+            id,
+            limit
+        );
+        let mut changes = Vec::new();
+        for id in deleted.fetch_all(&mut *self.sql).await? {
+            let id = CredentialId::from_bytes(id_bytes(&id)?);
+            changes.push(ChangeBody::CredentialRemoved { id, former: None });
+        }
+        if changes.is_empty() {
+            return Ok(false);
+        }
+        self.add_to_credential_count(tenant, -count(&changes))
+            .await?;
+        self.record_all(tenant, &changes).await?;
+        Ok(true)
+    }
+
+    /// Gives a tenant that was [cleared](Self::clear_credentials) all that a backup has of it but its credentials. Its
+    /// status and its organization stay.
+    pub async fn set_saved_tenant(
+        &mut self,
+        old: &TenantRow,
+        saved: &SavedTenant,
+    ) -> Result<(), CreateObjectError> {
+        self.add_api_keys(old.id, &saved.api_keys).await?;
+        let update = TenantUpdate {
+            status: old.status,
+            plan: saved.plan.clone(),
+            labels: saved.labels.clone(),
+            settings: saved.settings.clone(),
+        };
+        let tenant = self.update_tenant(old, &update).await?;
+        let versions = self
+            .plan_versions(&saved.plan, saved.plan_version, 1)
+            .await?;
+        if let Some(same) = versions
+            .iter()
+            .find(|plan| plan.limits == saved.plan_limits)
+        {
+            self.set_plan_version(old.id, same.version).await?;
+        }
+        self.set_overrides(&tenant, &saved.overrides).await?;
+        for row in self.all_objects(old.id).await? {
+            self.delete_object(old.id, row.id).await?;
+        }
+        for (id, object) in &saved.objects {
+            self.create_object(old.id, *id, object).await?;
+        }
+        Ok(())
+    }
+
+    /// Adds the credentials of a page that the tenant does not have yet, whatever its limits are.
+    pub async fn add_saved_credentials(
+        &mut self,
+        tenant: TenantId,
+        page: &CredentialPage,
+    ) -> Result<(), WriteCredentialError> {
+        match page {
+            CredentialPage::Live(page) => self.add_live_credentials(tenant, page).await,
+            CredentialPage::Deleted(page) => Ok(self.add_deleted_credentials(tenant, page).await?),
+        }
+    }
+
+    async fn add_live_credentials(
+        &mut self,
+        tenant: TenantId,
+        page: &[SavedCredential],
+    ) -> Result<(), WriteCredentialError> {
+        let new: Vec<CredentialNew> = page.iter().map(without_proofs).collect();
+        let inserted = self.insert_credentials(tenant, &new).await?;
+        let page = page.iter().filter(|one| inserted.contains(&one.id));
+        let page: Vec<&SavedCredential> = page.collect();
+        if page.is_empty() {
+            return Ok(());
+        }
+        self.add_to_credential_count(tenant, count(&page)).await?;
+        self.add_saved_proofs(tenant, &page).await?;
+        self.set_creation_times(tenant, &page).await?;
+        let ids: Vec<CredentialId> = page.iter().map(|one| one.id).collect();
+        self.announce_credentials(tenant, &ids).await?;
+        Ok(())
+    }
+
+    /// The oldest secrets and passwords are added first, so that they keep their order.
+    async fn add_saved_proofs(
+        &mut self,
+        tenant: TenantId,
+        page: &[&SavedCredential],
+    ) -> Result<(), WriteCredentialError> {
+        for at in (0..CredentialRecord::SECRETS_MAX).rev() {
+            let secrets = page.iter().filter_map(|one| {
+                let secret = one.record.secrets.get(at)?;
+                let (key_id, digest, scram) = (secret.key_id, secret.digest, secret.scram);
+                Some((
+                    one.id,
+                    SecretNew {
+                        key_id,
+                        digest,
+                        scram,
+                    },
+                ))
+            });
+            let secrets: Vec<_> = secrets.collect();
+            self.add_secrets(tenant, &secrets).await?;
+        }
+        for at in (0..CredentialRecord::PASSWORDS_MAX).rev() {
+            let passwords = page.iter();
+            let passwords =
+                passwords.filter_map(|one| Some((one.id, one.record.passwords.get(at)?)));
+            let passwords: Vec<_> = passwords.collect();
+            self.add_passwords(tenant, &passwords).await?;
+        }
+        for one in page {
+            if !one.record.certificates.is_empty() {
+                self.set_certificates(tenant, one.id, &one.record.certificates)
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn set_creation_times(
+        &mut self,
+        tenant: TenantId,
+        page: &[&SavedCredential],
+    ) -> Result<(), StoreError> {
+        let ids: Vec<Vec<u8>> = page.iter().map(|one| one.id.as_bytes().to_vec()).collect();
+        let times: Vec<_> = page.iter().map(|one| one.created_at.0).collect();
+        let (mut key_ids, mut secret_times) = (Vec::new(), Vec::new());
+        for one in page {
+            for (secret, time) in one.record.secrets.iter().zip(&one.secrets_created_at) {
+                key_ids.push(secret.key_id.to_string());
+                secret_times.push(time.0);
+            }
+        }
+        self.run(sqlx::query!(
+            r#"with of_secrets as (
+                update credential_secrets s set created_at = saved.created_at
+                from unnest($4::text[], $5::timestamptz[]) as saved (key_id, created_at)
+                where s.tenant_id = $1 and s.key_id = saved.key_id)
+            update credentials c set created_at = saved.created_at
+            from unnest($2::bytea[], $3::timestamptz[]) as saved (credential_id, created_at)
+            where c.tenant_id = $1 and c.credential_id = saved.credential_id"#,
+            tenant.as_bytes(),
+            &ids,
+            &times,
+            &key_ids,
+            &secret_times
+        ))
+        .await?;
+        Ok(())
+    }
+
+    /// A credential that was deleted while the backup was made may be in two pages. Then it exists.
+    async fn add_deleted_credentials(
+        &mut self,
+        tenant: TenantId,
+        page: &[DeletedCredential],
+    ) -> Result<(), StoreError> {
+        let ids: Vec<Vec<u8>> = page.iter().map(|one| one.id.as_bytes().to_vec()).collect();
+        let usernames: Vec<String> = page.iter().map(|one| one.username.to_string()).collect();
+        let statements = page.iter().map(|one| to_json(&one.statements));
+        let statements: Vec<serde_json::Value> = statements.collect::<Result<_, _>>()?;
+        let inserted = sqlx::query_scalar!(
+            r#"insert into former_credentials (tenant_id, credential_id, username, statements)
+            select $1, saved.id, saved.username, saved.statements
+            from unnest($2::bytea[], $3::text[], $4::jsonb[]) as saved (id, username, statements)
+            where not exists (select from credentials c where c.tenant_id = $1 and c.credential_id = saved.id)
+            on conflict do nothing returning credential_id"#,
+            tenant.as_bytes(),
+            &ids,
+            &usernames,
+            &statements
+        );
+        let inserted = inserted.fetch_all(&mut *self.sql).await?;
+        let is_inserted =
+            |one: &&DeletedCredential| inserted.iter().any(|id| id == one.id.as_bytes());
+        let changes: Vec<_> = page.iter().filter(is_inserted).map(removal_of).collect();
+        if !changes.is_empty() {
+            self.record_all(tenant, &changes).await?;
+        }
+        Ok(())
+    }
+
+    async fn deleted_credentials(
+        &mut self,
+        tenant: TenantId,
+        after: Option<CredentialId>,
+    ) -> Result<Vec<DeletedCredential>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select credential_id, username, statements from former_credentials
+            where tenant_id = $1 and credential_id > $2 order by credential_id limit $3"#,
+            tenant.as_bytes(),
+            after.as_ref().map_or(&[][..], |id| &id.as_bytes()[..]),
+            i64::from(CREDENTIALS_PER_PAGE)
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter()
+            .map(|row| {
+                Ok(DeletedCredential {
+                    id: CredentialId::from_bytes(id_bytes(&row.credential_id)?),
+                    username: parsed(&row.username, "user name")?,
+                    statements: from_json(row.statements, "policy")?,
+                })
+            })
+            .collect()
+    }
+
+    async fn add_api_keys(
+        &mut self,
+        tenant: TenantId,
+        keys: &[SavedApiKey],
+    ) -> Result<(), StoreError> {
+        let ids: Vec<Vec<u8>> = keys.iter().map(|key| key.id.as_bytes().to_vec()).collect();
+        self.run(sqlx::query!(
+            r#"insert into api_keys (api_key_id, tenant_id, name, role, key_id, digest, created_at)
+            select id, $1, saved.name, saved.role, saved.key_id, decode(saved.digest, 'hex'), saved.created_at
+            from rows from (unnest($2::bytea[]), jsonb_to_recordset($3)
+                as (name text, role text, key_id text, digest text, created_at timestamptz))
+                as saved (id, name, role, key_id, digest, created_at)"#,
+            tenant.as_bytes(),
+            &ids,
+            to_json(&keys)?
+        ))
+        .await?;
+        Ok(())
+    }
+
+    async fn add_to_credential_count(
+        &mut self,
+        tenant: TenantId,
+        more: i64,
+    ) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            "update tenants set credential_count = credential_count + $2 where tenant_id = $1",
+            tenant.as_bytes(),
+            more
+        ))
+        .await?;
+        Ok(())
+    }
+
+    async fn all_objects(&mut self, tenant: TenantId) -> Result<Vec<ObjectRow>, StoreError> {
+        let limit = u32::try_from(TenantObject::COUNT_MAX).unwrap_or(u32::MAX);
+        let mut all = Vec::new();
+        for object_type in OBJECT_TYPES {
+            all.extend(self.objects(tenant, object_type, "", limit).await?);
+        }
+        Ok(all)
+    }
+}
+
+fn saved_api_key(row: ApiKeyRow) -> SavedApiKey {
+    SavedApiKey {
+        id: row.id,
+        name: row.name,
+        role: row.role.as_str().to_owned(),
+        key_id: row.key_id,
+        digest: row.digest,
+        created_at: Moment(row.created_at),
+    }
+}
+
+fn saved_credential(row: &CredentialRow) -> SavedCredential {
+    let secrets = row.secrets.iter();
+    SavedCredential {
+        id: row.id,
+        record: row.record(),
+        created_at: Moment(row.created_at),
+        secrets_created_at: secrets.map(|secret| Moment(secret.created_at)).collect(),
+    }
+}
+
+fn without_proofs(saved: &SavedCredential) -> CredentialNew {
+    CredentialNew {
+        id: saved.id,
+        username: saved.record.username.clone(),
+        policy: saved.record.policy.clone(),
+        secret: None,
+        password: None,
+        certificates: Vec::new(),
+    }
+}
+
+fn removal_of(deleted: &DeletedCredential) -> ChangeBody {
+    let policy = Policy::Statements(deleted.statements.clone());
+    ChangeBody::CredentialRemoved {
+        id: deleted.id,
+        former: Some(CredentialRecord::new(deleted.username.clone(), policy)),
+    }
+}
+
+fn count<T>(items: &[T]) -> i64 {
+    i64::try_from(items.len()).unwrap_or(i64::MAX)
+}

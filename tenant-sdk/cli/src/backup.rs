@@ -1,0 +1,206 @@
+//! `tessera backup` and `tessera restore`. `docs/backup.md` describes them for operators.
+//!
+//! ```text
+//! folder or S3 <─ storage ─ take, restore ─ calls ─> control plane ─ questions ─> a node that has the tenant
+//!                              contents                   └─> PostgreSQL
+//! ```
+//! `contents` is the form of a backup, and its check.
+
+mod calls;
+mod contents;
+mod restore;
+mod storage;
+mod take;
+
+use std::time::Duration;
+
+use tessera_domain::backup_call::RestoreScope;
+use tessera_tenancy::NodeId;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+use crate::access::ApiArgs;
+use crate::output::{Format, Table, print};
+
+use calls::Calls;
+use contents::{Backup, Summary};
+use restore::Restoring;
+use storage::{S3Args, Storage};
+use take::Source;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct BackupArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    #[command(subcommand)]
+    action: BackupAction,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum BackupAction {
+    /// Backs up one tenant: its configuration, sessions, queues and retained messages.
+    Tenant {
+        /// The tenant's slug or id.
+        tenant: String,
+        #[command(flatten)]
+        to: ToArgs,
+    },
+    /// Backs up all tenants of the nodes, each of them once.
+    Node {
+        /// Only the tenants that this node of a cluster has, read from this node.
+        node: Option<u64>,
+        #[command(flatten)]
+        to: ToArgs,
+    },
+    /// Checks that a backup is finished and undamaged, and lists its tenants. Needs no installation.
+    Check {
+        #[command(flatten)]
+        from: FromArgs,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct RestoreArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    #[command(subcommand)]
+    action: RestoreAction,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum RestoreAction {
+    /// Replaces one tenant with what a backup has of it, or creates it. Its devices are refused meanwhile.
+    Tenant {
+        /// The tenant's slug or id in the backup.
+        tenant: String,
+        #[command(flatten)]
+        from: FromArgs,
+        /// Keeps its present credentials, policies, settings and API keys.
+        #[arg(long)]
+        data_only: bool,
+        /// Goes on although this installation lacks the backup's server key. Generated secrets and API keys that were made
+        /// under that key will not work.
+        #[arg(long, conflicts_with = "data_only")]
+        ignore_server_key: bool,
+        /// Confirms that what the tenant has now is lost.
+        #[arg(long, required = true)]
+        yes: bool,
+    },
+    /// Replaces the sessions, queues and retained messages of all tenants that a backup has, one after the other.
+    Node {
+        #[command(flatten)]
+        from: FromArgs,
+        /// Confirms that the data which these tenants have now is lost.
+        #[arg(long, required = true)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct ToArgs {
+    /// A folder, or `s3://BUCKET/PREFIX`. Each backup needs a place of its own.
+    #[arg(long, value_name = "PLACE")]
+    to: String,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
+#[derive(Debug, clap::Args)]
+struct FromArgs {
+    /// The backup: a folder, or `s3://BUCKET/PREFIX`.
+    #[arg(long, value_name = "PLACE")]
+    from: String,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
+impl BackupArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let (source, to) = match self.action {
+            BackupAction::Check { from } => {
+                let checked = from.open().await?.check_all().await?;
+                return print_tenants(self.api.output, &checked);
+            }
+            BackupAction::Tenant { tenant, to } => (Source::Tenant(tenant), to),
+            BackupAction::Node { node, to } => (Source::Node(node.map(NodeId)), to),
+        };
+        let calls = Calls::new(self.api.client()?);
+        let storage = Storage::create(&to.to, &to.s3)?;
+        let taken = take::take(&calls, &storage, &source).await?;
+        print_tenants(self.api.output, &taken)
+    }
+}
+
+impl RestoreArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let calls = Calls::new(self.api.client()?);
+        let restored = match self.action {
+            RestoreAction::Tenant {
+                tenant,
+                from,
+                data_only,
+                ignore_server_key,
+                yes: _,
+            } => {
+                let restoring = Restoring {
+                    calls,
+                    backup: from.open().await?,
+                    scope: if data_only {
+                        RestoreScope::TenantData
+                    } else {
+                        RestoreScope::Tenant
+                    },
+                    needs_server_keys: !data_only && !ignore_server_key,
+                };
+                restoring.run(&[restoring.backup.find(&tenant)?]).await?
+            }
+            RestoreAction::Node { from, yes: _ } => {
+                let restoring = Restoring {
+                    calls,
+                    backup: from.open().await?,
+                    scope: RestoreScope::Node,
+                    needs_server_keys: false,
+                };
+                restoring.run(&restoring.backup.index.tenants).await?
+            }
+        };
+        print_tenants(self.api.output, &restored)
+    }
+}
+
+impl FromArgs {
+    async fn open(&self) -> anyhow::Result<Backup> {
+        Backup::open(Storage::open(&self.from, &self.s3)?).await
+    }
+}
+
+fn print_tenants(format: Format, tenants: &[Summary]) -> anyhow::Result<()> {
+    print(format, &tenants, || {
+        let mut table = Table::new(&[
+            "tenant",
+            "id",
+            "data of",
+            "credentials",
+            "sessions",
+            "queued",
+            "retained",
+            "bytes",
+        ]);
+        for tenant in tenants {
+            let since_1970 = Duration::from_secs(tenant.data.taken_at_ms / 1_000);
+            let taken_at = OffsetDateTime::UNIX_EPOCH
+                .saturating_add(since_1970.try_into().unwrap_or_default());
+            table.row([
+                tenant.slug.to_string(),
+                tenant.id.to_string(),
+                taken_at.format(&Rfc3339).unwrap_or_default(),
+                tenant.credentials.to_string(),
+                tenant.data.sessions.to_string(),
+                tenant.data.queued_messages.to_string(),
+                tenant.data.retained_messages.to_string(),
+                tenant.data.bytes.to_string(),
+            ]);
+        }
+        table
+    })
+}

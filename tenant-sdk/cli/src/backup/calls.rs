@@ -1,0 +1,106 @@
+//! Calls the control plane, and through it the nodes. Waits while they cannot go on for a moment.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use serde::de::DeserializeOwned;
+use tessera_domain::backup_call::{BackupCall, BackupNodes};
+use tessera_sdk::rest::{Client, Error};
+use tessera_tenancy::backup::{BackupAnswer, BackupOrder};
+use tessera_tenancy::{NodeId, TenantId};
+use tokio::time::{Instant, sleep};
+
+/// How long to wait for nodes: longer than an election or a restart takes.
+const PATIENCE: Duration = Duration::from_mins(1);
+/// Pause before asking again.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// See the module.
+#[derive(Debug)]
+pub(super) struct Calls {
+    pub(super) client: Client,
+}
+
+impl Calls {
+    pub(super) const fn new(client: Client) -> Self {
+        Self { client }
+    }
+
+    pub(super) async fn call<T: DeserializeOwned>(&self, call: BackupCall) -> Result<T, Error> {
+        self.client.backup_call(&call).await
+    }
+
+    /// What the nodes can do for a tenant, as soon as `choose` finds what it needs in that.
+    pub(super) async fn nodes<T>(
+        &self,
+        tenant: TenantId,
+        choose: impl Fn(&BackupNodes) -> Option<T>,
+    ) -> anyhow::Result<(T, BackupNodes)> {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let is_late = Instant::now() >= deadline;
+            match self.call::<BackupNodes>(BackupCall::Nodes(tenant)).await {
+                Ok(nodes) => match choose(&nodes) {
+                    Some(chosen) => return Ok((chosen, nodes)),
+                    None if is_late => bail!(
+                        "the node that is needed does not answer: see `tessera platform nodes`"
+                    ),
+                    None => {}
+                },
+                Err(error) if error.status() == Some(503) && !is_late => {}
+                Err(error) => return Err(error.into()),
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Repeats an order until it is finished.
+    pub(super) async fn order(
+        &self,
+        (tenant, node): (TenantId, NodeId),
+        order: BackupOrder,
+    ) -> anyhow::Result<BackupAnswer> {
+        let mut delayed_since = None;
+        loop {
+            let answer = self
+                .call(BackupCall::Order(tenant, node, order.clone()))
+                .await;
+            let answer: BackupAnswer = answer.with_context(|| format!("asking node {node}"))?;
+            if let BackupAnswer::Failed { reason } = answer {
+                bail!("node {node}: {reason}");
+            } else if let BackupAnswer::Delayed { reason } = answer {
+                if delayed_since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
+                    bail!("node {node}: {reason}");
+                }
+                sleep(PAUSE).await;
+            } else if answer == BackupAnswer::Working {
+                delayed_since = None;
+            } else {
+                return Ok(answer);
+            }
+        }
+    }
+
+    /// The same for an order whose answer is `Done`.
+    pub(super) async fn carry_out(
+        &self,
+        through: (TenantId, NodeId),
+        order: BackupOrder,
+    ) -> anyhow::Result<()> {
+        let is_done = self.order(through, order).await? == BackupAnswer::Done;
+        is_done.then_some(()).with_context(|| lost_file(through.1))
+    }
+}
+
+/// The first node that has the tenant, or `preferred` if that one has it.
+pub(super) fn holder(nodes: &BackupNodes, preferred: Option<NodeId>) -> Option<NodeId> {
+    let holders = nodes.nodes.iter().filter(|(_, node)| node.has_tenant);
+    holders
+        .map(|(id, _)| *id)
+        .min_by_key(|id| Some(*id) != preferred)
+}
+
+/// The error for an answer that does not fit its order.
+pub(super) fn lost_file(node: NodeId) -> String {
+    format!("node {node} does not have the file with the tenant's data any more")
+}

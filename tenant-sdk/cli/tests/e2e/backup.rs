@@ -1,0 +1,325 @@
+//! `tessera backup` and `tessera restore`, with every command of `docs/backup.md`.
+
+mod operator;
+mod s3;
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use rumqttc::QoS;
+use rustix::process::Signal;
+use serde_json::json;
+
+use crate::clients::{Login, v311};
+use crate::cluster;
+use crate::dev::{Place, kill, until};
+
+use operator::{Operator, QUEUED, retained, take_everything};
+use s3::S3;
+
+const BACKUP_NODE: &str = "backup node --to /var/backups/tessera/monday";
+const BACKUP_TENANT: &str = "backup tenant acme --to /var/backups/tessera/acme";
+const CHECK: &str = "backup check --from /var/backups/tessera/acme";
+const RESTORE_TENANT: &str = "restore tenant acme --from /var/backups/tessera/acme --yes";
+const RESTORE_DATA: &str =
+    "restore tenant acme --from /var/backups/tessera/monday --data-only --yes";
+const RESTORE_WITHOUT_KEY: &str =
+    "restore tenant acme --from /var/backups/tessera/acme --ignore-server-key --yes";
+const RESTORE_NODE: &str = "restore node --from /var/backups/tessera/monday --yes";
+const BACKUP_TO_S3: &str =
+    "backup tenant acme --to s3://backups/acme/monday --s3-endpoint https://s3.example.com";
+const RESTORE_FROM_S3: &str = "restore tenant acme --from s3://backups/acme/monday --s3-endpoint https://s3.example.com --yes";
+
+#[test]
+fn the_tests_run_the_commands_of_the_page() {
+    let tested = [
+        BACKUP_NODE,
+        BACKUP_TENANT,
+        CHECK,
+        RESTORE_TENANT,
+        RESTORE_DATA,
+        RESTORE_WITHOUT_KEY,
+        RESTORE_NODE,
+        BACKUP_TO_S3,
+        RESTORE_FROM_S3,
+    ];
+    assert_eq!(operator::commands().collect::<Vec<_>>(), tested);
+}
+
+fn operator<'a>(place: &'a Place, backups: &'a Path) -> Operator<'a> {
+    let s3 = None;
+    Operator { place, backups, s3 }
+}
+
+#[tokio::test]
+async fn a_node_that_has_lost_its_folder_gets_everything_back() {
+    let (place, backups) = (Place::new(), tempfile::tempdir().unwrap());
+    let mut dev = place.start().await;
+    let operator = operator(&place, backups.path());
+    let (device, demo) = (operator.create_acme().await, Login::of(&dev.ready, 0));
+    let mut online = v311::Client::connect(&demo, "online", false).await;
+    online.subscribe("news", QoS::AtLeastOnce).await;
+    let taken = operator.run(BACKUP_NODE).await;
+    assert_eq!(taken[0]["slug"], "acme");
+    assert_eq!(taken[0]["data"]["queued_messages"], QUEUED + 1);
+    assert_eq!(taken.as_array().unwrap().len(), 3);
+    assert!(!online.has_messages().await, "it is still connected");
+    operator
+        .is_refused(BACKUP_NODE, "has a finished backup")
+        .await;
+    operator
+        .is_refused(
+            "backup node 7 --to /var/backups/tessera/7",
+            "no live node has the id 7",
+        )
+        .await;
+    operator.run("tenant delete tiny --yes").await;
+
+    dev.stop().await;
+    fs::remove_dir_all(place.data().join("node")).unwrap();
+    let mut dev = place.start().await;
+    assert_eq!(retained(&device, "state").await, BTreeSet::new());
+    let restored = operator.run(RESTORE_NODE).await;
+    assert_eq!(
+        restored.as_array().unwrap().len(),
+        2,
+        "the deleted tenant stays deleted"
+    );
+    take_everything(&device).await;
+    until("the session that was online is offline", async || {
+        let client = operator.run("client get demo online").await;
+        client["online"] == false && client["subscriptions"] == 1
+    })
+    .await;
+    assert_eq!(operator.files_on_nodes(), 0);
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
+    let (place, backups) = (Place::new(), tempfile::tempdir().unwrap());
+    let mut dev = cluster::start(&place).await;
+    let operator = operator(&place, backups.path());
+    let (device, demo) = (operator.create_acme().await, cluster::logins(&dev));
+    let through = |node: usize| Login {
+        port: demo[node].port,
+        username: device.username.clone(),
+        password: device.password.clone(),
+    };
+    let mut neighbour = v311::Client::connect(&demo[1], "away", false).await;
+    neighbour.subscribe("queued/#", QoS::AtLeastOnce).await;
+    neighbour
+        .publish("state/door", QoS::AtLeastOnce, true, "of demo")
+        .await;
+    let _with_will =
+        v311::Client::connect_with_will(&through(2), "will", "queued/will", "gone").await;
+    let config = operator.config().await;
+    operator.run(BACKUP_TENANT).await;
+
+    let later = damage(&operator, &device).await;
+    operator.run(RESTORE_TENANT).await;
+    assert_eq!(operator.config().await, config);
+    assert!(!later.is_accepted().await);
+    // A backup of restored queues has their messages apart from new ones, too.
+    operator.run(BACKUP_NODE).await;
+    take_everything(&through(1)).await;
+    let later = damage(&operator, &device).await;
+    operator.run(RESTORE_DATA).await;
+    assert!(later.is_accepted().await);
+    take_everything(&through(2)).await;
+
+    assert!(!neighbour.has_messages().await, "it is still connected");
+    assert_eq!(
+        retained(&demo[2], "state").await,
+        BTreeSet::from(["of demo".to_owned()])
+    );
+    dev.stop().await;
+}
+
+/// Changes data and configuration. Returns a new login.
+async fn damage(operator: &Operator<'_>, device: &Login) -> Login {
+    operator.run("client delete acme away").await;
+    let mut writer = v311::Client::connect(device, "writer", true).await;
+    writer
+        .publish("state/door", QoS::AtLeastOnce, true, "")
+        .await;
+    writer
+        .publish("state/wrong", QoS::AtLeastOnce, true, "wrong")
+        .await;
+    operator.run("quota set acme connections=50").await;
+    operator.run("tenant label acme stage=broken").await;
+    operator
+        .run("policy set acme later --allow publish=a")
+        .await;
+    operator.login("later").await
+}
+
+#[tokio::test]
+async fn a_tenant_moves_to_another_installation_and_its_devices_keep_their_secrets() {
+    let (old, new, backups) = (Place::new(), Place::new(), tempfile::tempdir().unwrap());
+    let mut dev = old.start().await;
+    let (former, operator) = (
+        operator(&old, backups.path()),
+        operator(&new, backups.path()),
+    );
+    let mut device = former.create_acme().await;
+    let api_key = former.run("api-key create moved --tenant acme").await;
+    import_passwords(&former).await;
+    let config = former.config().await;
+    let id = former.run(BACKUP_TENANT).await[0]["id"].clone();
+    dev.stop().await;
+    let mut dev = new.start().await;
+    device.port = new.mqtt_port;
+
+    operator.run("tenant create acme").await;
+    operator
+        .is_refused(RESTORE_TENANT, "acme is another tenant here")
+        .await;
+    operator.run("tenant delete acme --yes").await;
+    let node = "restore node --from /var/backups/tessera/acme --yes";
+    operator.is_refused(node, "has none of these tenants").await;
+    operator
+        .is_refused(RESTORE_TENANT, "missing on the control plane, node")
+        .await;
+    refuses_damaged_backups(&operator, id.as_str().unwrap()).await;
+    operator
+        .is_refused("tenant get acme", "does not exist")
+        .await;
+    assert_eq!(operator.run(RESTORE_WITHOUT_KEY).await[0]["id"], id);
+    assert!(!device.is_accepted().await);
+    operator.run("tenant delete acme --yes").await;
+
+    dev.stop().await;
+    let key_file = |place: &Place| place.data().join("keys/server.key");
+    let keys = [&new, &old].map(|place| fs::read_to_string(key_file(place)).unwrap());
+    fs::write(key_file(&new), keys.join("\n")).unwrap();
+    let mut dev = new.start().await;
+    let new_id = operator.run(RESTORE_TENANT).await[0]["id"].clone();
+    assert_ne!(new_id, id, "the id of a deleted tenant is not used again");
+    assert_eq!(operator.config().await, config);
+    take_everything(&device).await;
+    assert_eq!(operator.run(RESTORE_TENANT).await[0]["id"], new_id);
+    let as_tenant = format!("--api-key {}", api_key["secret"].as_str().unwrap());
+    operator
+        .run(&format!("credential list acme {as_tenant}"))
+        .await;
+    let own = format!("backup tenant acme --to /var/backups/tessera/own {as_tenant}");
+    operator.is_refused(&own, "lacks the scope").await;
+    dev.stop().await;
+}
+
+/// Creates more credentials than one page of a backup has.
+async fn import_passwords(operator: &Operator<'_>) {
+    let hash = "$2b$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
+    let imported =
+        (0..260).map(|number| json!({"username": format!("u{number}"), "password_hash": hash}));
+    let file = json!({"credentials": imported.collect::<Vec<_>>()});
+    fs::write(operator.backups.join("import"), file.to_string()).unwrap();
+    operator
+        .run("credential import acme /var/backups/tessera/import")
+        .await;
+}
+
+/// Each file of the backup is changed, cut off and removed.
+async fn refuses_damaged_backups(operator: &Operator<'_>, tenant: &str) {
+    let of_tenant = ["tenant.json", "credentials-000000.json", "data-000000"];
+    let names = of_tenant.map(|name| format!("{tenant}/{name}"));
+    for name in names.iter().map(String::as_str).chain(["backup.json"]) {
+        let path = operator.backups.join("acme").join(name);
+        let whole = fs::read(&path).unwrap();
+        let mut changed = whole.clone();
+        changed[whole.len() / 2] ^= 1;
+        for bytes in [Some(&changed[..]), Some(&whole[..whole.len() - 1]), None] {
+            bytes
+                .map_or_else(|| fs::remove_file(&path), |bytes| fs::write(&path, bytes))
+                .unwrap();
+            operator
+                .is_refused(RESTORE_WITHOUT_KEY, &format!("is damaged: {name}"))
+                .await;
+        }
+        operator
+            .is_refused(CHECK, &format!("{name} is missing"))
+            .await;
+        fs::write(&path, whole).unwrap();
+    }
+    assert_eq!(operator.run(CHECK).await[0]["id"], tenant);
+    let elsewhere = "restore tenant acme --from /var/backups/tessera --yes";
+    operator
+        .is_refused(elsewhere, "has no backup of Tessera")
+        .await;
+    let other = "restore tenant demo --from /var/backups/tessera/acme --yes";
+    operator.is_refused(other, "has no tenant demo").await;
+}
+
+#[tokio::test]
+async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() {
+    let (place, backups, s3) = (
+        Place::new(),
+        tempfile::tempdir().unwrap(),
+        S3::start().await,
+    );
+    let mut dev = place.start().await;
+    let mut operator = operator(&place, backups.path());
+    let device = operator.create_acme().await;
+    let without_key = BACKUP_TO_S3.replace("https://s3.example.com", &s3.endpoint);
+    operator
+        .is_refused(&without_key, "S3 needs an access key")
+        .await;
+    operator.s3 = Some(&s3);
+    // More than one part of a backup.
+    let large: BTreeSet<String> = (0..9)
+        .map(|digit| digit.to_string().repeat(500_000))
+        .collect();
+    let mut writer = v311::Client::connect(&device, "writer", true).await;
+    for (number, payload) in large.iter().enumerate() {
+        writer
+            .publish(&format!("large/{number}"), QoS::AtLeastOnce, true, payload)
+            .await;
+    }
+
+    s3.refuse("PUT data-000001", 0);
+    operator
+        .is_refused(BACKUP_TO_S3, "the same command continues it")
+        .await;
+    operator
+        .is_refused(RESTORE_FROM_S3, "is not finished")
+        .await;
+    writer
+        .publish(
+            "state/door",
+            QoS::AtLeastOnce,
+            true,
+            "after the moment of the backup",
+        )
+        .await;
+    operator.run(BACKUP_TO_S3).await;
+    assert_eq!(
+        (s3.count("PUT data-000000"), s3.count("PUT data-000001")),
+        (1, 2)
+    );
+
+    // The first read checks the file, the second one restores it.
+    s3.refuse("GET credentials-000000.json", 1);
+    operator
+        .is_refused(RESTORE_FROM_S3, "stays suspended")
+        .await;
+    assert!(!device.is_accepted().await);
+    operator
+        .is_refused("tenant resume acme", "is not finished")
+        .await;
+    operator.is_refused(BACKUP_TENANT, "is not finished").await;
+    let (before, reads) = (dev.ready.clone(), s3.count("GET data-000000"));
+    kill(dev.pids()[0], Signal::KILL);
+    dev.until_ready_again(&before).await;
+    operator.run(RESTORE_FROM_S3).await;
+    assert_eq!(
+        s3.count("GET data-000000"),
+        reads + 1,
+        "it is checked, but not sent again"
+    );
+    take_everything(&device).await;
+    assert!(retained(&device, "large").await == large);
+    assert_eq!(operator.files_on_nodes(), 0);
+    dev.stop().await;
+}
