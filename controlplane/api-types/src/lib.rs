@@ -9,7 +9,7 @@
 //! - [`logins`]: credentials; [`credentials`]: the same as programs of the first release know them.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
 //! - [`clients`]: devices that are connected or have a stored session.
-//! - [`connect_attempts`]: devices that could not connect.
+//! - [`connect_attempts`]: devices that could not connect. [`endpoints`]: where devices connect.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
 //! - [`operations`]: work that goes on after its request was answered.
 //! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
@@ -37,6 +37,7 @@ pub mod clients;
 pub mod cluster;
 pub mod connect_attempts;
 pub mod credentials;
+pub mod endpoints;
 pub mod headers;
 pub mod health;
 pub mod logins;
@@ -66,6 +67,7 @@ pub use connect_attempts::ConnectAttempt;
 pub use credentials::{
     Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,
 };
+pub use endpoints::{Endpoint, Endpoints};
 pub use health::{Health, HealthStatus};
 pub use logins::{
     AcceptedCertificate, CreatedCredential, CredentialChange, CredentialDetails, CredentialImport,

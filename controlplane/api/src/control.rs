@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use axum::Router;
+use axum::{Extension, Router};
+use tessera_api_types::Endpoints;
 use tessera_domain::Role;
 use tessera_push::Hub;
 use tessera_store::{
@@ -18,6 +19,7 @@ use tokio::time::Instant;
 use crate::app::App;
 use crate::document;
 use crate::edge::{edge, no_method, no_route};
+use crate::metrics::RequestTimes;
 use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key, read_server_key};
 use crate::ports::Ports;
 use crate::push_source::head_of;
@@ -83,7 +85,9 @@ impl Control {
         let (router, document) = document::parts();
         let app = Arc::new(App::new(store, hub, server_key, push_key, document));
         jobs::expect_nodes(&app).await?;
-        let router = wired(router, &app);
+        let router = wired(router, &app)
+            .layer(Extension(RequestTimes::new()?))
+            .layer(Extension(Endpoints::new(options.endpoints)));
         Ok(Self { app, ports, router })
     }
 
@@ -124,6 +128,7 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .merge(routes::push::router())
         .merge(routes::reports::router())
         .merge(routes::questions::router())
+        .merge(routes::backups::router())
         .fallback(no_route)
         .method_not_allowed_fallback(no_method)
         .layer(axum::middleware::from_fn_with_state(app.clone(), edge))

@@ -5,7 +5,7 @@
 //! - [`options`]: [`ControlOptions`] and the key files.
 //! - [`document`]: the API document, made from the routes.
 //! - `edge`: what happens to every request: its id, its bounds, and how a refusal is written.
-//! - `request_log`: the log line of each request.
+//! - `request_log`: the log line and the span of each request. `metrics`: the pages for Prometheus.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do.
 //! - `ask`: asks the nodes.
@@ -49,6 +49,7 @@ mod jobs;
 mod json;
 mod list;
 mod logins;
+mod metrics;
 mod outcome;
 mod ports;
 mod precondition;
@@ -66,4 +67,4 @@ mod write;
 
 pub use certificates::CertificateFiles;
 pub use control::{Control, run};
-pub use options::{ControlOptions, TlsOptions};
+pub use options::{ControlOptions, TENANT_IN_HOST, TlsOptions};

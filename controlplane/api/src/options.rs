@@ -9,10 +9,14 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use anyhow::Context as _;
+use tessera_api_types::Endpoint;
 use tessera_tenancy::{FrameKey, GeneratedSecret, KeyFileError, SecretKind, ServerKey};
 
 use crate::certificates::CertificateFiles;
 use crate::random::random_bytes;
+
+/// Stands for the slug of a tenant in the host of an endpoint.
+pub const TENANT_IN_HOST: &str = "{tenant}";
 
 /// What a control plane is started with.
 #[derive(Debug, Clone)]
@@ -31,6 +35,8 @@ pub struct ControlOptions {
     /// A `tsk_…` that is a platform administrator's. Where the file does not exist it is written,
     /// readable for its owner only. While it is named, its key exists.
     pub bootstrap_platform_key_file: Option<PathBuf>,
+    /// What tenants are told about where their devices connect. A host may contain [`TENANT_IN_HOST`].
+    pub endpoints: Vec<Endpoint>,
 }
 
 /// A port for HTTPS.

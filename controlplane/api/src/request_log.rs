@@ -1,14 +1,22 @@
-//! The log line of each request.
+//! What operators learn of each request: a log line, its time in the metrics, and a span if traces are on.
 
+use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 use axum::extract::{MatchedPath, Request};
 use axum::http::Method;
 use tessera_tenancy::{ApiKeyId, TenantId};
 use tokio::time::Instant;
+use tracing::Span;
+use tracing::field::Empty;
+use tracing_opentelemetry::OpenTelemetrySpanExt as _;
+
+use crate::metrics::RequestTimes;
 
 /// How the paths begin that only nodes call, each about once a second.
 const NODES_PATHS: &str = "/internal/";
+/// The header with which a caller makes the request a part of its own trace (W3C Trace Context).
+const TRACE_PARENT: &str = "traceparent";
 
 /// Which API key and tenant a request is about. Filled in while it is handled, logged at its end.
 #[derive(Debug, Clone, Default)]
@@ -43,30 +51,76 @@ pub(crate) struct RequestLog {
     about: About,
     started: Instant,
     status: Option<u16>,
+    times: Option<RequestTimes>,
+    span: Span,
 }
 
 impl RequestLog {
     pub(crate) fn begin(id: &str, request: &Request, about: About, started: Instant) -> Self {
-        Self {
+        let mut log = Self {
             id: id.to_owned(),
             method: request.method().clone(),
             route: request.extensions().get().cloned(),
             about,
             started,
             status: None,
+            times: None,
+            span: Span::none(),
+        };
+        // Nodes keep their requests open while they wait for news, so these times say nothing.
+        if !log.route().starts_with(NODES_PATHS) {
+            log.times = request.extensions().get().cloned();
+            log.span = log.new_span(request);
         }
+        log
     }
 
     pub(crate) fn answered(mut self, status: u16) {
         self.status = Some(status);
+        if let Some(times) = &self.times {
+            times.note(self.route(), status, self.started.elapsed());
+        }
+        self.span
+            .record("http.response.status_code", i64::from(status));
+        if status >= 500 {
+            self.span.record("otel.status_code", "error");
+        }
+    }
+
+    fn route(&self) -> &str {
+        self.route.as_ref().map_or("none", MatchedPath::as_str)
+    }
+
+    fn new_span(&self, request: &Request) -> Span {
+        let span = tracing::debug_span!(
+            "request",
+            otel.kind = "server",
+            otel.name = %format_args!("{} {}", self.method, self.route()),
+            otel.status_code = Empty,
+            http.request.method = %self.method,
+            http.route = self.route(),
+            http.response.status_code = Empty,
+            tessera.request_id = self.id,
+            tessera.tenant = Empty,
+        );
+        let parent = request.headers().get(TRACE_PARENT);
+        if let Some(parent) = parent.and_then(|value| value.to_str().ok()) {
+            let headers = HashMap::from([(TRACE_PARENT.to_owned(), parent.to_owned())]);
+            let parent =
+                opentelemetry::global::get_text_map_propagator(|reader| reader.extract(&headers));
+            // It fails if traces are off.
+            span.set_parent(parent).unwrap_or_default();
+        }
+        span
     }
 }
 
 impl Drop for RequestLog {
     fn drop(&mut self) {
         let millis = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let route = self.route.as_ref().map_or("none", MatchedPath::as_str);
+        let route = self.route();
         let tenant = self.about.0.tenant.get().map(tracing::field::display);
+        self.span.record("tessera.tenant", &tenant);
         let api_key = self.about.0.api_key.get().map(tracing::field::display);
         let (id, method) = (&self.id, &self.method);
         match self.status {

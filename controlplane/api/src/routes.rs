@@ -4,13 +4,16 @@
 //! the tests of who may do what follow from that; a test asks for the verb of the command line.
 
 pub(crate) mod api_keys;
+pub(crate) mod backups;
 pub(crate) mod client_subscriptions;
 pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod connect_attempts;
 pub(crate) mod credential_imports;
 pub(crate) mod credentials;
+pub(crate) mod endpoints;
 pub(crate) mod meta;
+pub(crate) mod metrics;
 pub(crate) mod objects;
 pub(crate) mod operations;
 pub(crate) mod organizations;
@@ -34,6 +37,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         organizations::resource(),
         plans::resource(),
         tenants::resource(),
+        endpoints::resource(),
         credentials::resource(),
         credential_imports::resource(),
         objects::shared_policies::resource(),
@@ -47,6 +51,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         client_subscriptions::resource(),
         api_keys::resource(),
         quotas::resource(),
+        metrics::resource(),
         operations::resource(),
         platform::resource(),
         cluster::resource(),

@@ -73,6 +73,16 @@ impl Tx {
         rows.collect()
     }
 
+    /// What all tenants use together, by the name of the limit.
+    pub async fn usage_of_all(&mut self) -> Result<BTreeMap<String, f64>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select name, sum(usage)::float8 as "usage!" from quota_usage group by name"#
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        Ok(rows.into_iter().map(|row| (row.name, row.usage)).collect())
+    }
+
     /// At most `limit` of them after this slug and name, in that order.
     pub async fn near_limits(
         &mut self,

@@ -89,7 +89,7 @@ pub use answers::AnswerError;
 pub use background::Background;
 pub use clock::Seams;
 pub use frontend::{Frontend, Services, TenantLive};
-pub use metrics::{Counter, DropReason, Drops, Gauge, LimitCounts, Metrics};
+pub use metrics::{Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts};
 pub use passing::{Duplex, OtherServers, Passage};
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
+use tessera_mqtt::{PacketType, ReasonCode};
 use tessera_tenancy::LimitCode;
 
 /// A number that only grows.
@@ -51,6 +52,8 @@ pub struct Metrics {
     pub connects_refused: Counter,
     /// Among them: devices that named no tenant, or one that does not exist. No tenant can be told of them.
     pub connects_without_tenant: Counter,
+    /// Valid CONNECT packets, by the reason code of their answer.
+    pub connect_attempts: ReasonCounts,
     /// PUBLISH packets received.
     pub messages_received: Counter,
     /// Messages written to clients.
@@ -65,6 +68,29 @@ pub struct Metrics {
     pub bytes_sent: Counter,
     /// How often limits of tenants were exceeded, until usage was last measured.
     pub limits_exceeded: LimitCounts,
+}
+
+/// A count for each reason code.
+#[derive(Debug)]
+pub struct ReasonCounts(Box<[Counter; 256]>);
+
+impl Default for ReasonCounts {
+    fn default() -> Self {
+        Self(Box::new(std::array::from_fn(|_| Counter::default())))
+    }
+}
+
+impl ReasonCounts {
+    /// The count of each code that the standard lists for CONNACK, and of any other that was counted.
+    pub fn of_connack(&self) -> impl Iterator<Item = (ReasonCode, u64)> {
+        let with_count = |reason: &ReasonCode| (*reason, self.0[usize::from(reason.as_u8())].get());
+        let all = ReasonCode::ALL.iter().map(with_count);
+        all.filter(|(reason, count)| *count > 0 || reason.is_listed_for(PacketType::ConnAck))
+    }
+
+    pub(crate) fn count(&self, reason: ReasonCode) {
+        self.0[usize::from(reason.as_u8())].add(1);
+    }
 }
 
 /// A count for each limit.

@@ -4,7 +4,9 @@
 use std::sync::Arc;
 
 use prometheus::core::Collector;
-use prometheus::{Encoder as _, IntCounter, IntCounterVec, IntGauge, Opts, Registry, TextEncoder};
+use prometheus::{
+    Encoder as _, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, TextEncoder,
+};
 use tessera_config::Config;
 use tessera_events::Webhooks;
 use tessera_frontend::{DropReason, Metrics};
@@ -44,6 +46,8 @@ impl NodeMetrics {
             counter.inc_by(value);
             add(&page, counter)?;
         }
+        add(&page, self.connect_attempts()?)?;
+        add(&page, self.apply_lag()?)?;
         add(&page, self.dropped()?)?;
         add(&page, self.limits_exceeded()?)?;
         add(&page, self.tls_failures()?)?;
@@ -177,6 +181,39 @@ impl NodeMetrics {
                 metrics.bytes_sent.get(),
             ),
         ]
+    }
+
+    fn connect_attempts(&self) -> Result<IntCounterVec, prometheus::Error> {
+        let attempts = Opts::new(
+            "tessera_mqtt_connect_attempts_total",
+            "valid CONNECT packets, by the answer that MQTT 5 has for them",
+        );
+        let attempts = IntCounterVec::new(attempts, &["result", "reason"])?;
+        for (reason, value) in self.frontend.connect_attempts.of_connack() {
+            let result = if reason.is_failure() {
+                "refused"
+            } else {
+                "accepted"
+            };
+            let reason = reason.name().replace(' ', "_");
+            attempts.with_label_values(&[result, &reason]).inc_by(value);
+        }
+        Ok(attempts)
+    }
+
+    fn apply_lag(&self) -> Result<IntGaugeVec, prometheus::Error> {
+        let lag = Opts::new(
+            "tessera_raft_apply_lag_entries",
+            "entries of the log that are committed, and not yet applied on this node",
+        );
+        let lag = IntGaugeVec::new(lag, &["kind"])?;
+        for shard in self.engine.shards() {
+            let [committed, applied] =
+                [shard.committed, shard.applied].map(|entry| entry.map_or(0, |entry| entry.index));
+            let entries = i64::try_from(committed.saturating_sub(applied)).unwrap_or(i64::MAX);
+            lag.with_label_values(&[shard.kind.name()]).add(entries);
+        }
+        Ok(lag)
     }
 
     fn dropped(&self) -> Result<IntCounterVec, prometheus::Error> {

@@ -70,7 +70,7 @@ const HOMES: [(&str, &[&str]); 11] = [
     ("sqlx", &["tessera-store"]),
     ("axum", &["tessera-api", "tessera-node"]),
     ("governor", &["tessera-limits"]),
-    ("prometheus", &["tessera-node"]),
+    ("prometheus", &["tessera-api", "tessera-node"]),
     (
         "tokio-rustls",
         &[

@@ -5,6 +5,7 @@ use std::io::Write as _;
 
 use clap::CommandFactory as _;
 
+use crate::backup::{BackupArgs, RestoreArgs};
 use crate::commands::api_key::ApiKeyArgs;
 use crate::commands::client::ClientArgs;
 use crate::commands::cluster::ClusterArgs;
@@ -70,6 +71,10 @@ enum Command {
     Operation(OperationArgs),
     /// Tenants that have data on nodes but are missing in the control plane's database, for example after a restore.
     UnknownTenant(UnknownTenantArgs),
+    /// Backs up a tenant or the nodes while they serve, to a folder or to S3. The same command continues an interrupted backup.
+    Backup(Box<BackupArgs>),
+    /// Restores a tenant or the data of nodes from a backup. The same command continues an interrupted restore.
+    Restore(Box<RestoreArgs>),
     /// Customers that own tenants.
     Organization(OrganizationArgs),
     /// Plans and their quotas.
@@ -122,6 +127,8 @@ impl CommandLine {
             Command::Quota(args) => on_this_thread(args.run()),
             Command::Operation(args) => on_this_thread(args.run()),
             Command::UnknownTenant(args) => on_this_thread(args.run()),
+            Command::Backup(args) => on_this_thread(args.run()),
+            Command::Restore(args) => on_this_thread(args.run()),
             Command::Organization(args) => on_this_thread(args.run()),
             Command::Plan(args) => on_this_thread(args.run()),
             Command::ApiKey(args) => on_this_thread(args.run()),
@@ -365,6 +372,15 @@ mod tests {
         (
             "DELETE /v1/platform/cluster/key",
             "tessera cluster rotate-key",
+        ),
+        ("GET /v1/platform/metrics", "tessera platform metrics"),
+        (
+            "GET /v1/tenants/{tenant}/metrics",
+            "tessera tenant metrics t",
+        ),
+        (
+            "GET /v1/tenants/{tenant}/endpoints",
+            "tessera tenant endpoints t",
         ),
         ("GET /v1/platform/nodes", "tessera platform nodes"),
         (

@@ -68,6 +68,11 @@ pub(crate) fn print(
         Format::Table => table().text(),
         Format::Json => serde_json::to_string_pretty(result)? + "\n",
     };
+    print_text(&text)
+}
+
+/// Prints a result that has only one format.
+pub(crate) fn print_text(text: &str) -> anyhow::Result<()> {
     Ok(io::stdout().lock().write_all(text.as_bytes())?)
 }
 

@@ -15,9 +15,11 @@
 mod client;
 mod clients;
 mod cluster;
+mod endpoints;
 mod error;
 mod listing;
 mod logins;
+mod metrics;
 mod objects;
 mod operations;
 mod path;

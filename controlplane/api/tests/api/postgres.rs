@@ -1,7 +1,8 @@
 //! One private cluster for the process; a database of its own for each test.
 
+use std::fs::Permissions;
 use std::io::Read as _;
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
@@ -10,7 +11,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 /// Where the cluster's socket is: short, since a socket's path has at most 107 bytes.
-static CLUSTER: LazyLock<Cluster> = LazyLock::new(Cluster::start);
+static CLUSTER: LazyLock<Cluster> = LazyLock::new(|| Cluster::start(None));
 static DATABASES: AtomicU32 = AtomicU32::new(0);
 
 /// Stops the server and removes its folder as soon as the pipe at its input closes: however this
@@ -24,9 +25,44 @@ wait "$server"
 rm -rf "$FOLDER"
 "#;
 
-struct Cluster {
+/// A server. It stops when this is dropped.
+pub(crate) struct Cluster {
     folder: PathBuf,
+    port: u16,
     _watch: Child,
+}
+
+/// A port on 127.0.0.1 that takes only connections with TLS.
+pub(crate) struct TlsPort {
+    pub(crate) port: u16,
+    /// In PEM form, like the key.
+    pub(crate) certificate: String,
+    pub(crate) key: String,
+}
+
+impl TlsPort {
+    fn configure(&self, data: &Path) {
+        let owner = std::fs::metadata(data).unwrap().uid();
+        let settings = format!(
+            "listen_addresses = '127.0.0.1'\nport = {}\nssl = on\n",
+            self.port
+        );
+        for (name, text) in [
+            ("server.crt", self.certificate.as_str()),
+            ("server.key", &self.key),
+            ("postgresql.auto.conf", &settings),
+            (
+                "pg_hba.conf",
+                "local all all trust\nhostssl all all 127.0.0.1/32 trust\n",
+            ),
+        ] {
+            let file = data.join(name);
+            std::fs::write(&file, text).unwrap();
+            // The server refuses a key that others can read.
+            std::fs::set_permissions(&file, Permissions::from_mode(0o600)).unwrap();
+            chown(&file, Some(owner), None).unwrap();
+        }
+    }
 }
 
 /// A database of the cluster, empty.
@@ -127,7 +163,7 @@ impl Database {
 }
 
 impl Cluster {
-    fn start() -> Self {
+    pub(crate) fn start(tls: Option<&TlsPort>) -> Self {
         let programs = programs();
         let folder = tempfile::Builder::new()
             .prefix("tessera-")
@@ -153,9 +189,15 @@ impl Cluster {
             "initdb: {}",
             String::from_utf8_lossy(&made.stderr)
         );
+        match tls {
+            Some(tls) => tls.configure(&data),
+            None => std::fs::write(data.join("postgresql.auto.conf"), "listen_addresses = ''\n")
+                .unwrap(),
+        }
         let watch = Self::serve(&runner, &programs, &folder, &data);
         let cluster = Self {
             folder,
+            port: tls.map_or(5432, |tls| tls.port),
             _watch: watch,
         };
         cluster.wait_until_ready(&runner, &programs);
@@ -170,14 +212,7 @@ impl Cluster {
             .args(words)
             .arg("-D")
             .arg(data)
-            .args([
-                "-c",
-                "listen_addresses=",
-                "-c",
-                "fsync=off",
-                "-c",
-                "max_connections=200",
-            ])
+            .args(["-c", "fsync=off", "-c", "max_connections=200"])
             .arg("-c")
             .arg(format!("unix_socket_directories={}", folder.display()))
             .current_dir(folder)
@@ -191,6 +226,7 @@ impl Cluster {
     fn wait_until_ready(&self, runner: &[String], programs: &Path) {
         let mut ready = command(runner, &programs.join("pg_isready"), &self.folder);
         ready.arg("-q").arg("-h").arg(&self.folder);
+        ready.arg("-p").arg(self.port.to_string());
         let deadline = std::time::Instant::now() + std::time::Duration::from_secs(60);
         while !ready.status().unwrap().success() {
             let mut log = String::new();

@@ -1,10 +1,11 @@
 //! A control plane of its own for each test, and a client that says what it expects.
 
-use std::path::PathBuf;
+use std::path::Path;
 
 use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
 use tessera_api::{Control, ControlOptions};
+use tessera_api_types::Endpoint;
 use tessera_tenancy::FrameKey;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -146,19 +147,31 @@ impl Rig {
     }
 }
 
+/// Those of a control plane whose keys are in this folder.
+pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
+    let host = "{tenant}.mqtt.example.com";
+    let endpoint = Endpoint::new(
+        format!("mqtts://{host}:8883"),
+        "mqtts".into(),
+        host.into(),
+        8883,
+    );
+    ControlOptions {
+        listen: "127.0.0.1:0".parse().unwrap(),
+        tls: None,
+        database_url,
+        push_key_file: folder.join("push.key"),
+        server_key_file: folder.join("server.key"),
+        bootstrap_platform_key_file: Some(folder.join("platform.key")),
+        endpoints: vec![endpoint],
+    }
+}
+
 impl Process {
     async fn start(files: &tempfile::TempDir, database_url: String) -> (Self, String) {
-        let file = |name: &str| -> PathBuf { files.path().join(name) };
-        let control = Control::start(ControlOptions {
-            listen: "127.0.0.1:0".parse().unwrap(),
-            tls: None,
-            database_url,
-            push_key_file: file("push.key"),
-            server_key_file: file("server.key"),
-            bootstrap_platform_key_file: Some(file("platform.key")),
-        })
-        .await
-        .unwrap();
+        let control = Control::start(options(files.path(), database_url))
+            .await
+            .unwrap();
         let url = format!("http://{}", control.local_addr().unwrap());
         let (stop, stopped) = oneshot::channel();
         let task = tokio::spawn(control.serve(async move { drop(stopped.await) }));

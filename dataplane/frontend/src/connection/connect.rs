@@ -15,6 +15,8 @@ use tessera_session::{
 use tessera_tenancy::{Action, LimitCode, PrincipalId};
 use tokio::io::{AsyncReadExt as _, Interest};
 use tokio::time::Instant;
+use tracing::Span;
+use tracing::field::{Empty, display};
 
 use super::admit::at_limit;
 use super::completions::Completions;
@@ -140,24 +142,39 @@ impl<S: DeviceStream> Connection<S> {
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
     ) -> Result<Served, End> {
-        match self.open_session(request, scram).await {
+        let span = tracing::debug_span!(
+            "connect",
+            otel.kind = "server",
+            messaging.system = "mqtt",
+            tessera.tenant = Empty,
+            tessera.reason = Empty,
+        );
+        match self.open_session(request, scram, &span).await {
             Ok(elsewhere @ Served::Elsewhere(_)) => Ok(elsewhere),
             Ok(Served::Here) => {
+                self.note_answer(ReasonCode::Success, &span);
                 self.shared.metrics.connects_accepted.add(1);
                 self.shared.metrics.connections.add(1);
                 Ok(Served::Here)
             }
             Err(refusal) => {
+                self.note_answer(refusal.reason, &span);
                 self.inbound.close(&refusal, &mut self.unwritten);
                 Err(End::Refused)
             }
         }
     }
 
+    fn note_answer(&self, reason: ReasonCode, span: &Span) {
+        self.shared.metrics.connect_attempts.count(reason);
+        span.record("tessera.reason", reason.name());
+    }
+
     async fn open_session(
         &mut self,
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
+        span: &Span,
     ) -> Result<Served, Refusal> {
         let arrived_ms = self.shared.seams.now_ms();
         let device = match &scram {
@@ -165,6 +182,7 @@ impl<S: DeviceStream> Connection<S> {
             Some(scram) => scram.take_proved().ok_or_else(not_authorized)?,
             None => self.log_in(&request).await?,
         };
+        span.record("tessera.tenant", display(device.identity.tenant));
         if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
             return Ok(Served::Elsewhere(device.identity.tenant));
         }

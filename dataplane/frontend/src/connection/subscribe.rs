@@ -33,6 +33,15 @@ pub(super) struct Answers {
 
 impl<S: DeviceStream> Connection<S> {
     pub(super) async fn subscribe(&mut self, request: SubscribeRequest) -> Result<(), End> {
+        let _span = tracing::debug_span!(
+            "subscribe",
+            otel.kind = "server",
+            messaging.system = "mqtt",
+            tessera.tenant = self
+                .session
+                .as_ref()
+                .map(|session| display(session.tenant.id)),
+        );
         self.pay_for_filters(request.entries.len()).await?;
         let Answers { outcomes, refusal } = self.add_subscriptions(&request).await?;
         if let Some(refusal) = &refusal {

@@ -5,7 +5,7 @@ use tessera_api_types::{ConfigStatus, NodeStatus};
 
 use super::api_key::role_name;
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print};
+use crate::output::{Format, Table, note, print, print_text};
 
 /// The most nodes that are listed.
 const NODES_MAX: usize = 10_000;
@@ -25,6 +25,8 @@ enum Action {
     Nodes,
     /// Shows the newest revision of the configuration.
     Revision,
+    /// Prints the metrics of the control plane in the text format of Prometheus.
+    Metrics,
     /// Counts the secrets that may need a former server key.
     ///
     /// Secrets are stored under the first key of the file server.key. After the file got a new first key, give a time at
@@ -59,6 +61,10 @@ impl PlatformArgs {
             Action::Revision => {
                 let head = client.config_head().await;
                 revision(format, &head.context("reading the revision")?)
+            }
+            Action::Metrics => {
+                let page = client.platform_metrics().await;
+                print_text(&page.context("reading the metrics")?)
             }
             Action::OlderSecrets { created_before } => {
                 let older = client.older_secrets(&created_before).await;

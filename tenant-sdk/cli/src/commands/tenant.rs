@@ -12,7 +12,7 @@ use tessera_tenancy::{SETTINGS, SettingRow};
 use super::operation::deleted;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, print};
+use crate::output::{Format, Table, note, print, print_text};
 
 /// The most tenants that are listed.
 const TENANTS_MAX: usize = 100_000;
@@ -33,6 +33,16 @@ enum Action {
     List,
     /// Shows one tenant.
     Get {
+        /// The tenant's id or slug.
+        tenant: String,
+    },
+    /// Shows the addresses at which the tenant's devices connect.
+    Endpoints {
+        /// The tenant's id or slug.
+        tenant: String,
+    },
+    /// Prints the tenant's metrics in the text format of Prometheus. `tessera quota get` has them as a table or as JSON.
+    Metrics {
         /// The tenant's id or slug.
         tenant: String,
     },
@@ -123,15 +133,9 @@ impl TenantArgs {
         let format = self.api.output;
         match self.action {
             Action::List => list(&client, format).await,
-            Action::Get { tenant } => {
-                let found = client.tenant(&tenant).get().await;
-                show(
-                    format,
-                    &found
-                        .with_context(|| format!("reading tenant {tenant}"))?
-                        .value,
-                )
-            }
+            Action::Get { tenant } => get(&client, format, &tenant).await,
+            Action::Endpoints { tenant } => endpoints(&client, format, &tenant).await,
+            Action::Metrics { tenant } => metrics(&client, &tenant).await,
             Action::Create {
                 slug,
                 plan,
@@ -196,6 +200,32 @@ impl TenantArgs {
             }
         }
     }
+}
+
+async fn get(client: &Client, format: Format, tenant: &str) -> anyhow::Result<()> {
+    let found = client.tenant(tenant).get().await;
+    let found = found.with_context(|| format!("reading tenant {tenant}"))?;
+    show(format, &found.value)
+}
+
+async fn endpoints(client: &Client, format: Format, tenant: &str) -> anyhow::Result<()> {
+    let found = client.tenant(tenant).endpoints().await;
+    let found = found.with_context(|| format!("reading the endpoints of tenant {tenant}"))?;
+    if found.data.is_empty() {
+        note("there are none: the operator names them with `tessera control --device-url`");
+    }
+    print(format, &found, || {
+        let mut table = Table::new(&["url"]);
+        for endpoint in &found.data {
+            table.row([endpoint.url.clone()]);
+        }
+        table
+    })
+}
+
+async fn metrics(client: &Client, tenant: &str) -> anyhow::Result<()> {
+    let page = client.tenant(tenant).metrics().await;
+    print_text(&page.with_context(|| format!("reading the metrics of tenant {tenant}"))?)
 }
 
 fn label_patch(labels: Vec<(String, String)>, remove: Vec<String>) -> TenantPatch {

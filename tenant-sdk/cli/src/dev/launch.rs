@@ -118,6 +118,16 @@ impl Launch<'_> {
             "--bootstrap-platform-key-file",
             &self.keys.platform_key_file,
         );
+        let Ports {
+            mqtt,
+            mqtts,
+            ws,
+            wss,
+            ..
+        } = self.ports;
+        for (scheme, port) in [("mqtt", mqtt), ("mqtts", mqtts), ("ws", ws), ("wss", wss)] {
+            own.option("--device-url", format!("{scheme}://{}", local(port)));
+        }
         own.environment.push(("DATABASE_URL", database_url.into()));
         self.program(Role::Control, own)
     }

@@ -3,7 +3,10 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use tessera_api::{CertificateFiles, ControlOptions, TlsOptions};
+use anyhow::ensure;
+use tessera_api::{CertificateFiles, ControlOptions, TENANT_IN_HOST, TlsOptions};
+use tessera_api_types::Endpoint;
+use tessera_sdk::mqtt::ServerUrl;
 
 use super::process::{ProcessArgs, notify_ready};
 
@@ -26,7 +29,8 @@ pub(crate) struct ControlArgs {
     /// The private key of the certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     tls_key_file: Option<PathBuf>,
-    /// The PostgreSQL database. The user must own it, because the control plane updates its schema.
+    /// The PostgreSQL database. The user must own it, because the control plane updates its schema. For TLS, add
+    /// `?sslmode=verify-full&sslrootcert=FILE`.
     #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
     database_url: String,
     /// The key with which configuration changes are signed: 64 hexadecimal digits.
@@ -38,13 +42,17 @@ pub(crate) struct ControlArgs {
     /// The file with the API key of a platform administrator. Created if it does not exist.
     #[arg(long, value_name = "FILE")]
     bootstrap_platform_key_file: Option<PathBuf>,
+    /// An address that tenants are told for their devices, such as `mqtts://{tenant}.mqtt.example.com:8883`, where `{tenant}`
+    /// stands for the tenant's slug. May be given several times. It opens no port.
+    #[arg(long, value_name = "URL", value_parser = endpoint)]
+    device_url: Vec<Endpoint>,
     #[command(flatten)]
     process: ProcessArgs,
 }
 
 impl ControlArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        let shutdown = self.process.begin()?;
+        let (_traces, shutdown) = self.process.begin("tessera-control")?;
         let key_file =
             |named: Option<PathBuf>, usual| named.unwrap_or_else(|| self.data_dir.join(usual));
         let certificate = self.tls_certificate_file.zip(self.tls_key_file);
@@ -59,7 +67,48 @@ impl ControlArgs {
             push_key_file: key_file(self.push_key_file, "push.key"),
             server_key_file: key_file(self.server_key_file, "server.key"),
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
+            endpoints: self.device_url,
         };
         tessera_api::run(options, notify_ready, shutdown).await
+    }
+}
+
+fn endpoint(text: &str) -> anyhow::Result<Endpoint> {
+    let url: ServerUrl = text.parse()?;
+    let variables = url.host().matches(TENANT_IN_HOST).count();
+    ensure!(
+        text.matches(['{', '}']).count() == 2 * variables,
+        "only the host may have a variable, and only {TENANT_IN_HOST}"
+    );
+    let (scheme, host) = (url.carrier().scheme().to_owned(), url.host().to_owned());
+    Ok(Endpoint::new(url.to_string(), scheme, host, url.port()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_host_of_a_device_url_may_name_the_tenant() {
+        for (text, url) in [
+            (
+                "mqtts://{tenant}.example.com",
+                "mqtts://{tenant}.example.com:8883",
+            ),
+            (
+                "wss://{tenant}.example.com",
+                "wss://{tenant}.example.com:443/mqtt",
+            ),
+            ("mqtt://[::1]:1", "mqtt://[::1]:1"),
+        ] {
+            assert_eq!(endpoint(text).unwrap().url, url);
+        }
+        for text in [
+            "mqtts://{slug}.example.com",
+            "wss://example.com/{tenant}",
+            "https://example.com",
+        ] {
+            assert!(endpoint(text).is_err(), "{text}");
+        }
     }
 }

@@ -17,7 +17,7 @@ use super::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text};
 use super::process::{ProcessArgs, notify_ready, read_key};
 
 /// Stands below the options in the help.
-const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
+pub(super) const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
 
 data-dir = "/var/lib/tessera"
 # Limits and settings of tenants that hold instead of the control plane's. From a file: { from = "file", file = "tenants.json" }.
@@ -163,8 +163,11 @@ impl NodeArgs {
         let process = ProcessArgs {
             exit_with_parent: holding.exit_with_parent.unwrap_or_default(),
             log: holding.log.clone().unwrap_or_default(),
+            log_format: holding.log_format.unwrap_or_default(),
+            traces_url: holding.traces_url.clone(),
+            traces_percent: holding.traces_percent.unwrap_or_default(),
         };
-        let shutdown = process.begin()?;
+        let (_traces, shutdown) = process.begin("tessera-node")?;
         Ok(tessera_node::run(node_options(holding)?, notify_ready, shutdown).await?)
     }
 
@@ -187,6 +190,14 @@ impl NodeArgs {
         let ranges = flags.initial_ranges;
         held.initial_ranges = pick(ranges, held.initial_ranges, unset("initial_ranges"));
         held.log = pick(flags.process.log, held.log, unset("log"));
+        held.log_format = pick(
+            flags.process.log_format,
+            held.log_format,
+            unset("log_format"),
+        );
+        held.traces_url = flags.process.traces_url.or(held.traces_url);
+        let percent = flags.process.traces_percent;
+        held.traces_percent = pick(percent, held.traces_percent, unset("traces_percent"));
         held.init_cluster = Some(flags.init_cluster || held.init_cluster == Some(true));
         let with_parent = flags.process.exit_with_parent || held.exit_with_parent == Some(true);
         held.exit_with_parent = Some(with_parent);

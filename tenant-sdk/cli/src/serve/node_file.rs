@@ -14,6 +14,8 @@ use tessera_node::{
     WebhookOptions,
 };
 
+use super::log::LogFormat;
+
 /// What the file may have. What it does not have is `None` or empty.
 #[derive(Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
@@ -42,6 +44,9 @@ pub(super) struct NodeFile {
     pub(super) cluster_level_max: Option<u16>,
     pub(super) exit_with_parent: Option<bool>,
     pub(super) log: Option<String>,
+    pub(super) log_format: Option<LogFormat>,
+    pub(super) traces_url: Option<String>,
+    pub(super) traces_percent: Option<u8>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) tenant_settings: Option<TenantSettingsTable>,
     #[serde(skip_serializing_if = "Vec::is_empty")]

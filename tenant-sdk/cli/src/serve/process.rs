@@ -1,7 +1,6 @@
-//! What `tessera node` and `tessera control` have in common: logging, the end of the process, key files.
+//! What `tessera node` and `tessera control` have in common: log and traces, the end of the process, key files.
 
 use std::future::Future;
-use std::io::IsTerminal as _;
 use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::str::FromStr;
@@ -11,11 +10,11 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_tenancy::KeyFileError;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
-use tracing_subscriber::EnvFilter;
+use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::util::SubscriberInitExt as _;
 
-const LOG_DEFAULT: &str = "info,openraft=warn";
-/// While a node is down, openraft warns many times a second. `tessera_cluster` says it once.
-const LESS_OF_RAFT: &str = "openraft=error";
+use super::log::{self, LOG_DEFAULT, LogFormat};
+use super::traces::Traces;
 
 /// Options that node and control plane share.
 #[derive(Debug, clap::Args)]
@@ -31,33 +30,56 @@ pub(super) struct ProcessArgs {
         default_value = LOG_DEFAULT
     )]
     pub(super) log: String,
+    /// How the log is written. With json, each line is one object.
+    #[arg(
+        long,
+        value_name = "FORMAT",
+        env = "TESSERA_LOG_FORMAT",
+        value_enum,
+        default_value_t
+    )]
+    pub(super) log_format: LogFormat,
+    /// Sends traces to this collector, by OTLP over HTTP. Give the whole address, such as
+    /// `http://127.0.0.1:4318/v1/traces`. Without it, nothing is traced.
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "TESSERA_TRACES_URL",
+        hide_env_values = true
+    )]
+    pub(super) traces_url: Option<String>,
+    /// How many of 100 traces are sent.
+    #[arg(long, value_name = "PERCENT", default_value_t = 100)]
+    pub(super) traces_percent: u8,
 }
 
 impl ProcessArgs {
-    /// Starts logging. Returns a future that resolves when the process must stop.
-    pub(super) fn begin(&self) -> anyhow::Result<impl Future<Output = ()> + Send + use<>> {
-        let mut filter = EnvFilter::try_new(&self.log)
-            .with_context(|| format!("--log {:?} is not a valid filter", self.log))?;
-        if self.log == LOG_DEFAULT {
-            filter = filter.add_directive(LESS_OF_RAFT.parse()?);
-        }
-        tracing_subscriber::fmt()
-            .with_env_filter(filter)
-            .with_ansi(std::io::stderr().is_terminal())
-            .with_writer(std::io::stderr)
-            .init();
+    /// Starts log and traces. Keep the traces until the process ends. The future resolves when the process must stop.
+    pub(super) fn begin(
+        &self,
+        service: &'static str,
+    ) -> anyhow::Result<(Option<Traces>, impl Future<Output = ()> + Send + use<>)> {
+        let traces = self
+            .traces_url
+            .as_deref()
+            .map(|url| Traces::start(service, url, self.traces_percent));
+        let traces = traces.transpose()?;
+        let mut outputs = vec![log::output(&self.log, self.log_format)?];
+        outputs.extend(traces.as_ref().map(Traces::output));
+        tracing_subscriber::registry().with(outputs).init();
         raise_descriptor_limit();
         disable_huge_pages();
         let mut interrupt = signal(SignalKind::interrupt()).context("listening for SIGINT")?;
         let mut terminate = signal(SignalKind::terminate()).context("listening for SIGTERM")?;
         let parent = self.exit_with_parent.then(watch_parent).transpose()?;
-        Ok(async move {
+        let shutdown = async move {
             tokio::select! {
                 _ = interrupt.recv() => {}
                 _ = terminate.recv() => {}
                 () = parent_ended(parent) => {}
             }
-        })
+        };
+        Ok((traces, shutdown))
     }
 }
 

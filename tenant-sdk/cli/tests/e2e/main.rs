@@ -5,6 +5,7 @@
     reason = "a test ends at what it did not expect; this lint knows test functions only"
 )]
 
+mod backup;
 mod clients;
 mod cluster;
 mod cluster_page;
@@ -24,6 +25,7 @@ mod isolation;
 mod lifecycle;
 mod limits;
 mod listeners;
+mod monitoring;
 mod neighbours;
 mod outage;
 mod provided_limits;

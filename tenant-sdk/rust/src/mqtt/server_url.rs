@@ -56,6 +56,11 @@ impl Carrier {
         }
     }
 
+    /// How its addresses begin, without `://`.
+    pub const fn scheme(self) -> &'static str {
+        self.scheme_and_port().0
+    }
+
     /// Whether others on the network cannot read what is sent.
     pub const fn is_encrypted(self) -> bool {
         matches!(self, Self::Tls | Self::SecureWebSocket)
@@ -106,7 +111,7 @@ impl FromStr for ServerUrl {
         if !url.username().is_empty() || url.password().is_some() {
             return Err(InvalidServerUrl::HasLogin);
         }
-        let named = |carrier: &Carrier| carrier.scheme_and_port().0 == url.scheme();
+        let named = |carrier: &Carrier| carrier.scheme() == url.scheme();
         let carrier = Carrier::ALL.into_iter().find(named).ok_or_else(invalid)?;
         let host = url.host_str().unwrap_or_default();
         let path = match (carrier.is_websocket(), url.path()) {
@@ -135,7 +140,7 @@ impl fmt::Display for ServerUrl {
             port,
             path,
         } = self;
-        let (scheme, _) = carrier.scheme_and_port();
+        let scheme = carrier.scheme();
         if host.contains(':') {
             write!(f, "{scheme}://[{host}]:{port}{path}")
         } else {

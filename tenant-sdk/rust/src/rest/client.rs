@@ -114,6 +114,7 @@ impl ClientBuilder {
             // A redirect would carry the key to wherever it points.
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
+            .http1_only()
             .build()
             .map_err(|error| Error::Options(error.to_string()))?;
         let Self {
@@ -258,6 +259,10 @@ impl Answer {
             detail: error.to_string(),
             url: self.url,
         })
+    }
+
+    pub(crate) fn text(self) -> String {
+        String::from_utf8_lossy(&self.body).into_owned()
     }
 
     pub(crate) fn versioned<T: DeserializeOwned>(mut self) -> Result<Versioned<T>, Error> {

@@ -1,0 +1,132 @@
+//! The pages for Prometheus: one for each tenant, and one for the platform. The platform's has no tenant as a label,
+//! because it would grow with the number of tenants.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use prometheus::core::Collector;
+use prometheus::{
+    Error, Gauge, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts, Registry,
+    TextEncoder,
+};
+use tessera_api_types::{QuotaDetails, TenantQuotas};
+use tessera_push::NodeView;
+use tessera_tenancy::{LimitCode, Revision, TenantSlug};
+
+/// Upper bounds in seconds. A write that waits for the nodes takes up to seven.
+const REQUEST_BUCKETS: [f64; 9] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 2.5, 10.0];
+
+/// The limits whose usage the platform sees as a sum: with the name and the help of each metric.
+const TOTALS: [(LimitCode, &str, &str); 4] = [
+    (
+        LimitCode::Sessions,
+        "tessera_inbox_sessions",
+        "stored sessions of all tenants",
+    ),
+    (
+        LimitCode::SessionBytes,
+        "tessera_inbox_bytes",
+        "bytes in the queues of these sessions",
+    ),
+    (
+        LimitCode::RetainedMessages,
+        "tessera_retain_topics",
+        "retained messages of all tenants",
+    ),
+    (
+        LimitCode::RetainedBytes,
+        "tessera_retain_bytes",
+        "bytes of these messages",
+    ),
+];
+
+/// How long requests took since the process started. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(crate) struct RequestTimes(HistogramVec);
+
+impl RequestTimes {
+    pub(crate) fn new() -> Result<Self, Error> {
+        let help = "how long requests to the REST API took";
+        let options = HistogramOpts::new("tessera_http_request_seconds", help);
+        let options = options.buckets(REQUEST_BUCKETS.into());
+        HistogramVec::new(options, &["route", "code"]).map(Self)
+    }
+
+    /// `route` is the pattern and not the path, so that callers cannot add series.
+    pub(crate) fn note(&self, route: &str, status: u16, time: Duration) {
+        let series = self.0.with_label_values(&[route, &status.to_string()]);
+        series.observe(time.as_secs_f64());
+    }
+}
+
+/// What the platform's page shows.
+#[derive(Debug)]
+pub(crate) struct PlatformFigures {
+    pub(crate) requests: RequestTimes,
+    pub(crate) newest: Revision,
+    pub(crate) nodes: Vec<NodeView>,
+    /// By the name of the limit.
+    pub(crate) usage: BTreeMap<String, f64>,
+}
+
+impl PlatformFigures {
+    pub(crate) fn page(self, now: Instant) -> Result<String, Error> {
+        let page = Registry::new();
+        add(&page, self.requests.0)?;
+        let gauge = |name, help, value| {
+            Gauge::new(name, help)
+                .and_then(|gauge| add(&page, gauge))
+                .map(|gauge| gauge.set(value))
+        };
+        let help = "the newest revision of the configuration";
+        gauge("tessera_config_newest_revision", help, self.newest.0 as f64)?;
+        let live = self.nodes.iter().filter(|node| node.is_live(now)).count();
+        let help = "nodes that this control plane has heard from in the last ten seconds";
+        gauge("tessera_control_nodes_live", help, live as f64)?;
+        for (code, name, help) in TOTALS {
+            gauge(
+                name,
+                help,
+                self.usage.get(code.name()).copied().unwrap_or(0.0),
+            )?;
+        }
+        TextEncoder::new().encode_to_string(&page.gather())
+    }
+}
+
+/// A tenant's page. A quota has no series for what is unlimited, or is not measured.
+pub(crate) fn tenant_page(tenant: &TenantSlug, quotas: &TenantQuotas) -> Result<String, Error> {
+    let page = Registry::new();
+    let options = |name, help| Opts::new(name, help).const_label("tenant", tenant.as_str());
+    let gauges = |name, help| add(&page, IntGaugeVec::new(options(name, help), &["quota"])?);
+    let limits = gauges("tessera_tenant_quota_limit", "what the tenant may use")?;
+    let usages = gauges(
+        "tessera_tenant_quota_usage",
+        "what the tenant uses; a rate is the average of five seconds",
+    )?;
+    let exceeded = options(
+        "tessera_tenant_quota_exceeded_total",
+        "times that the quota refused or delayed something, or would have",
+    );
+    let exceeded = add(&page, IntCounterVec::new(exceeded, &["quota"])?)?;
+    for quota in &quotas.data {
+        set(&limits, quota, quota.limit);
+        set(&usages, quota, quota.usage);
+        if let Some(count) = quota.exceeded {
+            exceeded.with_label_values(&[&quota.name]).inc_by(count);
+        }
+    }
+    TextEncoder::new().encode_to_string(&page.gather())
+}
+
+fn set(gauges: &IntGaugeVec, quota: &QuotaDetails, value: Option<u64>) {
+    if let Some(value) = value {
+        let gauge = gauges.with_label_values(&[&quota.name]);
+        gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
+    }
+}
+
+fn add<C: Collector + Clone + 'static>(page: &Registry, metric: C) -> Result<C, Error> {
+    page.register(Box::new(metric.clone()))?;
+    Ok(metric)
+}

@@ -1,0 +1,35 @@
+//! `/v1/tenants/{tenant}/endpoints`
+
+use axum::{Extension, Json};
+use tessera_api_types::Endpoints;
+use tessera_domain::Scope;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::error::ApiError;
+use crate::extract::At;
+use crate::options::TENANT_IN_HOST;
+use crate::read::Read;
+use crate::resource::Resource;
+
+pub(crate) fn resource() -> Resource {
+    Resource::new(OpenApiRouter::new().routes(routes!(get_endpoints)))
+}
+
+/// Gets the addresses at which a tenant's devices connect.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/endpoints", tag = "tenants",
+    params(("tenant" = String, Path, description = "Its id or slug")),
+    responses((status = 200, body = Endpoints, description = "The addresses")))]
+async fn get_endpoints(
+    read: Read,
+    At(tenant): At<String>,
+    Extension(mut endpoints): Extension<Endpoints>,
+) -> Result<Json<Endpoints>, ApiError> {
+    let (tx, tenant) = read.begin_tenant(Scope::TenantsRead, &tenant).await?;
+    tx.commit().await?;
+    for endpoint in &mut endpoints.data {
+        endpoint.url = endpoint.url.replace(TENANT_IN_HOST, tenant.slug.as_str());
+        endpoint.host = endpoint.host.replace(TENANT_IN_HOST, tenant.slug.as_str());
+    }
+    Ok(Json(endpoints))
+}

@@ -1,0 +1,67 @@
+//! `/v1/tenants/{tenant}/metrics` and `/v1/platform/metrics`
+
+use std::time::Instant;
+
+use axum::Extension;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use tessera_domain::Scope;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::error::ApiError;
+use crate::extract::At;
+use crate::metrics::{PlatformFigures, RequestTimes, tenant_page};
+use crate::read::Read;
+use crate::resource::Resource;
+use crate::shape;
+
+const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+pub(crate) fn resource() -> Resource {
+    let operations = OpenApiRouter::new()
+        .routes(routes!(get_tenant_metrics))
+        .routes(routes!(get_platform_metrics));
+    Resource::new(operations)
+}
+
+/// Gets a tenant's metrics, in the text format of Prometheus.
+///
+/// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes measure this every five seconds.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/metrics", tag = "metrics",
+    params(("tenant" = String, Path, description = "Its id or slug")),
+    responses((status = 200, content_type = "text/plain", body = String, description = "The metrics")))]
+async fn get_tenant_metrics(read: Read, At(tenant): At<String>) -> Result<Response, ApiError> {
+    let (mut tx, tenant) = read.begin_tenant(Scope::QuotasRead, &tenant).await?;
+    let rows = tx.find_quotas(tenant.id).await?;
+    let rows = rows.ok_or_else(|| ApiError::no_such("tenant", tenant.slug.as_str()))?;
+    let usage = tx.usage(tenant.id).await?;
+    tx.commit().await?;
+    answer(tenant_page(&tenant.slug, &shape::quotas(&rows, &usage)))
+}
+
+/// Gets the metrics of this control plane, and what all tenants have stored, in the text format of Prometheus.
+#[utoipa::path(get, path = "/v1/platform/metrics", tag = "metrics",
+    responses((status = 200, content_type = "text/plain", body = String, description = "The metrics")))]
+async fn get_platform_metrics(
+    read: Read,
+    Extension(requests): Extension<RequestTimes>,
+) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::PlatformRead).await?;
+    let figures = PlatformFigures {
+        requests,
+        newest: tx.config_head().await?.newest.revision,
+        nodes: read.app.hub.nodes(),
+        usage: tx.usage_of_all().await?,
+    };
+    tx.commit().await?;
+    answer(figures.page(Instant::now()))
+}
+
+fn answer(page: Result<String, prometheus::Error>) -> Result<Response, ApiError> {
+    let page = page.map_err(|error| {
+        tracing::error!(%error, "metrics cannot be written");
+        ApiError::internal()
+    })?;
+    Ok(([(header::CONTENT_TYPE, PROMETHEUS_TEXT)], page).into_response())
+}

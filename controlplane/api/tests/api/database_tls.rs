@@ -1,0 +1,75 @@
+//! TLS between the control plane and PostgreSQL.
+
+use std::net::TcpListener;
+use std::path::Path;
+
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use tessera_api::Control;
+use tessera_store::MigrateError;
+
+use crate::postgres::{Cluster, TlsPort};
+use crate::rig::options;
+
+#[tokio::test]
+async fn the_database_must_show_a_certificate_of_the_named_authority_for_its_host() {
+    let files = tempfile::tempdir().unwrap();
+    let folder = files.path();
+    for key in ["push.key", "server.key"] {
+        std::fs::write(folder.join(key), "11".repeat(32)).unwrap();
+    }
+    authority(folder, "other");
+    let tls = tls_port(&authority(folder, "right"));
+    let _server = Cluster::start(Some(&tls));
+    let start = |host: &str, query: &str| {
+        let url = format!("postgres://tessera@{host}:{}/postgres?{query}", tls.port);
+        Control::start(options(folder, url))
+    };
+    let trusting = |name: &str| {
+        format!(
+            "sslmode=verify-full&sslrootcert={}",
+            folder.join(name).display()
+        )
+    };
+
+    for (host, authority, why) in [
+        ("127.0.0.1", "other", "UnknownIssuer"),
+        ("localhost", "right", "not valid for name"),
+        ("127.0.0.1", "missing", "No such file"),
+    ] {
+        let error = start(host, &trusting(authority)).await.unwrap_err();
+        // A start does not wait after this kind of error.
+        assert!(
+            matches!(error.downcast_ref(), Some(MigrateError::Tls(_))),
+            "{error:#}"
+        );
+        assert!(error.to_string().contains(why), "{error}");
+    }
+    let plain = start("127.0.0.1", "sslmode=disable").await.unwrap_err();
+    assert!(plain.to_string().contains("no encryption"), "{plain}");
+
+    // So this start has migrated the database and filled its pool over TLS.
+    start("127.0.0.1", &trusting("right")).await.unwrap();
+}
+
+/// Creates an authority, and writes its certificate to a file with its name.
+fn authority(folder: &Path, name: &str) -> CertifiedIssuer<'static, KeyPair> {
+    let mut own = CertificateParams::default();
+    own.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    own.distinguished_name.push(DnType::CommonName, name);
+    let authority = CertifiedIssuer::self_signed(own, KeyPair::generate().unwrap()).unwrap();
+    std::fs::write(folder.join(name), authority.pem()).unwrap();
+    authority
+}
+
+fn tls_port(authority: &CertifiedIssuer<'_, KeyPair>) -> TlsPort {
+    let key = KeyPair::generate().unwrap();
+    let names = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    // Below the ports that the kernel gives to other tests meanwhile.
+    let first = 10_000 + u16::try_from(std::process::id() % 20_000).unwrap();
+    let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
+    TlsPort {
+        port: (first..32_000).find(is_free).unwrap(),
+        certificate: names.signed_by(&key, authority).unwrap().pem(),
+        key: key.serialize_pem(),
+    }
+}
