@@ -67,3 +67,12 @@ output "sensor_logins" {
   value       = { for sensor in tessera_credential.sensor : sensor.mqtt_username => sensor.secret }
   sensitive   = true
 }
+
+data "tessera_endpoints" "factory" {
+  tenant_id = tessera_tenant.factory.id
+}
+
+output "urls" {
+  description = "Where the devices connect."
+  value       = data.tessera_endpoints.factory.endpoints[*].url
+}

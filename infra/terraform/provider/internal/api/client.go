@@ -4,6 +4,7 @@ package api
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -13,11 +14,17 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 )
 
-const requestTimeout = time.Minute
+const (
+	requestTimeout = time.Minute
+	// attemptsMax is how often a request is sent while Tessera is busy.
+	attemptsMax = 10
+	pauseMax    = 10 * time.Second
+)
 
 // Client talks to one installation with one API key.
 type Client struct {
@@ -114,11 +121,31 @@ func (c *Client) Write(ctx context.Context, request Request, answer any) (applie
 	return response.StatusCode != http.StatusAccepted, nil
 }
 
-// send returns the response with its body closed.
+// send returns the response with its body closed. It repeats the request if Tessera asks for that.
 func (c *Client) send(ctx context.Context, request Request, answer any) (*http.Response, error) {
+	// With the same key in each attempt, a POST has one effect.
+	idempotencyKey := rand.Text()
+	for attempt := 1; ; attempt++ {
+		response, err := c.sendOnce(ctx, request, idempotencyKey, answer)
+		var refusal *problem
+		if !errors.As(err, &refusal) || refusal.retryAfter == nil || attempt == attemptsMax {
+			return response, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(min(*refusal.retryAfter, pauseMax)):
+		}
+	}
+}
+
+func (c *Client) sendOnce(ctx context.Context, request Request, idempotencyKey string, answer any) (*http.Response, error) {
 	encoded, err := c.encode(ctx, request)
 	if err != nil {
 		return nil, err
+	}
+	if request.Method == http.MethodPost {
+		encoded.Header.Set("Idempotency-Key", idempotencyKey)
 	}
 	response, err := c.http.Do(encoded)
 	if err != nil {
@@ -161,6 +188,9 @@ func decode(response *http.Response, answer any) error {
 		if json.Unmarshal(body, &refusal) != nil || refusal.Code == "" {
 			return fmt.Errorf("the answer %q is not from Tessera", response.Status)
 		}
+		if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil {
+			refusal.retryAfter = new(time.Duration(seconds) * time.Second)
+		}
 		return &refusal
 	}
 	if answer == nil {
@@ -173,6 +203,8 @@ type problem struct {
 	Code      string `json:"code"`
 	Detail    string `json:"detail"`
 	RequestID string `json:"request_id"`
+	// retryAfter is nil if repeating the request does not help.
+	retryAfter *time.Duration
 }
 
 func (p *problem) Error() string {

@@ -60,3 +60,22 @@ func TestAListHasAllPages(t *testing.T) {
 		t.Fatalf("got %v, %v", items, err)
 	}
 }
+
+func TestABusyServerGetsTheSameRequestAgainButNotForEver(t *testing.T) {
+	for _, refusals := range []int{2, attemptsMax} {
+		var keys []string
+		client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+			if keys = append(keys, r.Header.Get("Idempotency-Key")); len(keys) <= refusals {
+				w.Header().Set("Retry-After", "0")
+				http.Error(w, `{"code": "overloaded"}`, http.StatusServiceUnavailable)
+			}
+		})
+		_, err := client.Write(t.Context(), Request{Method: http.MethodPost, Path: "/"}, nil)
+		if (err == nil) != (refusals < attemptsMax) || len(keys) != min(refusals+1, attemptsMax) {
+			t.Fatalf("got %v after %d attempts", err, len(keys))
+		}
+		if keys[0] == "" || len(slices.Compact(keys)) != 1 {
+			t.Fatalf("got the keys %q", keys)
+		}
+	}
+}

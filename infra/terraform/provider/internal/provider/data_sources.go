@@ -70,11 +70,6 @@ func (s *tenantSource) Read(ctx context.Context, req datasource.ReadRequest, res
 
 type plansSource struct{ source }
 
-type planAnswer struct {
-	Slug   string        `json:"slug"`
-	Limits []limitAnswer `json:"limits"`
-}
-
 func (*plansSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema.Description = "All plans."
 	resp.Schema.Attributes = map[string]schema.Attribute{
@@ -97,4 +92,47 @@ func (s *plansSource) Read(ctx context.Context, _ datasource.ReadRequest, resp *
 		bySlug[plan.Slug] = limitsByName(plan.Limits)
 	}
 	resp.Diagnostics.Append(resp.State.SetAttribute(ctx, path.Root("limits"), bySlug)...)
+}
+
+type endpointsSource struct{ source }
+
+type endpoint struct {
+	URL    string `json:"url" tfsdk:"url"`
+	Scheme string `json:"scheme" tfsdk:"scheme"`
+	Host   string `json:"host" tfsdk:"host"`
+	Port   int64  `json:"port" tfsdk:"port"`
+}
+
+type endpointsData struct {
+	TenantID  string     `tfsdk:"tenant_id"`
+	Endpoints []endpoint `json:"data" tfsdk:"endpoints"`
+}
+
+func (*endpointsSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
+	resp.Schema.Description = "The addresses at which the devices of a tenant connect."
+	resp.Schema.Attributes = map[string]schema.Attribute{
+		"tenant_id": schema.StringAttribute{Description: "The id of the tenant.", Required: true},
+		"endpoints": schema.ListNestedAttribute{
+			Description: "One for each --device-url of the control plane.",
+			Computed:    true,
+			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
+				"url":    schema.StringAttribute{Description: "The whole address.", Computed: true},
+				"scheme": schema.StringAttribute{Description: "mqtt, mqtts, ws or wss.", Computed: true},
+				"host":   schema.StringAttribute{Description: "A name or an IP address.", Computed: true},
+				"port":   schema.Int64Attribute{Description: "The TCP port.", Computed: true},
+			}},
+		},
+	}
+}
+
+func (s *endpointsSource) Read(ctx context.Context, req datasource.ReadRequest, resp *datasource.ReadResponse) {
+	var data endpointsData
+	if resp.Diagnostics.Append(req.Config.Get(ctx, &data)...); resp.Diagnostics.HasError() {
+		return
+	}
+	if _, err := s.client.Get(ctx, api.Path("tenants", data.TenantID, "endpoints"), &data); err != nil {
+		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
+		return
+	}
+	resp.Diagnostics.Append(resp.State.Set(ctx, data)...)
 }

@@ -73,6 +73,7 @@ func (tessera) Resources(context.Context) []func() resource.Resource {
 		newResource[apiKey]("tessera_api_key"),
 		newResource[credential]("tessera_credential"),
 		newResource[organization]("tessera_organization"),
+		newResource[plan]("tessera_plan"),
 		newResource[policy]("tessera_policy"),
 		newResource[quotaOverride]("tessera_quota_override"),
 		newResource[settings]("tessera_settings"),
@@ -82,6 +83,7 @@ func (tessera) Resources(context.Context) []func() resource.Resource {
 
 func (tessera) DataSources(context.Context) []func() datasource.DataSource {
 	return []func() datasource.DataSource{
+		func() datasource.DataSource { return &endpointsSource{source{name: "tessera_endpoints"}} },
 		func() datasource.DataSource { return &plansSource{source{name: "tessera_plans"}} },
 		func() datasource.DataSource { return &tenantSource{source{name: "tessera_tenant"}} },
 	}

@@ -40,6 +40,15 @@ func limitsByName(rows []limitAnswer) limits {
 	return byName
 }
 
+// quotasOf returns limits in the form that requests have.
+func quotasOf(byName limits) api.Object {
+	quotas := api.Object{}
+	for name, limit := range byName {
+		quotas[name] = api.Object{"limit": limit}
+	}
+	return quotas
+}
+
 func (*quotaOverride) schema() schema.Schema {
 	return schema.Schema{
 		Description: "All limits in which a tenant differs from its plan. Use at most one for a tenant.",
@@ -88,11 +97,7 @@ func (q *quotaOverride) create(ctx context.Context, op operation) error {
 }
 
 func (q *quotaOverride) update(ctx context.Context, op operation, _ quotaOverride, etag string) error {
-	quotas := api.Object{}
-	for name, limit := range q.Limits {
-		quotas[name] = api.Object{"limit": limit}
-	}
-	body := api.Object{"quotas": quotas, "reason": q.Reason}
+	body := api.Object{"quotas": quotasOf(q.Limits), "reason": q.Reason}
 	return op.write(ctx, api.Request{Method: http.MethodPut, Path: q.path(), Body: body, IfMatch: etag}, nil)
 }
 
