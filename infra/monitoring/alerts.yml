@@ -3,7 +3,7 @@ groups:
   - name: tessera
     rules:
       - alert: TesseraScrapeFails
-        expr: up{job=~"tessera-node|tessera-ready"} == 0
+        expr: up{job=~"tessera-node|tessera-control|tessera-ready"} == 0
         for: 5m
         labels: { severity: warning }
         annotations:

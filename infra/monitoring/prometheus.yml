@@ -11,6 +11,13 @@ scrape_configs:
     static_configs:
       - targets: &nodes ["127.0.0.1:7881"]
 
+  - job_name: tessera-control
+    metrics_path: /v1/platform/metrics
+    # Has an API key of the platform, with the role viewer.
+    authorization: { credentials_file: tessera-platform.key }
+    static_configs:
+      - targets: &control ["127.0.0.1:7880"]
+
   # No metric says whether a process is ready, so the blackbox exporter asks /readyz.
   - job_name: tessera-ready
     metrics_path: /probe
@@ -19,7 +26,7 @@ scrape_configs:
     static_configs:
       - targets: *nodes
         labels: { component: node }
-      - targets: ["127.0.0.1:7880"]
+      - targets: *control
         labels: { component: control }
     relabel_configs:
       - { target_label: instance, source_labels: [__address__] }
