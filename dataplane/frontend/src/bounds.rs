@@ -12,7 +12,7 @@ use tessera_tenancy::{LimitCode, QueueOverflow};
 /// for more.
 pub(crate) const WINDOW_MAX: u16 = 256;
 /// Bytes that may wait to be written to one client. Above this, QoS 0 messages are dropped.
-pub(crate) const OUTBOX_BYTES_MAX: usize = 256 * 1024;
+const OUTBOX_BYTES_MAX: usize = 256 * 1024;
 /// QoS 1 and 2 messages that may wait until the client has acknowledged earlier ones.
 pub(crate) const QUEUE_MESSAGES_MAX: usize = 10_000;
 /// Bytes of those messages.
@@ -30,6 +30,23 @@ pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     held_messages_max: HELD_MESSAGES_MAX,
     held_bytes_max: HELD_BYTES_MAX,
     buffer_bytes_max: OUTBOX_BYTES_MAX,
+};
+
+/// Bytes that wait for one client are counted for the limit `memory_bytes` in steps of this size. So most messages change
+/// no counter of the tenant.
+pub(crate) const MEMORY_STEP_BYTES: usize = 8 * 1024;
+
+/// The bounds of a client for which messages wait while its tenant is at `memory_bytes`.
+pub(crate) static SCARCE_BOUNDS: OutboundBounds = OutboundBounds {
+    queue_bytes_max: MEMORY_STEP_BYTES,
+    buffer_bytes_max: MEMORY_STEP_BYTES,
+    ..OUTBOX_BOUNDS
+};
+
+/// The same while the network takes no more bytes for it.
+pub(crate) static BLOCKED_BOUNDS: OutboundBounds = OutboundBounds {
+    buffer_bytes_max: 0,
+    ..SCARCE_BOUNDS
 };
 
 /// What the stored queue of one persistent session may hold.
@@ -100,6 +117,23 @@ impl Full {
             of,
             max: limits.refuse(of).value,
         }
+    }
+
+    /// The same for retained messages, of which there would be so many with so many bytes. The store does not say which
+    /// bound it was, and this node's figures may be a few commands behind. So it is the one that is nearer.
+    pub(crate) fn retained(
+        limits: &TenantLimits,
+        (messages, bytes): (u64, u64),
+        bounds: RetainBounds,
+    ) -> Self {
+        let times = |one: u64, other: u64| u128::from(one) * u128::from(other);
+        let is_count = bytes <= bounds.bytes_max
+            && times(messages, bounds.bytes_max) >= times(bytes, bounds.messages_max);
+        let of = match is_count {
+            true => LimitCode::RetainedMessages,
+            false => LimitCode::RetainedBytes,
+        };
+        Self::at_limit(limits, of)
     }
 
     /// The same for the stored queue of a persistent session.

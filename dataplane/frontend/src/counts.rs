@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
+use tessera_limits::TenantLimits;
 use tessera_tenancy::TenantId;
 
 use crate::clock::Clock;
@@ -24,6 +25,8 @@ pub(crate) struct TenantCounts {
     pub(crate) events: TenantEvents,
     /// The front end's clock. It is here so that no outbox needs a copy.
     pub(crate) clock: Clock,
+    /// Here for the same reason.
+    pub(crate) limits: Arc<TenantLimits>,
 }
 
 impl TenantCounts {
@@ -104,8 +107,8 @@ impl AllCounts {
     }
 
     /// The counts of a tenant. Creates them if there are none.
-    pub(crate) fn ensure(&self, tenant: TenantId) -> Arc<TenantCounts> {
-        let mut tenants = self.tenants.lock();
+    pub(crate) fn ensure(&self, limits: &Arc<TenantLimits>) -> Arc<TenantCounts> {
+        let (tenant, mut tenants) = (limits.tenant(), self.tenants.lock());
         let counts = tenants.entry(tenant).or_insert_with(|| {
             Arc::new(TenantCounts {
                 received: Counter::default(),
@@ -116,6 +119,7 @@ impl AllCounts {
                 retained: Counter::default(),
                 events: self.events.of_tenant(tenant),
                 clock: self.clock,
+                limits: Arc::clone(limits),
                 metrics: Arc::clone(&self.metrics),
             })
         });

@@ -63,6 +63,8 @@ pub struct TenantLive {
     /// Subscriptions that only this node knows, because their sessions end with their connections. 0 if there are other
     /// nodes: `dist` has them then.
     pub subscriptions: usize,
+    /// Bytes that wait for them, as the limit `memory_bytes` counts them.
+    pub memory_bytes: u64,
     /// PUBLISH packets received since the process started.
     pub received: u64,
     /// Messages written or queued for clients since then.
@@ -173,6 +175,7 @@ impl Frontend {
         Some(TenantLive {
             connections: limits.connections(),
             subscriptions: self.shared.own_subscriptions(tenant),
+            memory_bytes: limits.memory(),
             received: counts.map_or(0, TenantCounts::received),
             delivered: counts.map_or(0, TenantCounts::delivered),
             dropped: DropReason::ALL.map(|reason| (reason, dropped(reason))),

@@ -8,6 +8,9 @@
 
 mod end_reason;
 mod held;
+mod memory;
+mod pace;
+mod take;
 mod wake;
 
 use std::future::{Future, poll_fn};
@@ -24,13 +27,14 @@ use tessera_inbox::{LiveGrant, Owner};
 use tessera_limits::PermitRef;
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, Message};
-use tessera_session::{Delivery, Grant, LeftQueue, Loan, LoanTerms, Outbound};
+use tessera_session::{Delivery, Grant, Loan, LoanTerms, Outbound};
 use tessera_tenancy::PrincipalId;
 use tokio::sync::Notify;
 
 use self::held::HeldPublishers;
+use self::memory::Memory;
+use self::pace::Pace;
 use self::wake::Wake;
-use crate::bounds::OUTBOX_BYTES_MAX;
 use crate::buffers;
 use crate::counts::TenantCounts;
 use crate::keep_alive::{KeepAlive, Watched};
@@ -131,8 +135,23 @@ struct State {
     delivered: u32,
     /// How many subscriptions the client has.
     subscriptions: u32,
+    extras: Option<Box<Extras>>,
+}
+
+/// What most connections do not need most of the time.
+#[derive(Debug, Default)]
+struct Extras {
+    memory: Memory,
+    /// Set if the tenant limits what is sent to a connection.
+    pace: Option<Pace>,
     /// Told when the connection's task handles no more packets. Set while somebody waits for that.
     closed: Option<Arc<Notify>>,
+}
+
+impl Extras {
+    const fn are_unused(&self) -> bool {
+        self.memory.is_empty() && self.pace.is_none() && self.closed.is_none()
+    }
 }
 
 impl State {
@@ -179,7 +198,7 @@ impl Outbox {
             is_closed: false,
             delivered: 0,
             subscriptions: 0,
-            closed: None,
+            extras: None,
         };
         Self {
             key,
@@ -253,6 +272,7 @@ impl Outbox {
         if state.ended {
             return Delivery::Closed;
         }
+        self.check_memory(&mut state);
         let State {
             outbound, buffer, ..
         } = &mut *state;
@@ -263,16 +283,21 @@ impl Outbox {
             None => outbound.deliver(message, grant, now, buffer),
             Some(terms) => outbound.lend(message, grant, terms, now, buffer),
         };
+        self.count_memory(&mut state);
         match delivery {
             Delivery::Written => {
                 state.delivered += 1;
                 self.wake_once(state);
             }
             Delivery::DroppedTooLarge => self.counts.add_dropped(DropReason::TooLarge, 1),
-            Delivery::DroppedFull => self.counts.add_dropped(DropReason::OutboxFull, 1),
+            Delivery::DroppedFull => {
+                self.counts.add_dropped(DropReason::OutboxFull, 1);
+                self.note_no_room(&state);
+            }
+            Delivery::WouldOverflow => self.note_no_room(&state),
             Delivery::Expired => self.counts.add_dropped(DropReason::Expired, 1),
             // Counted when it leaves the queue.
-            Delivery::Queued | Delivery::WouldOverflow | Delivery::Known | Delivery::Closed => {}
+            Delivery::Queued | Delivery::Known | Delivery::Closed => {}
         }
         delivery
     }
@@ -309,6 +334,7 @@ impl Outbox {
             // An idle connection holds no buffer.
             buffers::give_back(std::mem::take(buffer));
         }
+        self.count_memory(&mut state);
         state.settle_held();
         result
     }
@@ -322,7 +348,8 @@ impl Outbox {
     /// Whether the client can be sent a message of QoS 1 or 2 at once.
     pub(crate) fn has_credit(&self) -> bool {
         let state = self.state.lock();
-        !state.ended && state.outbound.window_room() > 0 && state.buffer.len() < OUTBOX_BYTES_MAX
+        let has_room = state.buffer.len() < state.outbound.bounds().buffer_bytes_max;
+        !state.ended && state.outbound.window_room() > 0 && has_room
     }
 
     /// Asks the connection to become a stored member of its shared subscriptions, because others are.
@@ -385,9 +412,9 @@ impl Outbox {
         state.held.release();
         state.is_closed = true;
         buffers::give_back(std::mem::take(&mut state.buffer));
-        let closed = state.closed.take();
+        let extras = self.free_memory(&mut state);
         drop(state);
-        if let Some(closed) = closed {
+        if let Some(closed) = extras.and_then(|extras| extras.closed) {
             closed.notify_waiters();
         }
     }
@@ -400,65 +427,10 @@ impl Outbox {
                 return;
             }
             // Made under the lock, so that the close is not missed.
-            Arc::clone(state.closed.get_or_insert_default()).notified_owned()
+            let closed = &mut state.extras.get_or_insert_default().closed;
+            Arc::clone(closed.get_or_insert_default()).notified_owned()
         };
         closed.await;
-    }
-
-    /// Moves the encoded messages to the end of `into`, and returns the signals since the last call.
-    pub(crate) fn take(&self, into: &mut BytesMut) -> Signals {
-        let mut state = self.state.lock();
-        let buffer = self.take_buffer(&mut state);
-        let signals = std::mem::take(&mut state.signals);
-        drop(state);
-        append(buffer, into);
-        signals
-    }
-
-    /// Moves the encoded messages to the end of `into`. The signals stay for [`take`](Self::take).
-    pub(crate) fn take_written(&self, into: &mut BytesMut) {
-        let buffer = self.take_buffer(&mut self.state.lock());
-        append(buffer, into);
-    }
-
-    fn take_buffer(&self, state: &mut State) -> BytesMut {
-        state.signalled = false;
-        let delivered = std::mem::take(&mut state.delivered);
-        self.counts.add_delivered(delivered.into());
-        self.count_left(state);
-        let buffer = std::mem::take(&mut state.buffer);
-        if state.outbound.queued_messages() > 0 && !state.ended {
-            self.refill(state);
-        }
-        buffer
-    }
-
-    /// Counts messages that left the queue.
-    fn count_left(&self, state: &mut State) {
-        let left = state.outbound.take_left_queue();
-        if left != LeftQueue::default() {
-            state.held.note_taken();
-        }
-        self.counts.add_delivered(left.written);
-        self.counts.add_dropped(DropReason::Expired, left.expired);
-        self.counts
-            .add_dropped(DropReason::TooLarge, left.too_large);
-    }
-
-    /// The buffer was taken: queued messages are encoded into a new one.
-    fn refill(&self, state: &mut State) {
-        let State {
-            outbound, buffer, ..
-        } = state;
-        *buffer = buffers::take_small();
-        let written = outbound.flush(self.counts.clock.now(), buffer);
-        if written == 0 {
-            buffers::give_back(std::mem::take(buffer));
-        } else {
-            // The connection's task must take the new buffer too.
-            self.wake.set();
-        }
-        state.settle_held();
     }
 
     /// The client's credential has changed. The connection's task checks the new policy before it writes more.
@@ -506,15 +478,6 @@ impl Watched for Outbox {
 
     fn has_ended(&self) -> bool {
         self.state.lock().ended
-    }
-}
-
-fn append(buffer: BytesMut, into: &mut BytesMut) {
-    if buffer.is_empty() || !into.is_empty() {
-        into.extend_from_slice(&buffer);
-        buffers::give_back(buffer);
-    } else {
-        buffers::give_back(std::mem::replace(into, buffer));
     }
 }
 

@@ -158,13 +158,13 @@ impl Tenants {
         }
         let tenant = Arc::new(Tenant {
             id,
+            counts: counts.ensure(&limits),
             limits,
             routes,
             connection_limits: ConnectionLimits::default(),
             connecting: Mutex::default(),
             local: LocalMembers::default(),
             node_routes: tokio::sync::Mutex::default(),
-            counts: counts.ensure(id),
             delivered_publishes: DeliveredPublishes::default(),
             retaining: Arc::default(),
             inserts: Unsent::default(),

@@ -4,7 +4,8 @@
 //! - [`Directory`]: the tenants of this process, set and removed as the configuration changes.
 //! - [`TenantLimits`]: one tenant's limits. Connections hold it and ask it.
 //! - [`ConnectionPermit`]: one counted connection, given back when it is dropped. [`PermitRef`] finds it.
-//! - [`TenantRate`]: the rates of a tenant; [`Demand`]: how nodes share them; [`ClientRates`]: those of one connection.
+//! - [`TenantRate`]: the rates of a tenant; [`Demand`]: how nodes share them; [`ClientRates`], [`SendRates`]: those
+//!   of one connection.
 //! - [`Refusal`]: which limit, how much, on which plan, until when. Nothing is refused without one.
 //!
 //! # Invariants
@@ -48,5 +49,5 @@ pub use permit::{ConnectionPermit, PermitRef};
 pub use rate::BURST_SECONDS;
 pub use refusal::{Refusal, RefusalCause};
 pub use shares::{Demand, PerRate, SHARE_EVERY, TenantRate, per_second};
-pub use tenant::{ClientRates, Delay, TenantLimits};
+pub use tenant::{ClientRates, Delay, SendRates, Sendable, TenantLimits};
 pub use terms::TenantStanding;

@@ -106,6 +106,13 @@ impl Meter {
         debt.checked_sub(BURST).filter(|wait| !wait.is_zero())
     }
 
+    /// How many units fit into the burst now.
+    pub(crate) fn left(&self, per_second: u64, now: Instant) -> u64 {
+        let time = BURST.saturating_sub(self.debt(now));
+        let units = time.as_nanos() * u128::from(per_second) / 1_000_000_000;
+        units.try_into().unwrap_or(u64::MAX)
+    }
+
     /// Whether more than half of the burst is used.
     pub(crate) fn is_low(&self, now: Instant) -> bool {
         self.debt(now) > BURST / 2

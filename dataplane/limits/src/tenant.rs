@@ -1,9 +1,10 @@
 //! One tenant's limits.
 
 mod rates;
+mod sending;
 
 use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
@@ -17,6 +18,7 @@ use crate::refusal::{Refusal, RefusalCause};
 use crate::terms::{TenantStanding, Terms};
 
 pub use rates::{ClientRates, Delay};
+pub use sending::{SendRates, Sendable};
 
 /// What one tenant may do in this process. Shared by all of its connections.
 #[derive(Debug)]
@@ -29,13 +31,20 @@ pub struct TenantLimits {
     /// How often each limit was exceeded, in the order of the registry. Without memory until one is.
     exceeded: OnceLock<Box<[AtomicU64; LIMIT_COUNT]>>,
     refused_by_standing: AtomicU64,
+    /// Bytes that wait for its connected clients.
+    memory: AtomicU64,
+    /// See [`Terms::limits_sending`]. It is asked before each write, and this costs less than a look at the terms.
+    limits_sending: AtomicBool,
 }
 
 impl TenantLimits {
     pub(crate) fn new(tenant: TenantId, record: &TenantRecord, nodes: NonZeroU32) -> Self {
+        let terms = Terms::of(1, record, nodes);
         Self {
             tenant,
-            terms: ArcSwap::from_pointee(Terms::of(1, record, nodes)),
+            limits_sending: AtomicBool::new(terms.limits_sending()),
+            terms: ArcSwap::from_pointee(terms),
+            memory: AtomicU64::new(0),
             connections: Connections::default(),
             rates: OnceLock::new(),
             exceeded: OnceLock::new(),
@@ -151,7 +160,6 @@ impl TenantLimits {
         self.replace(Terms {
             standing: TenantStanding::Removed,
             limits: LimitValues::CLOSED,
-
             ..(*former).clone()
         });
     }
@@ -170,6 +178,8 @@ impl TenantLimits {
         let (former, terms) = (self.terms.load_full(), Arc::new(terms));
         self.connections
             .exclusively(|| self.terms.store(Arc::clone(&terms)));
+        self.limits_sending
+            .store(terms.limits_sending(), Ordering::Relaxed);
         if let Some(rates) = self.rates.get() {
             rates.change(&former, &terms);
         }
@@ -186,7 +196,8 @@ impl TenantLimits {
         refusal
     }
 
-    fn count_exceeded(&self, code: LimitCode) {
+    /// Counts that the caller had to enforce a limit.
+    pub fn count_exceeded(&self, code: LimitCode) {
         let counts = self
             .exceeded
             .get_or_init(|| Box::new([const { AtomicU64::new(0) }; _]));

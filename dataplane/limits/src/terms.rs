@@ -10,6 +10,12 @@ use tessera_tenancy::{
 use crate::refusal::{Refusal, RefusalCause};
 use crate::shares::{PerRate, TenantRate};
 
+/// The limits on what is sent to one connection: messages, and bytes.
+pub(crate) const OF_SENDING: [LimitCode; 2] = [
+    LimitCode::ClientDeliveriesPerSecond,
+    LimitCode::ClientOutboundBytesPerSecond,
+];
+
 /// Whether a tenant may do anything at all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TenantStanding {
@@ -61,6 +67,13 @@ impl Terms {
             has_client_rates: client_rates.iter().any(|code| limits.get(*code).is_some()),
             nodes,
         }
+    }
+
+    /// Whether what is sent to a connection is limited.
+    pub(crate) fn limits_sending(&self) -> bool {
+        OF_SENDING
+            .iter()
+            .any(|code| self.limits.get(*code).is_some())
     }
 
     /// Refuses everything unless the tenant is active.

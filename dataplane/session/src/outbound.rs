@@ -288,6 +288,17 @@ impl Outbound {
         self.version
     }
 
+    /// The limits that hold now.
+    pub const fn bounds(&self) -> &'static OutboundBounds {
+        self.queue.bounds()
+    }
+
+    /// Changes the limits of the queue and the buffer; the window stays. No message is dropped. Held
+    /// messages that have room now are accepted.
+    pub fn set_bounds(&mut self, bounds: &'static OutboundBounds) {
+        self.queue.set_bounds(bounds);
+    }
+
     /// How many messages wait.
     pub fn queued_messages(&self) -> usize {
         self.queue.len()

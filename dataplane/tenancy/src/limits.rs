@@ -1,7 +1,7 @@
 //! The limits of one plan or tenant by name, as they are stored and as nodes receive them.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::de::Error as _;
 use serde::ser::SerializeMap as _;
@@ -19,10 +19,40 @@ const OBSERVED: &str = "observed";
 /// the registry says what holds then. A name that this version does not know is kept, and has no effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LimitValues {
-    /// In the order of the registry. Not inline, because each pushed change would have room for it.
-    known: Cow<'static, [Stored]>,
+    known: Known,
     observed: BTreeMap<LimitCode, u64>,
     unknown: BTreeMap<String, Value>,
+}
+
+/// In the order of the registry. Clones share it: a node has each tenant's values in more than one place.
+#[derive(Debug, Clone, Eq)]
+enum Known {
+    Constant(&'static [Stored; LIMIT_COUNT]),
+    Shared(Arc<[Stored; LIMIT_COUNT]>),
+}
+
+impl Known {
+    fn all(&self) -> &[Stored; LIMIT_COUNT] {
+        match self {
+            Self::Constant(all) => all,
+            Self::Shared(all) => all,
+        }
+    }
+
+    fn with(self, code: LimitCode, value: Stored) -> Self {
+        let mut all = match self {
+            Self::Constant(all) => Arc::new(*all),
+            Self::Shared(all) => all,
+        };
+        Arc::make_mut(&mut all)[code.index()] = value;
+        Self::Shared(all)
+    }
+}
+
+impl PartialEq for Known {
+    fn eq(&self, other: &Self) -> bool {
+        self.all() == other.all()
+    }
 }
 
 /// What is stored of one limit.
@@ -41,7 +71,7 @@ impl LimitValues {
 
     const fn all(values: &'static [Stored; LIMIT_COUNT]) -> Self {
         Self {
-            known: Cow::Borrowed(values),
+            known: Known::Constant(values),
             observed: BTreeMap::new(),
             unknown: BTreeMap::new(),
         }
@@ -56,7 +86,7 @@ impl LimitValues {
 
     /// The value that holds; `None` is unlimited. A number above the largest that this version takes counts as that.
     pub fn get(&self, code: LimitCode) -> Option<u64> {
-        match self.known[code.index()] {
+        match self.known.all()[code.index()] {
             Stored::Unset => code.row().if_unset,
             Stored::Unlimited => None,
             Stored::AtMost(value) => Some(value.min(code.row().value_max)),
@@ -85,7 +115,8 @@ impl LimitValues {
     #[must_use]
     pub fn with(mut self, code: LimitCode, value: Option<u64>) -> Self {
         self.observed.remove(&code);
-        self.known.to_mut()[code.index()] = value.map_or(Stored::Unlimited, Stored::AtMost);
+        let stored = value.map_or(Stored::Unlimited, Stored::AtMost);
+        self.known = self.known.with(code, stored);
         self
     }
 
@@ -111,7 +142,7 @@ impl Serialize for LimitValues {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
         for row in &LIMITS {
-            match self.known[row.code.index()] {
+            match self.known.all()[row.code.index()] {
                 Stored::Unset => {}
                 Stored::Unlimited => map.serialize_entry(row.name, &None::<u64>)?,
                 Stored::AtMost(value) => map.serialize_entry(row.name, &value)?,

@@ -12,6 +12,7 @@ use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
+use crate::bounds::MEMORY_STEP_BYTES;
 use crate::metrics::DropReason;
 use crate::outbox::EndReason;
 use crate::shared::Shared;
@@ -54,8 +55,11 @@ impl Session {
                     self.inbox.available = false;
                 }
                 Ok(fetched) => {
-                    moved |= !fetched.messages.is_empty();
-                    if !self.deliver_fetched(shared, &fetched) {
+                    let first = self.inbox.next_fetch;
+                    let has_room = self.deliver_fetched(shared, &fetched);
+                    // Under a limit, the outbox can stay full after it was taken from.
+                    moved |= !fetched.messages.is_empty() && self.inbox.next_fetch != first;
+                    if !has_room {
                         return moved;
                     }
                 }
@@ -74,11 +78,15 @@ impl Session {
     }
 
     fn fetch(&self, shared: &Shared, room: usize) -> Result<Fetched, SessionError> {
+        let bytes_max = match self.tenant.limits.is_memory_full() {
+            true => MEMORY_STEP_BYTES,
+            false => FETCH_BYTES_MAX,
+        };
         shared.inbox.fetch(
             &self.inbox.session,
             self.inbox.next_fetch,
             room.min(FETCH_MESSAGES_MAX),
-            FETCH_BYTES_MAX,
+            bytes_max,
             shared.seams.now_ms(),
         )
     }

@@ -13,6 +13,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// The shortest pause for a debt. Many connections may wait for the same one, and each costs time when it looks again.
 const DEBT_PAUSE_MIN: Duration = Duration::from_millis(20);
+/// The longest pause before a waiting packet is tried again: a higher limit has to help within a second.
+const TRY_AGAIN_MAX: Duration = Duration::from_millis(500);
 /// What a stored copy of a message counts at least: a small one costs the store about as much.
 const STORED_BYTES_MIN: u64 = 1_024;
 
@@ -80,7 +82,7 @@ impl RateLimit {
                     .take_if(|over| now.saturating_sub(over.last) >= PAUSE_MAX);
                 RateDecision::Accept
             }
-            Err(Delay::Debt(wait)) if wait > PAUSE_MAX => RateDecision::PauseLong(PAUSE_MAX),
+            Err(Delay::Debt(wait)) if wait > PAUSE_MAX => RateDecision::PauseLong(TRY_AGAIN_MAX),
             Err(Delay::Debt(wait)) => RateDecision::Pause(debt_pause(wait)),
             Err(Delay::Refused(refusal)) => {
                 let may_refuse = limits.settings().over_rate == OverRate::Refuse;
@@ -105,9 +107,11 @@ impl State {
         over.last = now;
         let over_for = now.saturating_sub(over.since);
         match refusal.retry_after {
-            Some(wait) if over_for + wait <= PAUSE_MAX => RateDecision::Pause(wait),
+            Some(wait) if over_for + wait <= PAUSE_MAX => {
+                RateDecision::Pause(wait.min(TRY_AGAIN_MAX))
+            }
             Some(_) | None if can_refuse => RateDecision::Refuse(refusal),
-            wait => RateDecision::PauseLong(wait.map_or(PAUSE_MAX, |wait| wait.min(PAUSE_MAX))),
+            wait => RateDecision::PauseLong(wait.unwrap_or(TRY_AGAIN_MAX).min(TRY_AGAIN_MAX)),
         }
     }
 }
@@ -145,7 +149,7 @@ impl Unpaid {
 
 /// How long to pause for a debt before looking again: the limit may be raised meanwhile.
 pub(super) fn debt_pause(wait: Duration) -> Duration {
-    wait.clamp(DEBT_PAUSE_MIN, PAUSE_MAX)
+    wait.clamp(DEBT_PAUSE_MIN, TRY_AGAIN_MAX)
 }
 
 fn add(sum: &mut u32, more: u64) {

@@ -12,16 +12,17 @@ use std::time::Duration;
 use tessera_inbox::{InsertRequest, OverflowPolicy, QueueBounds, Target};
 use tessera_mqtt::{ClientId, Qos, SubscriptionId};
 use tessera_retain::RetainedMessage;
-use tessera_session::{Grant, delivered_qos};
+use tessera_session::{Delivery, Grant, delivered_qos};
 use tessera_shard::StepBudget;
 
 use super::completions::Completion;
 use super::replay::{Page, Replays};
 use super::session::Session;
 use super::{Connection, End};
-use crate::bounds::{OUTBOX_BYTES_MAX, queue_bounds};
+use crate::bounds::queue_bounds;
 use crate::clock::waited;
 use crate::metrics::DropReason;
+use crate::outbox::HeldMessage;
 use crate::retaining::Mark;
 use crate::shared::Shared;
 use crate::stream::DeviceStream;
@@ -84,7 +85,7 @@ impl Session {
         let may_send = |replays: &Replays| !replays.is_reading && replays.queued < QUEUED_MAX;
         self.replay.open().is_some_and(may_send)
             && self.outbox.inspect(|outbound, bytes| {
-                outbound.window_room() > 0 && bytes < OUTBOX_BYTES_MAX / 2
+                outbound.window_room() > 0 && bytes < outbound.bounds().buffer_bytes_max / 2
             })
     }
 
@@ -195,8 +196,22 @@ impl Session {
             subscription_ids: &ids,
             expires_at: sending.expires_at,
         };
-        self.outbox
-            .deliver(&retained.message, &grant, None, shared.clock.now());
+        let (message, loan) = (&retained.message, None);
+        let delivery = self
+            .outbox
+            .deliver(message, &grant, loan, shared.clock.now());
+        if delivery == Delivery::WouldOverflow {
+            let copy = HeldMessage {
+                message,
+                grant,
+                loan,
+            };
+            // No publisher waits for it.
+            drop(
+                self.outbox
+                    .hold(&shared.tasks, &self.tenant.limits, &copy, false),
+            );
+        }
     }
 
     /// Puts the message into the session's queue, which gives it its packet identifier.

@@ -1,6 +1,7 @@
 //! Writing to the client, also while its own next packet has to wait.
 
 use std::pin::pin;
+use std::sync::Arc;
 
 use bytes::BytesMut;
 use futures_util::FutureExt as _;
@@ -30,7 +31,7 @@ pub(super) struct Writer<'a, S> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct WritePermit<'a> {
     pub(super) tenant: TenantId,
-    pub(super) outbox: &'a Outbox,
+    pub(super) outbox: &'a Arc<Outbox>,
 }
 
 impl WritePermit<'_> {
@@ -113,7 +114,7 @@ impl<S: DeviceStream> Writer<'_, S> {
 
     /// Writes and flushes as much as the network takes now. Writes nothing while this node has no lease.
     pub(super) fn write(&mut self) -> Result<(), End> {
-        let was_blocked = self.stream.has_buffered_output();
+        let (was_blocked, before) = (self.stream.has_buffered_output(), self.unwritten.len());
         while !self.unwritten.is_empty() && self.holds_lease() {
             let (stream, unwritten) = (&mut *self.stream, &mut *self.unwritten);
             let mut write = || stream.write_buf(unwritten).now_or_never();
@@ -139,6 +140,9 @@ impl<S: DeviceStream> Writer<'_, S> {
                 }
                 None => break,
             }
+        }
+        if let Some(permit) = self.permit {
+            permit.outbox.note_unwritten(before, self.unwritten.len());
         }
         self.flush(was_blocked)?;
         if self.unwritten.is_empty() && self.unwritten.capacity() > 0 {
@@ -188,7 +192,7 @@ impl<S: DeviceStream> Writer<'_, S> {
     }
 
     /// Waits until there is something to write, or the network takes bytes again, and writes. Cancel safe.
-    async fn write_more(&mut self, outbox: &Outbox) -> Result<(), End> {
+    async fn write_more(&mut self, outbox: &Arc<Outbox>) -> Result<(), End> {
         let is_blocked = self.is_blocked();
         let has_room = self.unwritten.len() < UNWRITTEN_BYTES_MAX;
         tokio::select! {

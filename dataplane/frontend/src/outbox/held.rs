@@ -14,6 +14,7 @@ use tessera_inbox::OverflowPolicy;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::Message;
 use tessera_session::{Grant, LoanTerms, Outbound, Place};
+use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 
@@ -149,7 +150,7 @@ impl Outbox {
             self.counts.add_dropped(DropReason::QueueFull, 1);
             let refused = overflow == OverflowPolicy::RefusePublisher;
             let outcome = if refused {
-                HeldOutcome::Refused(full(&state.outbound))
+                HeldOutcome::Refused(self.full(&state))
             } else {
                 HeldOutcome::Queued
             };
@@ -158,6 +159,7 @@ impl Outbox {
         self.settle(&mut state, overflow);
         // The client may have made room meanwhile.
         let is_written = self.flush(&mut state);
+        self.count_memory(&mut state);
         let is_first = state.outbound.is_holding() && !state.held.get_mut().is_watched;
         state.held.get_mut().is_watched |= is_first;
         if is_written {
@@ -205,18 +207,20 @@ impl Outbox {
     /// Drops messages if the client has taken nothing for too long.
     fn settle(&self, state: &mut State, overflow: OverflowPolicy) {
         self.count_left(state);
+        self.count_memory(state);
         let progress = &mut state.held.get_mut().progress;
         progress.has_taken |= self.reads.swap(false, Ordering::Relaxed);
         progress.update(self.counts.clock.now());
         if progress.has_stalled && state.outbound.is_holding() {
-            let dropped = drop_messages(state, overflow);
+            let dropped = self.drop_messages(state, overflow);
             self.counts.add_dropped(DropReason::QueueFull, dropped);
+            self.count_memory(state);
         }
         state.held.settle(&state.outbound);
     }
 
     /// Encodes queued messages. `true`: there were some.
-    fn flush(&self, state: &mut State) -> bool {
+    pub(super) fn flush(&self, state: &mut State) -> bool {
         let State {
             outbound, buffer, ..
         } = state;
@@ -229,40 +233,46 @@ impl Outbox {
         }
         written > 0
     }
-}
 
-/// Drops messages by the tenant's setting until none is held. Returns how many were dropped.
-fn drop_messages(state: &mut State, overflow: OverflowPolicy) -> u64 {
-    match overflow {
-        OverflowPolicy::DropOldest => {
-            let mut dropped = 0;
-            while state.outbound.is_holding() && state.outbound.drop_first() {
-                dropped += 1;
+    /// Drops messages by the tenant's setting until none is held. Returns how many were dropped.
+    fn drop_messages(&self, state: &mut State, overflow: OverflowPolicy) -> u64 {
+        match overflow {
+            OverflowPolicy::DropOldest => {
+                let mut dropped = 0;
+                while state.outbound.is_holding() && state.outbound.drop_first() {
+                    dropped += 1;
+                    // No more are dropped than the tenant's memory needs.
+                    self.count_memory(state);
+                }
+                dropped
             }
-            dropped
-        }
-        OverflowPolicy::DropNewest => {
-            let dropped = state.outbound.drop_held();
-            state.held.release();
-            dropped
-        }
-        OverflowPolicy::RefusePublisher => {
-            let refused = HeldOutcome::Refused(full(&state.outbound));
-            state.held.settle(&state.outbound);
-            while !state.held.is_empty() {
-                state.held.tell_first(refused);
+            OverflowPolicy::DropNewest => {
+                let dropped = state.outbound.drop_held();
+                state.held.release();
+                dropped
             }
-            state.outbound.drop_held()
+            OverflowPolicy::RefusePublisher => {
+                let refused = HeldOutcome::Refused(self.full(state));
+                state.held.settle(&state.outbound);
+                while !state.held.is_empty() {
+                    state.held.tell_first(refused);
+                }
+                state.outbound.drop_held()
+            }
         }
     }
-}
 
-/// Which bound of the queue is reached.
-fn full(outbound: &Outbound) -> Full {
-    if outbound.queued_messages() >= QUEUE_MESSAGES_MAX {
-        Full::CONNECTED_MESSAGES
-    } else {
-        Full::CONNECTED_BYTES
+    /// Which bound of the queue is reached.
+    fn full(&self, state: &State) -> Full {
+        if state.is_memory_scarce() {
+            let of = LimitCode::MemoryBytes;
+            let max = self.counts.limits.read(|values, _| values.at_most(of));
+            Full { of, max }
+        } else if state.outbound.queued_messages() >= QUEUE_MESSAGES_MAX {
+            Full::CONNECTED_MESSAGES
+        } else {
+            Full::CONNECTED_BYTES
+        }
     }
 }
 

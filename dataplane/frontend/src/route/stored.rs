@@ -196,22 +196,11 @@ fn check_put(
 ) -> Result<(), DurableError> {
     match outcome {
         PutOutcome::Full => {
-            // The store does not say which of its two limits it was.
             let has = shared.retain.figures(tenant.id).unwrap_or_default();
-            let bytes = has
-                .bytes
-                .saturating_add(request.message.body_bytes() as u64);
-            let is_count =
-                has.messages >= request.bounds.messages_max && bytes <= request.bounds.bytes_max;
-            let limit = if is_count {
-                LimitCode::RetainedMessages
-            } else {
-                LimitCode::RetainedBytes
-            };
-            Err(DurableError::RetainedFull(Full::at_limit(
-                &tenant.limits,
-                limit,
-            )))
+            let bytes = request.message.body_bytes() as u64;
+            let with_it = (has.messages + 1, has.bytes.saturating_add(bytes));
+            let full = Full::retained(&tenant.limits, with_it, request.bounds);
+            Err(DurableError::RetainedFull(full))
         }
         PutOutcome::Stored { .. }
         | PutOutcome::Cleared { .. }

@@ -73,6 +73,13 @@ impl Queue {
         self.bounds
     }
 
+    pub(super) fn set_bounds(&mut self, bounds: &'static OutboundBounds) {
+        self.bounds = bounds;
+        if let Some(line) = &mut self.line {
+            line.accept(bounds);
+        }
+    }
+
     /// Whether a message of this size fits. An empty queue accepts any message.
     pub(super) fn has_room(&self, message: &Message) -> bool {
         let has_room =
@@ -333,6 +340,19 @@ mod tests {
         assert!(!queue.may_hold(&queued(1_000).message));
         assert_eq!((queue.drop_held(), queue.len()), (1, 2));
         assert_eq!(queue.accepted_below(), Place(3));
+    }
+
+    #[test]
+    fn lower_bounds_drop_nothing_and_higher_ones_accept_what_is_held() {
+        let (low, mut queue) = (queue(1, usize::MAX).bounds(), queue(10, usize::MAX));
+        let high = queue.bounds();
+        queue.push(queued(1));
+        queue.push(queued(1));
+        queue.set_bounds(low);
+        queue.push(queued(1));
+        assert_eq!((queue.held(), queue.len()), (1, 3));
+        queue.set_bounds(high);
+        assert_eq!((queue.held(), queue.len()), (0, 3));
     }
 
     #[test]

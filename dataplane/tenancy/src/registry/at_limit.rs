@@ -40,6 +40,12 @@ pub(super) const WAIT: AtLimit = AtLimit {
 pub(super) const SLOWER_PUBLISH: AtLimit = both("the next PUBLISH waits; nothing is refused");
 pub(super) const SLOWER_SUBSCRIBE: AtLimit =
     both("the next SUBSCRIBE or UNSUBSCRIBE waits; nothing is refused");
+pub(super) const SLOWER_DELIVERY: AtLimit =
+    both("its messages wait, as for a client that reads slowly; answers to its own packets do not");
+pub(super) const MEMORY: AtLimit = both(
+    "a client for which 8 KiB wait has a full queue: QoS 0 is dropped, publishers of QoS 1 and 2 wait; \
+     if it takes nothing for a second, the setting queue_overflow decides",
+);
 pub(super) const SUBSCRIBE: AtLimit = AtLimit {
     v5: "SUBACK 0x97",
     v3: "SUBACK 0x80; 3.1 is disconnected",

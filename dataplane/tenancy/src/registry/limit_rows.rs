@@ -190,6 +190,14 @@ limits! {
         defaults: plans(Some(1_000), Some(100_000), Some(10_000_000)),
         value_max: 1_000_000_000, if_unset: None,
     }
+    /// Bytes of messages that wait in the memory of one node for connected clients. A message for two clients counts
+    /// twice.
+    MemoryBytes {
+        name: "memory_bytes", unit: "bytes",
+        kind: LimitKind::Each("node"), at_limit: at_limit::MEMORY,
+        defaults: plans(Some(32 * MIB), Some(2 * GIB), Some(64 * GIB)),
+        value_max: 1_024 * GIB, if_unset: None,
+    }
     /// Devices connected at once with one credential, on one node.
     CredentialConnectionsMax {
         name: "credential_connections_max", unit: "connections",
@@ -243,6 +251,20 @@ limits! {
     ClientInboundBytesPerSecond {
         name: "client_inbound_bytes_per_second", unit: "bytes per second",
         kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_PUBLISH,
+        defaults: all_plans(None),
+        value_max: 1_024 * GIB, if_unset: None,
+    }
+    /// Messages per second that are sent to one connection.
+    ClientDeliveriesPerSecond {
+        name: "client_deliveries_per_second", unit: "messages per second",
+        kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_DELIVERY,
+        defaults: all_plans(None),
+        value_max: 100_000_000, if_unset: None,
+    }
+    /// Bytes of PUBLISH packets per second that are sent to one connection.
+    ClientOutboundBytesPerSecond {
+        name: "client_outbound_bytes_per_second", unit: "bytes per second",
+        kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_DELIVERY,
         defaults: all_plans(None),
         value_max: 1_024 * GIB, if_unset: None,
     }

@@ -50,6 +50,7 @@ const fn case_of(code: LimitCode) -> Case {
         Limit::SessionBytes => Case::Amount(Use::MessageInNewQueue, 1_000, 0x97),
         Limit::QueueMessages => Case::Amount(Use::MessageInOneQueue, 1, 0x97),
         Limit::QueueBytes => Case::Amount(Use::MessageInOneQueue, 1_000, 0x97),
+        Limit::MemoryBytes => Case::Amount(Use::MessageInMemory, 8_192, 0x97),
         Limit::RetainedMessages => Case::Amount(Use::Retained, 1, 0x97),
         Limit::RetainedBytes => Case::Amount(Use::Retained, 1_000, 0x97),
         Limit::PacketBytesMax => Case::Amount(Use::PacketBytes, 1_000, 0x95),
@@ -71,6 +72,9 @@ const fn case_of(code: LimitCode) -> Case {
         | Limit::OutboundBytesPerSecond
         | Limit::StoredBytesPerSecond => Case::Rate(Rate::Bytes),
         Limit::DeliveriesPerSecond => Case::Rate(Rate::Deliveries),
+        Limit::ClientDeliveriesPerSecond | Limit::ClientOutboundBytesPerSecond => {
+            Case::Rate(Rate::Sent)
+        }
         Limit::Credentials | Limit::ApiRequestsPerSecond => Case::Rest,
     }
 }

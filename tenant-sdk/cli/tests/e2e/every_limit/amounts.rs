@@ -9,6 +9,8 @@ use super::tenant::Tenant;
 
 /// With what the stores add, such a message takes nearly 1,000 bytes.
 const PAYLOAD: usize = 900;
+/// Messages that a client is sent before it has to acknowledge one.
+const WINDOW: usize = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Use {
@@ -21,6 +23,7 @@ pub(super) enum Use {
     ShareMember,
     MessageInNewQueue,
     MessageInOneQueue,
+    MessageInMemory,
     Retained,
     PacketBytes,
     TopicLevels,
@@ -69,7 +72,10 @@ impl<'a> Amount<'a> {
     }
 
     pub(super) async fn below_at_above_raised_and_lowered(&mut self) {
-        if matches!(self.what, Use::MessageInNewQueue | Use::MessageInOneQueue) {
+        if matches!(
+            self.what,
+            Use::MessageInNewQueue | Use::MessageInOneQueue | Use::MessageInMemory
+        ) {
             self.tenant
                 .set("queue_overflow", Some("refuse_publisher"))
                 .await;
@@ -141,6 +147,7 @@ impl<'a> Amount<'a> {
                 }
                 ask(publish(message(name, PAYLOAD))).await
             }
+            Use::MessageInMemory => self.wait_in_memory().await,
             Use::Retained => ask(publish(retained(name, PAYLOAD))).await,
             Use::PacketBytes => {
                 let header = 8 + usize::from(tenant.version.is_v5());
@@ -160,6 +167,20 @@ impl<'a> Amount<'a> {
             }
             Use::MessageExpiry => lives(tenant, node, amount.into()).await,
         }
+    }
+
+    /// Publishes one unit to a client that acknowledges nothing.
+    async fn wait_in_memory(&mut self) -> Outcome {
+        let mut publisher = self.tenant.device(0, "publisher").await;
+        if self.connected.is_empty() {
+            self.stay(0, "silent", Some("t")).await.unwrap();
+            publisher.send(vec![publish(message("t", 1)); WINDOW]).await;
+            for _ in 0..WINDOW {
+                publisher.next().await.unwrap();
+            }
+        }
+        let bytes = usize::try_from(self.unit).unwrap();
+        publisher.ask(publish(message("t", bytes))).await
     }
 
     /// Connects, subscribes, and stays connected.

@@ -5,7 +5,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 use tessera_mqtt::{Packet, Qos};
 
-use super::device::{Stopped, message, publish, retained, subscribe};
+use super::device::{Device, Stopped, message, publish, retained, subscribe};
 use super::tenant::Tenant;
 
 const MANY: usize = 300;
@@ -17,6 +17,8 @@ pub(super) enum Rate {
     Filters,
     Bytes,
     Deliveries,
+    /// What is sent to one connection.
+    Sent,
 }
 
 impl Rate {
@@ -34,6 +36,16 @@ impl Rate {
             Self::Filters => {
                 let filters = |count| subscribe(vec!["t"; count], Qos::AtMostOnce);
                 waits(tenant, filters(MANY), vec![filters(1)]).await;
+            }
+            Self::Sent => {
+                let mut receiver = tenant.device(1, "receiver").await;
+                receiver
+                    .ask(subscribe(["t"], Qos::AtMostOnce))
+                    .await
+                    .unwrap();
+                let mut publisher = tenant.device(0, "publisher").await;
+                publisher.send(many).await;
+                expect_slow(tenant, receiver, MANY).await;
             }
             Self::Bytes | Self::Deliveries => {
                 let mut receiver = tenant.device(1, "receiver").await;
@@ -56,8 +68,13 @@ impl Rate {
 async fn waits(tenant: &Tenant<'_>, first: Packet, then: Vec<Packet>) {
     let mut device = tenant.device(0, "waits").await;
     device.ask(first).await.unwrap();
-    let mut unanswered = then.len();
+    let unanswered = then.len();
     device.send(then).await;
+    expect_slow(tenant, device, unanswered).await;
+}
+
+/// Some of the packets that the device waits for come only when the limit is gone.
+async fn expect_slow(tenant: &Tenant<'_>, mut device: Device, mut unanswered: usize) {
     tenant.until_exceeded().await;
     while let Some(answer) = device.next().now_or_never() {
         answer.unwrap();

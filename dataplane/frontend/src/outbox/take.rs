@@ -1,0 +1,74 @@
+//! How the connection's task takes the encoded messages.
+
+use std::sync::Arc;
+
+use bytes::BytesMut;
+use tessera_session::LeftQueue;
+
+use super::{Outbox, Signals, State};
+use crate::buffers;
+use crate::metrics::DropReason;
+
+impl Outbox {
+    /// Moves the encoded messages to the end of `into`, and returns the signals since the last call.
+    pub(crate) fn take(self: &Arc<Self>, into: &mut BytesMut) -> Signals {
+        let mut state = self.state.lock();
+        let buffer = self.take_buffer(&mut state);
+        let signals = std::mem::take(&mut state.signals);
+        drop(state);
+        append(buffer, into);
+        signals
+    }
+
+    /// Moves the encoded messages to the end of `into`. The signals stay for [`take`](Self::take).
+    pub(crate) fn take_written(self: &Arc<Self>, into: &mut BytesMut) {
+        let buffer = self.take_buffer(&mut self.state.lock());
+        append(buffer, into);
+    }
+
+    fn take_buffer(self: &Arc<Self>, state: &mut State) -> BytesMut {
+        state.signalled = false;
+        let delivered = std::mem::take(&mut state.delivered);
+        self.counts.add_delivered(delivered.into());
+        self.count_left(state);
+        let buffer = match self.counts.limits.limits_sending() {
+            true => self.take_within_rates(state),
+            false => std::mem::take(&mut state.buffer),
+        };
+        if state.outbound.queued_messages() > 0 && !state.ended {
+            self.refill(state);
+        }
+        self.count_memory(state);
+        buffer
+    }
+
+    /// Counts messages that left the queue.
+    pub(super) fn count_left(&self, state: &mut State) {
+        let left = state.outbound.take_left_queue();
+        if left != LeftQueue::default() {
+            state.held.note_taken();
+        }
+        self.counts.add_delivered(left.written);
+        self.counts.add_dropped(DropReason::Expired, left.expired);
+        self.counts
+            .add_dropped(DropReason::TooLarge, left.too_large);
+    }
+
+    /// The buffer has room again: queued messages are encoded into it.
+    fn refill(&self, state: &mut State) {
+        if self.flush(state) {
+            // The connection's task must take them too.
+            self.wake.set();
+        }
+        state.settle_held();
+    }
+}
+
+fn append(buffer: BytesMut, into: &mut BytesMut) {
+    if buffer.is_empty() || !into.is_empty() {
+        into.extend_from_slice(&buffer);
+        buffers::give_back(buffer);
+    } else {
+        buffers::give_back(std::mem::replace(into, buffer));
+    }
+}
