@@ -25,6 +25,7 @@
 //! - `journal`: a hash of all events, to compare two runs of a seed.
 //! - `service`: the whole data plane instead of the engine alone; [`run_service_seed`],
 //!   [`ServiceOutcome`], [`ServiceTally`].
+//! - [`limits`]: every limit and setting of a tenant, on the nodes of `service`.
 //! - [`contract`]: checks what an MQTT service, simulated or real, must do for its clients. It uses only what the
 //!   clients saw.
 //! - [`devices`]: clients that do everything that the MQTT standard allows, and record what they saw.
@@ -55,6 +56,7 @@ mod faults;
 mod history;
 mod invariants;
 mod journal;
+pub mod limits;
 mod linearizability;
 mod machine;
 mod net;

@@ -1,5 +1,6 @@
 //! `tessera-sim run` runs many seeds of the shard engine on all cores, `one` a single one, `twice`
 //! compares traces; `service`, `service-one` and `service-twice` do the same with the whole data plane.
+//! `limits` checks the limits of tenants.
 
 #![expect(clippy::print_stdout, reason = "the command's results are its output")]
 
@@ -12,6 +13,7 @@ use std::time::Instant;
 
 use clap::{Parser, Subcommand};
 use tessera_sim::contract::Clause;
+use tessera_sim::limits::Check;
 use tessera_sim::{
     Course, FaultKind, Outcome, ServiceOutcome, ServiceTally, Tally, measure_failover, run_seed,
     run_service_seed,
@@ -105,6 +107,18 @@ enum Command {
         #[arg(long, default_value_t = 0)]
         from: u64,
     },
+    /// Checks every limit and setting of a tenant on one node and on three, and prints how exact rates and totals are.
+    Limits {
+        /// The seed
+        #[arg(long, default_value_t = 0)]
+        seed: u64,
+        /// How often 64 clients race for the last place of each total
+        #[arg(long, default_value_t = 100)]
+        races: u32,
+        /// The rates that are measured, in packets per second
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100))]
+        rate: u32,
+    },
 }
 
 fn main() -> std::io::Result<ExitCode> {
@@ -146,7 +160,21 @@ fn main() -> std::io::Result<ExitCode> {
             let outcome = run_service_seed(seed, Course::Full, true)?;
             Ok((outcome.trace_hash, outcome.lines))
         }),
+        Command::Limits { seed, races, rate } => check_limits(seed, races, rate),
     }
+}
+
+fn check_limits(seed: u64, rounds: u32, per_second: u32) -> std::io::Result<ExitCode> {
+    let mut is_clean = true;
+    for nodes in [1, 3] {
+        let (rates, races) = (Check::Rates { per_second }, Check::Races { rounds });
+        for check in [Check::Matrix, rates, Check::Memory, races] {
+            let findings = check.run(seed, nodes)?;
+            println!("{check:?}, nodes: {nodes}\n{findings}");
+            is_clean &= findings.failures.is_empty();
+        }
+    }
+    Ok(exit(is_clean))
 }
 
 /// Writes the log lines of the nodes to standard error, with simulated time. Of other crates only warnings: Raft alone

@@ -30,13 +30,13 @@
 mod counted;
 mod environment;
 mod faults;
-mod node;
+pub(crate) mod node;
 mod outcome;
-mod pipe;
-mod plan;
+pub(crate) mod pipe;
+pub(crate) mod plan;
 mod run;
-mod tenants;
-mod world;
+pub(crate) mod tenants;
+pub(crate) mod world;
 
 pub use outcome::{ServiceOutcome, ServiceTally, run_service_seed};
 pub use run::Counts;

@@ -1,15 +1,17 @@
 //! One node. It keeps its disk; its processes, each with the whole data plane, end and start again.
 
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use tessera_config::{Config, MemoryDisk};
 use tessera_frontend::{Events, Frontend, LoginOptions, Seams as FrontendSeams, Services, Stores};
 use tessera_shard::{
     Clock, Engine, EngineOptions, Lane, LogPosition, Seams, ShardStatus, StoreKind, Transport,
@@ -44,7 +46,11 @@ const KINDS: [StoreKind; 3] = [StoreKind::Dist, StoreKind::Inbox, StoreKind::Ret
 pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) disk: SimDisk,
-    skew_ms: u64,
+    config_disk: MemoryDisk,
+    /// How far the clock of its stores is ahead. A process reads this when it starts.
+    pub(crate) skew_ms: AtomicU64,
+    /// How far the system's clock was set away from that. The product sees this only as another date.
+    pub(crate) date_ahead_ms: Arc<AtomicI64>,
     lives: AtomicU64,
     is_founded: AtomicBool,
     process: Mutex<Option<Process>>,
@@ -71,7 +77,8 @@ pub(crate) enum Stop {
 #[derive(Debug, Clone)]
 pub(crate) struct Process {
     engine: Engine,
-    frontend: Frontend,
+    pub(crate) frontend: Frontend,
+    pub(crate) config: Config,
     pub(crate) stores: Stores,
     cut_handles: Arc<Mutex<Vec<CutHandle>>>,
     /// Stops the background work.
@@ -185,7 +192,9 @@ impl Node {
         Self {
             id,
             disk,
-            skew_ms,
+            config_disk: MemoryDisk::new(),
+            skew_ms: AtomicU64::new(skew_ms),
+            date_ahead_ms: Arc::default(),
             lives: AtomicU64::new(0),
             is_founded: AtomicBool::new(false),
             process: Mutex::default(),
@@ -272,20 +281,21 @@ impl Node {
             cause = fenced(&engine) => return Err(Refused(cause)),
             stores = self.open_stores(env, &engine, life) => stores?,
         };
-        let config = tenants::config()?;
+        let config = tenants::config(&self.config_disk)?;
         let seams = FrontendSeams {
-            date_ms: None,
+            date_ms: Some(self.date(Arc::clone(&clock))),
             unix_ms: Some(clock),
             random: Some(self.rng(env, life, 1).into_random()),
         };
         let services = Services {
-            config,
+            config: config.clone(),
             stores: stores.clone(),
             server_key: tenants::SERVER_KEY,
             login: LoginOptions::default(),
             events: Events::default(),
         };
         let frontend = Frontend::start(services, seams);
+        frontend.share_limits(NonZeroU32::try_from(u32::try_from(env.plan.nodes)?)?);
         env.peers
             .connect(self.id, life, Arc::new(Peer(frontend.clone())));
         let stop = CancellationToken::new();
@@ -293,6 +303,7 @@ impl Node {
         Ok(Process {
             engine,
             frontend,
+            config,
             stores,
             cut_handles: Arc::default(),
             stop,
@@ -359,11 +370,16 @@ impl Node {
     }
 
     fn clock(&self, env: &Environment) -> Clock {
-        let (journal, skew_ms) = (env.journal.clone(), self.skew_ms);
+        let (journal, skew_ms) = (env.journal.clone(), self.skew_ms.load(Ordering::Relaxed));
         Arc::new(move || {
             let elapsed = u64::try_from(journal.elapsed().as_millis()).unwrap_or(u64::MAX);
             BEGUN_MS + skew_ms + elapsed
         })
+    }
+
+    fn date(&self, clock: Clock) -> Clock {
+        let ahead_ms = Arc::clone(&self.date_ahead_ms);
+        Arc::new(move || clock().saturating_add_signed(ahead_ms.load(Ordering::Relaxed)))
     }
 
     fn rng(&self, env: &Environment, life: u64, part: u64) -> Rng {

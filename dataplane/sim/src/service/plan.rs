@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use tessera_shard::RaftTiming;
+
 use crate::disk::DiskProfile;
 use crate::net::NetFaults;
 use crate::plan::{EngineChoices, net_faults};
@@ -87,6 +89,33 @@ impl Plan {
             clients: u32::try_from(rng.between(4, 7)).unwrap_or(4),
             pause: rng.millis(10, 60),
             pipe_bytes: vec![200, 4_000, 100_000],
+        }
+    }
+
+    /// So many nodes with the product's own timing, fast disks and no faults.
+    pub(crate) fn plain(seed: u64, nodes: u64) -> Self {
+        let (plan, fast) = (Self::of(seed), Duration::from_micros(500));
+        Self {
+            nodes,
+            ranges: 1,
+            engine: EngineChoices {
+                stripes: 1,
+                checkpoint_interval: Duration::from_secs(5),
+                checkpoint_bytes: 4_000_000,
+                cache_bytes: 4_000_000,
+                in_flight_bytes_max: 4_000_000,
+                propose_timeout: Duration::from_secs(10),
+                laggard_log_bytes_max: 1 << 30,
+                timing: RaftTiming::default(),
+                ..plan.engine
+            },
+            disk: DiskProfile {
+                sector: 4096,
+                sync: fast,
+            },
+            net: NetFaults::none(fast),
+            faults: Vec::new(),
+            ..plan
         }
     }
 

@@ -40,7 +40,10 @@ pub(crate) fn all() -> impl Iterator<Item = Tenant> {
 
 /// A tenant's id. In one range of every store until that is split, or in two.
 pub(crate) fn id(tenant: Tenant) -> TenantId {
-    TenantId::from_bytes([number(tenant).wrapping_mul(100); 16])
+    let mut bytes = [number(tenant).wrapping_mul(100); 16];
+    // The other bytes are the same again after 64 tenants.
+    bytes[15] ^= number(tenant) / 64;
+    TenantId::from_bytes(bytes)
 }
 
 /// The user name and password of a tenant's clients.
@@ -49,14 +52,15 @@ pub(crate) fn access(tenant: Tenant) -> (String, String) {
     (format!("{}.{USERNAME}", slug(tenant)), password)
 }
 
-/// A node's configuration with all tenants in it.
-pub(crate) fn config() -> Result<Config, Refused> {
-    let config = Config::open(Arc::new(MemoryDisk::new()))?;
-    let key = FrameKey::from_bytes(FRAME_KEY);
-    let mut stream = PushStream::new(&config, key.clone(), NONCE);
+/// The configuration on a node's disk. A new disk gets all tenants.
+pub(crate) fn config(disk: &MemoryDisk) -> Result<Config, Refused> {
+    let config = Config::open(Arc::new(disk.clone()))?;
+    if config.position().0.is_some() {
+        return Ok(config);
+    }
     let mut changes = Vec::new();
     for tenant in all() {
-        for body in [record(tenant)?, credential(tenant)?] {
+        for body in [ChangeBody::Tenant(record(tenant)?), credential(tenant)?] {
             let (revision, tenant) = (REVISION, id(tenant));
             changes.push(Change {
                 revision,
@@ -65,11 +69,7 @@ pub(crate) fn config() -> Result<Config, Refused> {
             });
         }
     }
-    let frames = [
-        Frame::Hello {
-            timeline: TIMELINE,
-            head: REVISION,
-        },
+    let snapshot = [
         Frame::SnapshotBegin {
             revision: REVISION,
             other_history: false,
@@ -84,7 +84,34 @@ pub(crate) fn config() -> Result<Config, Refused> {
             last: None,
         },
     ];
-    for (number, frame) in (0..).zip(frames) {
+    push(&config, REVISION, snapshot)?;
+    Ok(config)
+}
+
+/// Pushes one change to a node.
+pub(crate) fn change(config: &Config, tenant: Tenant, body: ChangeBody) -> Result<(), Refused> {
+    let revision = Revision(config.position().1.0 + 1);
+    let changes = vec![Change {
+        revision,
+        tenant: id(tenant),
+        body,
+    }];
+    let last = None;
+    push(config, revision, [Frame::Changes { changes, last }])
+}
+
+fn push(
+    config: &Config,
+    head: Revision,
+    frames: impl IntoIterator<Item = Frame>,
+) -> Result<(), Refused> {
+    let key = FrameKey::from_bytes(FRAME_KEY);
+    let mut stream = PushStream::new(config, key.clone(), NONCE);
+    let hello = Frame::Hello {
+        timeline: TIMELINE,
+        head,
+    };
+    for (number, frame) in (0..).zip(std::iter::once(hello).chain(frames)) {
         let nonce = NONCE.to_owned();
         let envelope = PushEnvelope {
             nonce,
@@ -93,24 +120,26 @@ pub(crate) fn config() -> Result<Config, Refused> {
         };
         stream.handle_line(key.seal(&envelope).as_line())?;
     }
-    Ok(config)
+    Ok(())
 }
 
-fn record(tenant: Tenant) -> Result<ChangeBody, Refused> {
+/// An active tenant.
+pub(crate) fn record(tenant: Tenant) -> Result<TenantRecord, Refused> {
     // Too high to be reached, so that commands carry limits and nodes share rates.
     let limits = LimitValues::UNSET
         .with(LimitCode::PublishesPerSecond, Some(1_000_000))
         .with(LimitCode::Connections, Some(1_000_000));
-    Ok(ChangeBody::Tenant(TenantRecord {
+    Ok(TenantRecord {
         slug: slug(tenant).parse()?,
         status: TenantStatus::Active,
         plan: "free".parse()?,
         limits,
         settings: TenantSettings::default().into(),
-    }))
+    })
 }
 
-fn credential(tenant: Tenant) -> Result<ChangeBody, Refused> {
+/// The credential of its clients.
+pub(crate) fn credential(tenant: Tenant) -> Result<ChangeBody, Refused> {
     let secret = secret(tenant);
     let digest = SERVER_KEY.digest(secret.expose().as_bytes());
     let mut record = CredentialRecord::new(USERNAME.parse()?, Policy::AllowAll);

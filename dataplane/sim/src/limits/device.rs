@@ -1,0 +1,225 @@
+//! A client that also sends what CONNACK has forbidden, and says how it was stopped.
+
+use std::fmt;
+use std::time::Duration;
+
+use bytes::BytesMut;
+use futures_util::FutureExt as _;
+use tessera_mqtt::{
+    ConnAck, Connect, DecodeLimits, Decoder, Message, MqttString, Packet, PacketId,
+    ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, SubscriptionOptions, TopicName,
+    UserProperties, encode,
+};
+use tokio::time::{sleep, timeout};
+
+use crate::devices::Wire as _;
+use crate::service::pipe::DeviceEnd;
+
+/// The longest wait for a packet.
+const ANSWER_MAX: Duration = Duration::from_secs(20);
+/// What is on its way arrives within this time.
+pub(super) const ARRIVAL: Duration = Duration::from_millis(200);
+
+pub(super) type Outcome = Result<(), Failure>;
+
+/// Why something did not pass.
+#[derive(Debug)]
+pub(super) enum Failure {
+    /// A limit may be the reason.
+    Stopped(Stop),
+    /// No limit can be.
+    Wrong(String),
+}
+
+/// What a client sees when it is stopped.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Stop {
+    Refused(Refusal),
+    /// The connection ended without a word.
+    Closed,
+    /// A message did not arrive.
+    Dropped,
+    /// Everything passes, but later.
+    Slow,
+    /// It gets less than it has asked for.
+    Less,
+}
+
+/// A reason code above 0x7F, and what comes with it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Refusal {
+    pub(super) code: u8,
+    pub(super) text: Option<MqttString>,
+    pub(super) properties: UserProperties,
+}
+
+impl<E: fmt::Display> From<E> for Failure {
+    fn from(error: E) -> Self {
+        Self::Wrong(error.to_string())
+    }
+}
+
+/// For a step that only prepares the one that a limit is to stop.
+pub(super) fn prepared<T>(step: Result<T, Failure>) -> Result<T, Failure> {
+    step.map_err(|failure| format!("not prepared: {failure:?}").into())
+}
+
+pub(super) fn passes_if(does: bool, otherwise: Stop) -> Outcome {
+    does.then_some(()).ok_or(Failure::Stopped(otherwise))
+}
+
+pub(super) fn holds(does: bool, otherwise: impl fmt::Display) -> Outcome {
+    does.then_some(()).ok_or_else(|| otherwise.into())
+}
+
+/// See the module.
+#[derive(Debug)]
+pub(super) struct Device {
+    wire: DeviceEnd,
+    decoder: Decoder,
+    unread: BytesMut,
+    version: ProtocolVersion,
+}
+
+impl Device {
+    pub(super) async fn connect(
+        wire: DeviceEnd,
+        connect: Connect,
+    ) -> Result<(Self, Box<ConnAck>), Failure> {
+        let mut device = Self {
+            wire,
+            decoder: Decoder::client(connect.version, DecodeLimits::default()),
+            unread: BytesMut::new(),
+            version: connect.version,
+        };
+        device.send([Packet::Connect(Box::new(connect))]).await?;
+        let Packet::ConnAck(told) = device.next().await? else {
+            return Err("the first packet is no CONNACK".into());
+        };
+        Ok((device, told))
+    }
+
+    /// Sends all packets at once.
+    pub(super) async fn send(&mut self, packets: impl IntoIterator<Item = Packet>) -> Outcome {
+        let mut out = BytesMut::new();
+        for packet in packets {
+            encode(&packet, self.version, &mut out)?;
+        }
+        let sent = timeout(ANSWER_MAX, self.wire.send(&mut out)).await?;
+        passes_if(sent.is_ok(), Stop::Closed)
+    }
+
+    /// The next packet, unless it is a refusal or the connection has ended.
+    pub(super) async fn next(&mut self) -> Result<Packet, Failure> {
+        loop {
+            if let Some(packet) = self.decoder.decode(&mut self.unread)? {
+                return match refusal_in(packet.clone()) {
+                    Some(refusal) => Err(Failure::Stopped(Stop::Refused(refusal))),
+                    None => Ok(packet),
+                };
+            }
+            let is_open = timeout(ANSWER_MAX, self.wire.receive(&mut self.unread)).await?;
+            passes_if(is_open, Stop::Closed)?;
+        }
+    }
+
+    /// Sends a packet and waits for its answer. Messages that come first are passed over.
+    pub(super) async fn ask(&mut self, packet: Packet) -> Result<Packet, Failure> {
+        self.send([packet]).await?;
+        loop {
+            let answer = self.next().await?;
+            if !matches!(answer, Packet::Publish(_)) {
+                return Ok(answer);
+            }
+        }
+    }
+
+    pub(super) async fn publish(&mut self, message: Message) -> Outcome {
+        self.ask(publish(message)).await.map(drop)
+    }
+
+    pub(super) async fn subscribe(&mut self, filter: &str, qos: Qos) -> Outcome {
+        let packet = Packet::Subscribe(subscribe([filter], qos)?);
+        self.ask(packet).await.map(drop)
+    }
+
+    /// How many messages have arrived after this time.
+    pub(super) async fn messages_after(&mut self, time: Duration) -> Result<u64, Failure> {
+        sleep(time).await;
+        let mut count = 0;
+        while let Some(packet) = self.next().now_or_never() {
+            count += u64::from(matches!(packet?, Packet::Publish(_)));
+        }
+        Ok(count)
+    }
+
+    /// Whether a message is delivered. MQTT 3 gets an acknowledgement also for one that is dropped.
+    pub(super) async fn delivers(&mut self, message: Message) -> Outcome {
+        prepared(self.subscribe("#", Qos::AtMostOnce).await)?;
+        // Retained messages of earlier tries.
+        self.messages_after(ARRIVAL).await?;
+        self.send([publish(message)]).await?;
+        passes_if(self.messages_after(ARRIVAL).await? == 1, Stop::Dropped)
+    }
+
+    /// Whether the server has not closed the connection.
+    pub(super) fn is_open(&mut self) -> bool {
+        self.wire.receive_arrived(&mut self.unread);
+        self.wire.receive(&mut self.unread).now_or_never().is_none()
+    }
+}
+
+/// A QoS 1 message with so many bytes of payload.
+pub(super) fn message(topic: &str, bytes: usize) -> Result<Message, Failure> {
+    Ok(Message {
+        qos: Qos::AtLeastOnce,
+        ..Message::new(TopicName::try_from(topic)?, vec![b'x'; bytes])
+    })
+}
+
+pub(super) fn retained(topic: &str, bytes: usize) -> Result<Message, Failure> {
+    Ok(Message {
+        retain: true,
+        ..message(topic, bytes)?
+    })
+}
+
+pub(super) fn unacknowledged(topic: &str, bytes: usize) -> Result<Packet, Failure> {
+    let message = Message::new(TopicName::try_from(topic)?, vec![b'x'; bytes]);
+    Ok(Packet::Publish(Publish::new(message, None)))
+}
+
+pub(super) fn publish(message: Message) -> Packet {
+    Packet::Publish(Publish::new(message, Some(PacketId::MIN)))
+}
+
+pub(super) fn subscribe<'a>(
+    filters: impl IntoIterator<Item = &'a str>,
+    qos: Qos,
+) -> Result<Subscribe, Failure> {
+    let filter = |text| SubscribeFilter::new(text, SubscriptionOptions::new(qos));
+    let texts = filters.into_iter().map(MqttString::try_from);
+    let filters = texts
+        .map(|text| text.map(filter))
+        .collect::<Result<_, _>>()?;
+    Ok(Subscribe::new(PacketId::MIN, filters))
+}
+
+#[expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "other packets refuse nothing here"
+)]
+fn refusal_in(packet: Packet) -> Option<Refusal> {
+    let (reason, text, properties) = match packet {
+        Packet::ConnAck(ack) => (ack.reason, ack.reason_string, ack.user_properties),
+        Packet::PubAck(ack) => (ack.reason, ack.reason_string, ack.user_properties),
+        Packet::SubAck(ack) => (*ack.codes.last()?, ack.reason_string, ack.user_properties),
+        Packet::Disconnect(end) => (end.reason, end.reason_string, end.user_properties),
+        _ => return None,
+    };
+    reason.is_failure().then(|| Refusal {
+        code: reason.as_u8(),
+        text,
+        properties,
+    })
+}

@@ -1,0 +1,99 @@
+//! Probes of settings. Each tries what works by default, and what another value turns off.
+
+use std::time::Duration;
+
+use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, SubscriptionId};
+use tessera_tenancy::LimitCode;
+
+use super::device::{
+    ARRIVAL, Outcome, Stop, message, passes_if, prepared, retained, subscribe, unacknowledged,
+};
+use super::nodes::Tenant;
+
+/// What works by default.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Feature {
+    Version,
+    Qos2,
+    Retain,
+    Wildcard,
+    Share,
+    SubscriptionId,
+    MembersTakeTurns,
+    FullQueueDrops,
+    OverRateDrops,
+}
+
+impl Feature {
+    /// A limit that has to be 1, because the setting says what happens at it.
+    pub(super) const fn limit(self) -> Option<LimitCode> {
+        match self {
+            Self::FullQueueDrops => Some(LimitCode::QueueMessages),
+            Self::OverRateDrops => Some(LimitCode::ClientPublishesPerSecond),
+            Self::Version
+            | Self::Qos2
+            | Self::Retain
+            | Self::Wildcard
+            | Self::Share
+            | Self::SubscriptionId
+            | Self::MembersTakeTurns => None,
+        }
+    }
+
+    /// What has to work also when it is off.
+    pub(super) async fn do_without(self, tenant: Tenant<'_>, node: usize, name: &str) -> Outcome {
+        let tenant = match (self == Self::Version, tenant.version.is_v5()) {
+            (true, true) => tenant.speaking(ProtocolVersion::V311),
+            (true, false) => tenant.speaking(ProtocolVersion::V5),
+            (false, _) => tenant,
+        };
+        let mut device = tenant.subscriber(node, name, name).await?;
+        device.publish(message(name, 1)?).await
+    }
+
+    pub(super) async fn try_it(self, tenant: Tenant<'_>, node: usize, name: &str) -> Outcome {
+        let mut device = tenant.connect(node, name).await?;
+        match self {
+            Self::Version => Ok(()),
+            Self::Qos2 => {
+                let qos = Qos::ExactlyOnce;
+                device
+                    .delivers(Message {
+                        qos,
+                        ..message("t", 1)?
+                    })
+                    .await
+            }
+            Self::Retain => device.delivers(retained("t", 1)?).await,
+            Self::Wildcard => device.subscribe("t/+", Qos::AtMostOnce).await,
+            Self::Share => device.subscribe("$share/g/t", Qos::AtMostOnce).await,
+            Self::SubscriptionId => {
+                let mut packet = subscribe(["t"], Qos::AtMostOnce)?;
+                packet.subscription_id = SubscriptionId::new(1).filter(|_| tenant.version.is_v5());
+                device.ask(Packet::Subscribe(packet)).await.map(drop)
+            }
+            Self::MembersTakeTurns => {
+                let filter = format!("$share/g/{name}");
+                let mut first = tenant.subscriber(node, "first", &filter).await?;
+                let _second = tenant.subscriber(node, "second", &filter).await?;
+                prepared(device.send(vec![unacknowledged(name, 1)?; 4]).await)?;
+                passes_if(first.messages_after(ARRIVAL).await? == 2, Stop::Less)
+            }
+            Self::FullQueueDrops => {
+                prepared(
+                    tenant
+                        .store_subscription(0, &format!("q{name}"), name)
+                        .await,
+                )?;
+                prepared(device.publish(message(name, 1)?).await)?;
+                device.publish(message(name, 1)?).await
+            }
+            Self::OverRateDrops => {
+                prepared(device.subscribe(name, Qos::AtMostOnce).await)?;
+                prepared(device.send(vec![unacknowledged(name, 1)?; 6]).await)?;
+                let arrived = device.messages_after(Duration::from_secs(5)).await?;
+                passes_if(arrived < 6, Stop::Slow)
+            }
+        }
+    }
+}
