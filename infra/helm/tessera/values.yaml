@@ -16,6 +16,8 @@ secrets:
   join: tessera-join
 
 control:
+  # Further options of `tessera control`, for example --log-format=json.
+  options: []
   resources: {}
   nodeSelector: {}
   tolerations: []

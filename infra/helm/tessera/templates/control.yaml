@@ -26,6 +26,9 @@ spec:
             - --listen=0.0.0.0:7880
             - --data-dir=/etc/tessera/keys
             - --bootstrap-platform-key-file=/var/lib/tessera/platform.key
+            {{- range .Values.control.options }}
+            - {{ quote . }}
+            {{- end }}
           env:
             - name: DATABASE_URL
               valueFrom:
