@@ -357,6 +357,7 @@ async fn set_status(
             move |tx, old| {
                 Box::pin(async move {
                     precondition.check(old.revision)?;
+                    super::backups::refuse_while_restoring(tx, old.id).await?;
                     let update = TenantUpdate {
                         status,
                         ..old.as_update()

@@ -177,5 +177,8 @@ fn check_server_keys(needed: &[Checksum], found: &BackupNodes) -> anyhow::Result
          --ignore-server-key, and make new secrets",
         lacking.join(", ")
     );
+    if found.nodes_missing > 0 {
+        note("warning: some nodes have not answered, so their server keys are not checked");
+    }
     Ok(())
 }
