@@ -72,7 +72,7 @@ impl Rate {
             return Ok(());
         };
         let whole_at = self.whole_at.max(now) + Duration::from_nanos(1_000_000_000 / limit.max(1));
-        if whole_at > now + BURST {
+        if limit == 0 || whole_at > now + BURST {
             return Err(ApiError::new(
                 ErrorCode::RateLimited,
                 format!("{LIMIT} {limit} reached"),
@@ -98,5 +98,7 @@ mod tests {
         let passed =
             (0..=10_000).filter(|ms| rate.take(start + Duration::from_millis(*ms)).is_ok());
         assert_eq!(passed.count(), 120);
+        rate.limit = Some(0);
+        assert!(rate.take(start + Duration::from_secs(60)).is_err());
     }
 }
