@@ -5,6 +5,7 @@
 //! - `compare`: measures Tessera and other brokers, one after the other.
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
 //! - `noisy_neighbour`: measures a quiet tenant beside twelve kinds of load of another one.
+//! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
 //! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
 //! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
@@ -34,8 +35,10 @@ mod engine_host;
 mod engine_rounds;
 mod engine_wire;
 mod fan_out;
+mod idle_tenants;
 mod interruption;
 mod kill_rounds;
+mod live_change;
 mod machines;
 mod memory;
 mod noisy_neighbour;
@@ -73,6 +76,10 @@ enum Scenario {
     Pairs(pairs::PairsOptions),
     /// Measures the latency of a quiet tenant of a running `tessera dev`, alone and beside the load of another tenant
     NoisyNeighbour(noisy_neighbour::NeighbourOptions),
+    /// Creates many tenants in a running `tessera dev`, and measures the memory and CPU time that they cost its node
+    IdleTenants(idle_tenants::IdleOptions),
+    /// Changes a limit in a running `tessera dev`, and measures how soon it is in force on all nodes
+    LiveChange(live_change::LiveOptions),
     /// Kills the node of a running `tessera dev` under load, and looks for acknowledged messages that are missing
     KillRounds(kill_rounds::KillOptions),
     /// Kills the node of a running `tessera dev` while clients do everything that MQTT allows, and checks ten rules
@@ -110,6 +117,8 @@ async fn main() -> anyhow::Result<()> {
         }
         Scenario::Cost(options) => cost::run(&options).await,
         Scenario::NoisyNeighbour(options) => options.run(arguments.target.ready_file()).await,
+        Scenario::IdleTenants(options) => options.run(arguments.target.ready_file()).await,
+        Scenario::LiveChange(options) => options.run(arguments.target.ready_file()).await,
         Scenario::Pairs(options) => {
             let target = arguments.target.resolve()?;
             pairs::run(&target, &options).await?.print();

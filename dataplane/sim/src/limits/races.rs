@@ -174,7 +174,7 @@ impl Race<'_> {
         let name = format!("{round}/{racer}");
         match (self.total, device) {
             (Total::Subscriptions, Some(mut device)) => {
-                device.subscribe("t", Qos::AtLeastOnce).await?
+                device.subscribe("t", Qos::AtLeastOnce).await?;
             }
             (Total::Retained, Some(mut device)) => device.publish(retained(&name, 1)?).await?,
             (Total::Connections, _) => {
