@@ -33,6 +33,7 @@ mod subscribe;
 mod subscription_error;
 mod subscription_state;
 mod subscriptions;
+mod turn;
 mod writer;
 
 use std::fmt;
@@ -53,6 +54,7 @@ use self::completions::Completion;
 use self::pass_on::Served;
 use self::session::Session;
 use self::steps::Step;
+use self::turn::Turn;
 use crate::buffers;
 use crate::outbox::{EndReason, Woken};
 use crate::shared::Shared;
@@ -65,13 +67,6 @@ const UNWRITTEN_BYTES_MAX: usize = 256 * 1024;
 const UNSTORED_QOS0_MAX: u32 = 4_096;
 /// A connection is closed if the client takes no bytes for this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Bytes that a connection reads before it lets other tasks run. It is less than an outbox holds, so that the
-/// reader of a full outbox can empty it in time.
-const READ_BYTES_PER_TURN: u32 = 64 * 1024;
-
-/// A connection that had this many messages and receivers in one turn is busy: it needs a place for its next one.
-const BUSY_DELIVERIES: u32 = 64;
 
 /// Why a connection ends.
 #[derive(Debug)]
@@ -144,27 +139,6 @@ enum WritePosition {
     BetweenPackets,
     /// The last packet is written in part.
     WithinPacket,
-}
-
-/// What a connection did since other tasks could run.
-#[derive(Debug, Default)]
-struct Turn {
-    /// Bytes that were read.
-    bytes: u32,
-    /// Messages of the client and their receivers.
-    deliveries: u32,
-}
-
-impl Turn {
-    fn note_read(&mut self, bytes: usize) {
-        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
-        self.bytes = self.bytes.saturating_add(bytes);
-    }
-
-    fn note_delivered(&mut self, deliveries: usize) {
-        let deliveries = u32::try_from(deliveries).unwrap_or(u32::MAX);
-        self.deliveries = self.deliveries.saturating_add(deliveries);
-    }
 }
 
 /// One connection and the state of its task.
@@ -242,10 +216,6 @@ impl<S: DeviceStream> Connection<S> {
             }
             self.exchange()?;
             self.place = None;
-            if self.turn.bytes >= READ_BYTES_PER_TURN {
-                self.turn.bytes = 0;
-                tokio::task::yield_now().await;
-            }
             if self.must_store_shared_subscriptions() {
                 // Messages may wait in the inbox already.
                 Box::pin(self.store_shared_subscriptions()).await?;
@@ -255,8 +225,7 @@ impl<S: DeviceStream> Connection<S> {
                 Box::pin(self.follow_orders()).await?;
                 continue;
             }
-            let is_busy = std::mem::take(&mut self.turn.deliveries) >= BUSY_DELIVERIES;
-            let wake = match is_busy {
+            let wake = match self.turn.end() {
                 true => Box::pin(self.wait_for_turn()).await?,
                 false => self.wait().await?,
             };
@@ -289,7 +258,7 @@ impl<S: DeviceStream> Connection<S> {
         if let Some(session) = &self.session {
             self.place = Some(self.shared.turns.enter(session.tenant.id).await);
         }
-        self.turn.bytes = 0;
+        self.turn.begin();
     }
 
     /// Runs a step, then handles the packets after it, and waits where one of them needs it.
@@ -370,7 +339,7 @@ impl<S: DeviceStream> Connection<S> {
             return Ok(Wake::Signal);
         }
         let may_read = self.inbound.wants_packets()
-            && !session.waits_for_receivers()
+            && !session.has_too_much_waiting()
             && self.unwritten.len() < UNWRITTEN_BYTES_MAX
             && session.unstored_qos0 < UNSTORED_QOS0_MAX;
         let needs_lease = is_blocked && !holds_lease;

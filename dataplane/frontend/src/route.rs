@@ -42,8 +42,6 @@ const QUEUES_PER_INSERT: usize = 240;
 pub(crate) struct Routed {
     /// The publisher is acknowledged when all of these have finished.
     pub(crate) durable: Vec<Durable>,
-    /// The queue of a receiver is full, and the message waits for room.
-    pub(crate) is_held: bool,
     /// How many stored queues get the message, and 1 more if it is retained.
     pub(crate) stored_copies: usize,
 }
@@ -241,7 +239,6 @@ impl Walk<'_> {
         if !refusable {
             return;
         }
-        self.fan_out.routed.is_held = true;
         self.fan_out.routed.durable.push(Box::pin(async move {
             match outcome.await {
                 Ok(HeldOutcome::Refused(full)) => Err(DurableError::QueueFull(full)),

@@ -283,7 +283,6 @@ impl<S: DeviceStream> Connection<S> {
             memo: Memo::default(),
             publish_decision: None,
             unpaid: Unpaid::default(),
-            delivered: 0,
             rate_limit: RateLimit::default(),
             completions: Completions::default(),
             pending_marks: None,

@@ -117,7 +117,6 @@ impl<S: DeviceStream> Connection<S> {
             tenant,
             device,
             outbox,
-            delivered,
             ..
         } = &mut **session;
         let retained = RetainedPublish::begin(&tenant.retaining, &publish.message);
@@ -143,7 +142,7 @@ impl<S: DeviceStream> Connection<S> {
         };
         if let Some(targets) = &targets {
             let receivers = targets.len();
-            *delivered = delivered.saturating_add(receivers.try_into().unwrap_or(u32::MAX));
+            self.turn.note_work(receivers);
             if fan_out.turn(&self.shared, tenant, &publication, targets, self.now) {
                 let (ticket, routed) = (publish.ticket, fan_out.routed);
                 self.acknowledge_when_stored(ticket, once, &publication, routed, receivers)?;
@@ -191,7 +190,7 @@ impl<S: DeviceStream> Connection<S> {
             }
         };
         while !fan_out.turn(&self.shared, &tenant, &publication, &targets, self.now) {
-            tokio::task::yield_now().await;
+            self.begin_turn().await;
             self.now = self.shared.clock.now();
         }
         self.acknowledge_when_stored(ticket, once, &publication, fan_out.routed, targets.len())?;
@@ -216,7 +215,7 @@ impl<S: DeviceStream> Connection<S> {
             .add_copies(bytes, receivers, routed.stored_copies);
         let is_waiting = !routed.durable.is_empty() || once.is_some();
         let unstored = Unstored {
-            waiting_bytes: match routed.is_held {
+            waiting_bytes: match is_waiting && ticket.is_some() {
                 true => bytes,
                 false => 0,
             },

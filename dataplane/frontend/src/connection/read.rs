@@ -12,28 +12,23 @@ use crate::metrics::DropReason;
 use crate::route::submit_unsent;
 use crate::stream::DeviceStream;
 
-/// Deliveries after which other tasks may run (PROTOCOLS.md, Fairness).
-const DELIVERIES_PER_TURN: usize = 256;
-
 impl<S: DeviceStream> Connection<S> {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.
     pub(super) fn handle_packets(&mut self) -> Result<Option<Box<Step>>, End> {
-        let mut deliveries = 0;
         self.now = self.shared.clock.now();
         while self.wants_packets() {
+            if self.turn.is_over() && !self.unread.is_empty() {
+                return Ok(Some(Box::new(Step::Yield)));
+            }
             let Some(packet) = self.decoder.decode(&mut self.unread)? else {
                 break;
             };
+            self.turn.note_work(1);
             let event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
-            if let Some(step) = self.handle_event(event, &mut deliveries)? {
+            if let Some(step) = self.handle_event(event)? {
                 return Ok(Some(Box::new(step)));
             }
-            if deliveries >= DELIVERIES_PER_TURN {
-                self.turn.note_delivered(deliveries);
-                return Ok(Some(Box::new(Step::Yield)));
-            }
         }
-        self.turn.note_delivered(deliveries);
         self.release_unread();
         self.inbound.write_acknowledgements(&mut self.unwritten);
         self.store_acknowledged();
@@ -52,7 +47,7 @@ impl<S: DeviceStream> Connection<S> {
     /// for it.
     fn wants_packets(&mut self) -> bool {
         let session = self.session.as_deref();
-        if session.is_some_and(Session::waits_for_receivers) {
+        if session.is_some_and(Session::has_too_much_waiting) {
             return false;
         }
         self.inbound.wants_packets() || {
@@ -61,19 +56,14 @@ impl<S: DeviceStream> Connection<S> {
         }
     }
 
-    fn handle_event(&mut self, event: Event, deliveries: &mut usize) -> Result<Option<Step>, End> {
+    fn handle_event(&mut self, event: Event) -> Result<Option<Step>, End> {
         match event {
             Event::Publish(publish) => {
-                *deliveries += 1;
                 let expires_at = expiry_of(&publish.message, self.now);
-                let step = self.handle_publish(ReceivedPublish {
+                self.handle_publish(ReceivedPublish {
                     publish,
                     expires_at,
-                });
-                let session = self.session.as_mut();
-                *deliveries +=
-                    session.map_or(0, |session| std::mem::take(&mut session.delivered) as usize);
-                step
+                })
             }
             Event::Acknowledged(ack) => self.handle_ack(ack).map(|()| None),
             Event::Release(packet_id) => {

@@ -23,8 +23,8 @@ use crate::shared::Shared;
 use crate::targets::Memo;
 use crate::tenants::Tenant;
 
-/// Bytes of a publisher's messages that may wait for receivers without room. Above this, nothing more is read from
-/// the publisher.
+/// Bytes of a publisher's messages that may wait for the stores, or for receivers without room. Above this, nothing more
+/// is read from the publisher.
 const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// A connected session.
@@ -44,15 +44,13 @@ pub(crate) struct Session {
     pub(crate) memo: Memo,
     pub(crate) publish_decision: Option<Box<CachedDecision>>,
     pub(crate) unpaid: Unpaid,
-    /// Receivers of the client's messages since other tasks could run.
-    pub(crate) delivered: u32,
     pub(crate) rate_limit: RateLimit,
     pub(crate) completions: Completions,
     /// Marks that the inbox has to store before the session may have another owner.
     pub(crate) pending_marks: Option<JoinSet<()>>,
     /// QoS 0 messages of the client that are not stored yet.
     pub(crate) unstored_qos0: u32,
-    /// Bytes of the client's messages that wait for receivers without room.
+    /// Bytes of the client's messages that wait for the stores, or for receivers without room.
     pub(crate) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.
     #[expect(dead_code, reason = "it is only held")]
@@ -78,8 +76,8 @@ impl Session {
         }
     }
 
-    /// Whether so many of the client's messages wait for receivers that no more are read from it.
-    pub(super) const fn waits_for_receivers(&self) -> bool {
+    /// Whether so many of the client's messages wait that no more are read from it.
+    pub(super) const fn has_too_much_waiting(&self) -> bool {
         self.waiting_bytes >= WAITING_BYTES_MAX
     }
 

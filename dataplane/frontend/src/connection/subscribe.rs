@@ -62,6 +62,7 @@ impl<S: DeviceStream> Connection<S> {
 
     /// Waits while the tenant is over its rate of filters, then charges these.
     async fn pay_for_filters(&mut self, count: usize) -> Result<(), End> {
+        self.turn.note_filters(count);
         while let Some(session) = &self.session {
             let (limits, clock) = (&session.tenant.limits, self.shared.clock);
             let now = clock.instant_at(clock.now());

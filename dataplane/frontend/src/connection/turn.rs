@@ -1,0 +1,101 @@
+//! How much a connection has done since other tasks could run (PROTOCOLS.md, Fairness).
+//!
+//! Work is counted in units. A packet of any kind is one, and so is each receiver of a message.
+
+/// Work after which other tasks may run.
+const WORK_MAX: u16 = 256;
+/// A connection that did this much work in one turn is busy: it needs a place for its next one.
+const BUSY_WORK: u16 = 64;
+/// What adding or removing a subscription counts.
+const FILTER_WORK: usize = 8;
+/// A connection that has read this many bytes is busy too. It is less than an outbox holds, so that the reader of a full
+/// outbox can empty it in time.
+const BUSY_BYTES: u32 = 64 * 1024;
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct Turn {
+    /// Bytes that were read since the connection last had a place.
+    bytes: u32,
+    work: u16,
+    /// This turn goes on with the packets for which the last one was too short.
+    is_continued: bool,
+}
+
+impl Turn {
+    /// The connection has got a place.
+    pub(super) const fn begin(&mut self) {
+        *self = Self {
+            bytes: 0,
+            work: 0,
+            is_continued: self.is_continued || self.work > 0,
+        };
+    }
+
+    pub(super) fn note_read(&mut self, bytes: usize) {
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
+        self.bytes = self.bytes.saturating_add(bytes);
+    }
+
+    pub(super) fn note_work(&mut self, units: usize) {
+        let units = u16::try_from(units).unwrap_or(u16::MAX);
+        self.work = self.work.saturating_add(units);
+    }
+
+    pub(super) fn note_filters(&mut self, count: usize) {
+        self.note_work(count.saturating_mul(FILTER_WORK));
+    }
+
+    /// Whether other tasks must run before the next packet.
+    pub(super) const fn is_over(&self) -> bool {
+        self.work >= WORK_MAX
+    }
+
+    /// The connection has nothing more to do for now. `true`: it is busy.
+    pub(super) fn end(&mut self) -> bool {
+        let (work, is_continued) = (self.work, self.is_continued);
+        (self.work, self.is_continued) = (0, false);
+        work >= BUSY_WORK || is_continued || self.bytes >= BUSY_BYTES
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_connection_with_few_packets_is_never_busy() {
+        let mut turn = Turn::default();
+        for _ in 0..1_000 {
+            turn.note_read(20);
+            turn.note_work(2);
+            turn.note_filters(1);
+            assert!(!turn.is_over() && !turn.end());
+        }
+    }
+
+    #[test]
+    fn a_connection_that_needed_two_turns_is_busy_until_it_does_little() {
+        let mut turn = Turn::default();
+        turn.note_filters(32);
+        assert!(turn.is_over());
+        turn.begin();
+        turn.note_work(1);
+        assert!(!turn.is_over() && turn.end());
+        turn.begin();
+        turn.note_work(1);
+        assert!(!turn.end());
+    }
+
+    #[test]
+    fn parts_of_a_large_packet_add_up() {
+        let mut turn = Turn::default();
+        let busy = [(); 3].map(|()| {
+            turn.note_read(32 * 1024);
+            turn.end()
+        });
+        assert_eq!(busy, [false, true, true]);
+        turn.begin();
+        assert!(!turn.end());
+    }
+}
