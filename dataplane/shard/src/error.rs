@@ -58,7 +58,9 @@ impl RowError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// The shard's queue is full. The command was not accepted; try again later.
-    #[error("the shard's queue is full: {queued_bytes} bytes, the limit is {limit_bytes}")]
+    #[error(
+        "the shard's queue is full: {queued_bytes} bytes wait; the limit is {limit_bytes}, and half of it for one tenant"
+    )]
     Busy {
         /// Bytes in the queue.
         queued_bytes: usize,

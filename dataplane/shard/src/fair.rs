@@ -26,6 +26,8 @@ pub(crate) struct FairQueue<T> {
 #[derive(Debug)]
 struct Flow<T> {
     waiting: VecDeque<(usize, T)>,
+    /// The cost of these items.
+    bytes: usize,
     deficit: usize,
     /// The batch was full before the scope had used its quantum.
     mid_turn: bool,
@@ -46,17 +48,26 @@ impl<T> FairQueue<T> {
             self.ring.push_back(scope);
             Flow {
                 waiting: VecDeque::new(),
+                bytes: 0,
                 deficit: 0,
                 mid_turn: false,
             }
         });
         flow.waiting.push_back((bytes, item));
+        flow.bytes += bytes;
         self.bytes += bytes;
     }
 
     /// The cost of all queued items.
     pub(crate) const fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    /// Whether `scope` may queue an item that costs `bytes`. No scope gets more than would be left of `bytes_max`, so
+    /// one alone gets half. An empty queue takes any item.
+    pub(crate) fn has_room(&self, scope: Scope, bytes: usize, bytes_max: usize) -> bool {
+        let own = self.flows.get(&scope).map_or(0, |flow| flow.bytes);
+        self.is_empty() || self.bytes + own + bytes <= bytes_max
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -82,7 +93,9 @@ impl<T> FairQueue<T> {
             let Some(flow) = self.flows.get_mut(&scope) else {
                 continue;
             };
+            let before = batch.bytes;
             let turn = flow.serve(scope, &mut batch);
+            flow.bytes -= batch.bytes - before;
             match turn {
                 Turn::Empty => {
                     self.flows.remove(&scope);
@@ -167,6 +180,23 @@ mod tests {
 
     fn tenant(number: u8) -> Scope {
         Scope::Tenant(TenantId::from_bytes([number; 16]))
+    }
+
+    #[test]
+    fn one_tenant_cannot_fill_the_queue_for_another() {
+        let [first, second] =
+            [1, 2].map(|byte| Scope::Tenant(tessera_tenancy::TenantId::from_bytes([byte; 16])));
+        let mut queue = FairQueue::new();
+        let fill = |queue: &mut FairQueue<()>, scope| {
+            while queue.has_room(scope, 10, 1_000) {
+                queue.push(scope, 10, ());
+            }
+            queue.bytes()
+        };
+        assert_eq!(fill(&mut queue, first), 500);
+        assert_eq!(fill(&mut queue, second), 750);
+        assert_eq!(queue.take_batch(400, 100).len(), 40);
+        assert!(queue.has_room(first, 10, 1_000));
     }
 
     #[test]

@@ -41,12 +41,12 @@ pub struct EngineOptions {
     /// If a shard answers nothing for this time, waiting proposals fail with "unavailable".
     /// Default: 10 s.
     pub propose_timeout: Duration,
-    /// Bytes of the commands that may wait in the queue of one shard. If the queue is full,
-    /// proposals are refused as busy. Default: 32 mebibytes. Memory in the worst case: this value
+    /// Bytes of the commands that may wait in the queue of one shard. One tenant gets half of it at
+    /// most; more is refused as busy. Default: 64 mebibytes. Memory in the worst case: this value
     /// times the number of shards on the node.
     pub queue_bytes_max: usize,
-    /// Bytes of the batches of one shard that may be in flight. Further commands wait in the fair
-    /// queues of the tenants. Default: 4 mebibytes.
+    /// Bytes of the batches of one shard that may be in flight, if that does not delay new commands.
+    /// Further commands wait in the fair queues of the tenants. Default: 4 mebibytes.
     pub in_flight_bytes_max: usize,
     /// How long applied changes may be stored in the log only. Limits how much log a restart has to
     /// replay. Default: 5 s.
@@ -100,7 +100,7 @@ impl EngineOptions {
             transport: None,
             timing: RaftTiming::default(),
             propose_timeout: Duration::from_secs(10),
-            queue_bytes_max: 32 * MIB,
+            queue_bytes_max: 64 * MIB,
             in_flight_bytes_max: 4 * MIB,
             checkpoint_interval: Duration::from_secs(5),
             checkpoint_bytes: 4 * MIB,

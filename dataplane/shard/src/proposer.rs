@@ -3,13 +3,14 @@
 //! A batch is formed as soon as there is a command. There is one exception: while an earlier batch
 //! is being written to this node's disk, the next batch could not be written anyway, so commands
 //! are collected until then. Under load, batches therefore become larger. The number of batches in
-//! flight is limited, so that commands wait here, in fair queues, and not in Raft.
+//! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
 //!
 //! Batches are sent to the leader, on this or another node. A batch is sent again with the same
 //! number if the leader did not accept it, lost it or did not answer in time; see `in_flight`.
 
 mod in_flight;
 mod run;
+mod window;
 
 use std::fmt;
 use std::sync::Arc;
@@ -29,7 +30,8 @@ use crate::log::{GroupLog, WrittenBatches};
 use crate::machine::Scope;
 use crate::options::COMMAND_BYTES_MAX;
 use crate::proposal::{Proposal, Responder};
-use crate::proposer::in_flight::BatchesInFlight;
+use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
+use crate::proposer::window::Window;
 use crate::rerouting::Rerouting;
 use crate::space::SharedDiskGauge;
 use crate::state::Group;
@@ -37,8 +39,6 @@ use crate::submission::Submission;
 
 pub(crate) use run::{ProposerContext, forward};
 
-/// Bytes of one batch. A larger command gets a batch of its own.
-const BATCH_BYTES_MAX: usize = 512 * 1024;
 /// Number of commands in one batch.
 const BATCH_COMMANDS_MAX: usize = 4096;
 /// Number of batches in flight, counted from the oldest one. A group keeps as many answers, so that
@@ -75,6 +75,7 @@ struct Queue {
     waiting: FairQueue<Pending>,
     phase: Phase,
     in_flight: BatchesInFlight,
+    window: Window,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
     /// When a batch was last answered, or when a command was queued while nothing was in flight.
@@ -134,6 +135,7 @@ impl Proposer {
                 waiting: FairQueue::new(),
                 phase: Phase::Open,
                 in_flight: BatchesInFlight::default(),
+                window: Window::new(limits.in_flight_bytes_max, Instant::now()),
                 redirect: None,
                 progress_at: Instant::now(),
             }),
@@ -188,7 +190,7 @@ impl Proposer {
             let mut queue = self.queue.lock();
             let cost = submission.command.len() + COMMAND_OVERHEAD + QUEUED_OVERHEAD;
             let checked = self.check(epoch, scope, submission);
-            if let Err(why) = checked.and_then(|()| queue.check(cost, &self.limits)) {
+            if let Err(why) = checked.and_then(|()| queue.check(scope, cost, &self.limits)) {
                 return Err((why, responder));
             }
             if queue.is_idle() {
@@ -273,20 +275,35 @@ impl Proposer {
 }
 
 impl Queue {
-    fn check(&self, cost: usize, limits: &ProposerLimits) -> Result<(), ProposeError> {
+    fn check(
+        &self,
+        scope: Scope,
+        cost: usize,
+        limits: &ProposerLimits,
+    ) -> Result<(), ProposeError> {
         match &self.phase {
             Phase::Open => {}
             Phase::Closing => return Err(ProposeError::Closed),
             Phase::Ended(why) => return Err(why.clone()),
         }
         let (queued_bytes, limit_bytes) = (self.waiting.bytes(), limits.queue_bytes_max);
-        if !self.waiting.is_empty() && queued_bytes + cost > limit_bytes {
+        if !self.waiting.has_room(scope, cost, limit_bytes) {
             return Err(ProposeError::Busy {
                 queued_bytes,
                 limit_bytes,
             });
         }
         Ok(())
+    }
+
+    /// Removes a batch because the group has answered it. Returns `None` if it was removed before.
+    fn complete(&mut self, number: u64) -> Option<BatchInFlight> {
+        self.progress_at = Instant::now();
+        let wanted_bytes = self.waiting.bytes() + self.in_flight.bytes();
+        let batch = self.in_flight.complete(number)?;
+        self.window
+            .note_answer(batch.formed_at, self.progress_at, wanted_bytes);
+        Some(batch)
     }
 
     fn is_idle(&self) -> bool {

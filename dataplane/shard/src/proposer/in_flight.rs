@@ -7,6 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use tokio::time::Instant;
+
 use crate::batch::EncodedBatch;
 use crate::machine::Scope;
 use crate::proposal::Responder;
@@ -17,6 +19,7 @@ pub(super) struct BatchInFlight {
     pub(super) batch: EncodedBatch,
     /// One for each command. Empty after the callers were told that the shard does not answer.
     pub(super) responders: Vec<Responder>,
+    pub(super) formed_at: Instant,
     /// Its share of the bytes that may be in flight.
     bytes: usize,
     /// Whether an answer is expected. Otherwise the batch has to be sent.
@@ -63,6 +66,7 @@ impl BatchesInFlight {
         let batch = BatchInFlight {
             batch,
             responders,
+            formed_at: Instant::now(),
             bytes,
             is_sent: false,
         };

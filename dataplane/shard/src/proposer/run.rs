@@ -16,8 +16,8 @@ use crate::machine::Scope;
 use crate::options::Clock;
 use crate::proposer::in_flight::BatchInFlight;
 use crate::proposer::{
-    BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Phase, Proposer, Queue,
-    Redirect, respond_all,
+    BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Phase, Proposer, Queue, Redirect,
+    respond_all,
 };
 use crate::raft::{Inner, NewLeaders, Raft};
 use crate::raft_types::{BatchReply, OnComplete, WriteResult};
@@ -92,9 +92,8 @@ impl Proposer {
     fn form_batches(&self, context: &ProposerContext, target: Target) {
         let mut queue = self.queue.lock();
         while self.can_form_batch(&queue, target) {
-            let commands = queue
-                .waiting
-                .take_batch(BATCH_BYTES_MAX, BATCH_COMMANDS_MAX);
+            let bytes_max = queue.window.batch_bytes();
+            let commands = queue.waiting.take_batch(bytes_max, BATCH_COMMANDS_MAX);
             let epoch = self.group.extent().epoch;
             let is_current = |(_, pending): &(Scope, Pending)| pending.epoch == epoch;
             if commands.iter().all(is_current) {
@@ -137,15 +136,14 @@ impl Proposer {
 
     /// Whether the next batch may be formed now.
     fn can_form_batch(&self, queue: &Queue, target: Target) -> bool {
-        let limits = &self.limits;
         if queue.waiting.is_empty()
             || !queue
                 .in_flight
-                .has_room(BATCHES_IN_FLIGHT_MAX, limits.in_flight_bytes_max)
+                .has_room(BATCHES_IN_FLIGHT_MAX, queue.window.bytes())
         {
             return false;
         }
-        let is_full = queue.waiting.bytes() >= BATCH_BYTES_MAX;
+        let is_full = queue.waiting.bytes() >= queue.window.batch_bytes();
         let is_local = match target {
             Target::Local => true,
             Target::Remote(_) | Target::Unknown(_) => false,
@@ -256,11 +254,7 @@ impl Proposer {
             BatchReply::Gap { .. } => return self.queue.lock().in_flight.set_unsent(number),
             BatchReply::Stale => return self.end(&ProposeError::Closed),
         };
-        let batch = {
-            let mut queue = self.queue.lock();
-            queue.progress_at = Instant::now();
-            queue.in_flight.complete(number)
-        };
+        let batch = self.queue.lock().complete(number);
         let responders = batch.map_or_else(Vec::new, |batch| batch.responders);
         match answered {
             Ok(answers) => {
@@ -280,10 +274,9 @@ impl Proposer {
         // Keep the queue locked, so that a command is always found either in flight or among the
         // waiting ones.
         let mut queue = self.queue.lock();
-        queue.progress_at = Instant::now();
         let Some(BatchInFlight {
             batch, responders, ..
-        }) = queue.in_flight.complete(number)
+        }) = queue.complete(number)
         else {
             return;
         };
