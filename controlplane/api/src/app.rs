@@ -14,9 +14,8 @@ use tokio_util::task::TaskTracker;
 use crate::contract::Contract;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
+use crate::slot::REQUESTS_MAX;
 
-/// Requests that are handled at once. More are refused.
-pub(crate) const REQUESTS_MAX: usize = 256;
 /// Passwords that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;
 /// Streams to nodes at once.

@@ -12,6 +12,7 @@ use tessera_tenancy::{ApiKeyId, GeneratedSecret, SecretKind, TenantId};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request_log::About;
+use crate::slot::Slot;
 use crate::time_limits::database_deadline;
 
 /// The API key of a request.
@@ -63,9 +64,7 @@ impl FromRequestParts<Arc<App>> for Caller {
         about.api_key(row.id);
         if let Some(tenant) = row.tenant {
             about.tenant(tenant);
-            let admitting = app
-                .request_rates
-                .admit(&app.store, app.hub.head().newest, tenant);
+            let admitting = admit(app, parts.extensions.get().cloned(), tenant);
             tokio::time::timeout_at(database_deadline(parts), admitting)
                 .await
                 .map_err(|_| ApiError::unavailable())??;
@@ -78,6 +77,15 @@ impl FromRequestParts<Arc<App>> for Caller {
             about,
         })
     }
+}
+
+/// Counts a request for its tenant's rate, and waits for one of the tenant's places.
+async fn admit(app: &App, slot: Option<Slot>, tenant: TenantId) -> Result<(), ApiError> {
+    let slot = slot.ok_or_else(ApiError::internal)?;
+    slot.give_up();
+    let head = app.hub.head().newest;
+    let places = app.request_rates.admit(&app.store, head, tenant).await?;
+    slot.wait_for(places, &app.requests).await
 }
 
 fn about(parts: &Parts) -> About {

@@ -1,7 +1,7 @@
 //! What happens to every request, before and after its route.
 
 use std::panic::AssertUnwindSafe;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request, State};
@@ -12,15 +12,15 @@ use futures_util::FutureExt as _;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
 use tessera_api_types::{ErrorCode, Problem};
 use tessera_tenancy::encode_hex;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 
-use crate::app::{App, REQUESTS_MAX};
+use crate::app::App;
 use crate::error::ApiError;
 use crate::quote::shortened;
 use crate::random::random_bytes;
 use crate::request_log::{About, RequestLog};
+use crate::slot::Slot;
 use crate::time_limits::Started;
 
 /// How long a request that only reads may take.
@@ -29,17 +29,6 @@ const READ_LIMIT: Duration = Duration::from_millis(1_900);
 const REQUEST_ID_LEN_MAX: usize = 128;
 /// Longest path that a problem repeats.
 const INSTANCE_LEN_MAX: usize = 256;
-
-/// One of the places for requests that are handled at once. A request that only waits for the nodes
-/// gives it back, so that waiting requests do not keep others out.
-#[derive(Debug, Clone)]
-pub(crate) struct Slot(Arc<Mutex<Option<OwnedSemaphorePermit>>>);
-
-impl Slot {
-    pub(crate) fn give_up(&self) {
-        drop(self.0.lock().unwrap_or_else(PoisonError::into_inner).take());
-    }
-}
 
 /// Gives the request an id, limits its time, and writes its refusal.
 pub(crate) async fn edge(
@@ -101,11 +90,10 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
 }
 
 async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
-    let Ok(permit) = app.requests.clone().try_acquire_owned() else {
-        let detail = format!("{REQUESTS_MAX} requests are being worked on already");
-        return ApiError::new(ErrorCode::Overloaded, detail).into_response();
+    let slot = match Slot::take(&app.requests) {
+        Ok(slot) => slot,
+        Err(refused) => return refused.into_response(),
     };
-    let slot = Slot(Arc::new(Mutex::new(Some(permit))));
     request.extensions_mut().insert(slot.clone());
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     let route = AssertUnwindSafe(next.run(request)).catch_unwind();

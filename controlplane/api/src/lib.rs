@@ -63,6 +63,7 @@ mod resource;
 mod routes;
 mod serve;
 mod shape;
+mod slot;
 mod write;
 
 pub use certificates::CertificateFiles;

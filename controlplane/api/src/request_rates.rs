@@ -1,18 +1,22 @@
-//! The quota `api_requests_per_second`. Each control plane counts for itself.
+//! The quota `api_requests_per_second`, and the places of each tenant. Each control plane counts for itself.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use tessera_api_types::ErrorCode;
 use tessera_store::{Store, View};
 use tessera_tenancy::{HistoryPoint, LimitCode, TenantId};
+use tokio::sync::Semaphore;
 
 use crate::error::ApiError;
+use crate::slot::TENANT_REQUESTS_MAX;
 
 const LIMIT: LimitCode = LimitCode::ApiRequestsPerSecond;
 /// After a pause, the requests of this time pass at once.
 const BURST: Duration = Duration::from_secs(2);
+/// A refusal leaves after this time. So a program that repeats its request at once costs little.
+const REFUSAL_DELAY: Duration = Duration::from_millis(100);
 
 /// The tenants that have made requests lately.
 #[derive(Debug, Default)]
@@ -25,40 +29,48 @@ struct Rate {
     read_at: HistoryPoint,
     /// When a whole burst passes again.
     whole_at: Instant,
+    places: Arc<Semaphore>,
 }
 
+/// The places of the tenant, or why the request is refused.
+type Counted = Result<Arc<Semaphore>, ApiError>;
+
 impl RequestRates {
-    /// Counts one request. The limit is read only if the configuration has changed: `head` is its newest change.
+    /// Counts one request, and returns the places of its tenant. `head` is the newest change of the configuration.
     pub(crate) async fn admit(
         &self,
         store: &Store,
         head: HistoryPoint,
         tenant: TenantId,
-    ) -> Result<(), ApiError> {
-        if let Some(rate) = self
-            .lock()
-            .get_mut(&tenant)
-            .filter(|rate| rate.read_at == head)
-        {
-            return rate.take(Instant::now());
-        }
-        let mut tx = store.begin(View::Tenant(tenant)).await?;
-        let quotas = tx.find_quotas(tenant).await?;
-        tx.commit().await?;
-        let limit = quotas.and_then(|quotas| quotas.effective().get(LIMIT));
-        let (mut rates, now) = (self.lock(), Instant::now());
-        let whole_at = rates.get(&tenant).map_or(now, |rate| rate.whole_at);
-        let rate = Rate {
-            limit,
-            read_at: head,
-            whole_at,
+    ) -> Result<Arc<Semaphore>, ApiError> {
+        let counted = match self.count_if_known(head, tenant) {
+            Some(counted) => counted,
+            None => self.count_with(read_limit(store, tenant).await?, head, tenant),
         };
-        rates.entry(tenant).insert_entry(rate).get_mut().take(now)
+        if counted.is_err() {
+            tokio::time::sleep(REFUSAL_DELAY).await;
+        }
+        counted
     }
 
-    /// Forgets the tenants that have their whole burst.
+    /// `None`: the limit has to be read, because the configuration has changed.
+    fn count_if_known(&self, head: HistoryPoint, tenant: TenantId) -> Option<Counted> {
+        let mut rates = self.lock();
+        let rate = rates.get_mut(&tenant).filter(|rate| rate.read_at == head)?;
+        Some(rate.take(Instant::now()))
+    }
+
+    fn count_with(&self, limit: Option<u64>, head: HistoryPoint, tenant: TenantId) -> Counted {
+        let (mut rates, now) = (self.lock(), Instant::now());
+        let rate = rates.entry(tenant).or_insert_with(|| Rate::new(now));
+        (rate.limit, rate.read_at) = (limit, head);
+        rate.take(now)
+    }
+
+    /// Forgets the tenants that have their whole burst, and no request that is being handled.
     pub(crate) fn forget_idle(&self, now: Instant) {
-        self.lock().retain(|_, rate| rate.whole_at > now);
+        let is_used = |rate: &Rate| rate.whole_at > now || Arc::strong_count(&rate.places) > 1;
+        self.lock().retain(|_, rate| is_used(rate));
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<TenantId, Rate>> {
@@ -66,10 +78,26 @@ impl RequestRates {
     }
 }
 
+async fn read_limit(store: &Store, tenant: TenantId) -> Result<Option<u64>, ApiError> {
+    let mut tx = store.begin(View::Tenant(tenant)).await?;
+    let quotas = tx.find_quotas(tenant).await?;
+    tx.commit().await?;
+    Ok(quotas.and_then(|quotas| quotas.effective().get(LIMIT)))
+}
+
 impl Rate {
-    fn take(&mut self, now: Instant) -> Result<(), ApiError> {
+    fn new(now: Instant) -> Self {
+        Self {
+            limit: None,
+            read_at: HistoryPoint::START,
+            whole_at: now,
+            places: Arc::new(Semaphore::new(TENANT_REQUESTS_MAX)),
+        }
+    }
+
+    fn take(&mut self, now: Instant) -> Counted {
         let Some(limit) = self.limit else {
-            return Ok(());
+            return Ok(Arc::clone(&self.places));
         };
         let whole_at = self.whole_at.max(now) + Duration::from_nanos(1_000_000_000 / limit.max(1));
         if limit == 0 || whole_at > now + BURST {
@@ -79,7 +107,7 @@ impl Rate {
             ));
         }
         self.whole_at = whole_at;
-        Ok(())
+        Ok(Arc::clone(&self.places))
     }
 }
 
@@ -92,8 +120,7 @@ mod tests {
         let start = Instant::now();
         let mut rate = Rate {
             limit: Some(10),
-            read_at: HistoryPoint::START,
-            whole_at: start,
+            ..Rate::new(start)
         };
         let passed =
             (0..=10_000).filter(|ms| rate.take(start + Duration::from_millis(*ms)).is_ok());

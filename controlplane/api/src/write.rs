@@ -25,13 +25,13 @@ use utoipa::IntoParams;
 
 use crate::app::App;
 use crate::caller::Caller;
-use crate::edge::Slot;
 use crate::error::ApiError;
 use crate::extract::{Params, single};
 use crate::outcome::Outcome;
 use crate::precondition::Precondition;
 use crate::random::random_bytes;
 use crate::read::visible_tenant;
+use crate::slot::Slot;
 use crate::time_limits::{WAIT_LIMIT, database_deadline};
 
 /// The parameters of a write.

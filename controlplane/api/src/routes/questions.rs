@@ -13,11 +13,11 @@ use tessera_api_types::headers::SIGNATURE;
 use tessera_tenancy::{NodeAnswer, QuestionBatch, QuestionCall};
 
 use crate::app::App;
-use crate::edge::Slot;
 use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::json::read_json;
 use crate::routes::push::check_signature;
+use crate::slot::Slot;
 
 /// Longest call for questions, in bytes.
 const CALL_LEN_MAX: usize = 1_024;
