@@ -160,8 +160,6 @@ impl<S: DeviceServer> Arrivals<S> {
     }
 
     async fn connect(&self, mut stream: TcpStream, address: SocketAddr) -> Result<(), Refused> {
-        // Small packets must not wait for others to fill a segment.
-        stream.set_nodelay(true)?;
         let mut peer = peer::at(address);
         let proxies = &self.options.proxies;
         if proxies
