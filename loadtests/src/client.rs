@@ -149,6 +149,13 @@ impl Client {
         }
     }
 
+    /// Publishes at QoS 0.
+    pub(crate) async fn publish(&mut self, topic: &str, payload: &str) -> anyhow::Result<()> {
+        let message = Message::new(TopicName::try_from(topic)?, payload.to_owned());
+        self.send(&Packet::Publish(Publish::new(message, None)))
+            .await
+    }
+
     /// Publishes at QoS 1 and waits for the PUBACK.
     pub(crate) async fn publish_acknowledged(
         &mut self,

@@ -149,7 +149,7 @@ async fn measure_once(
 }
 
 /// Where Tessera comes from. `None`: its program is not beside this one.
-fn source(ready_file: Option<PathBuf>, program: Option<PathBuf>) -> Option<Source> {
+pub(crate) fn source(ready_file: Option<PathBuf>, program: Option<PathBuf>) -> Option<Source> {
     let program = || program.or_else(program_beside_this_one);
     let ready_file = ready_file.map(Source::ReadyFile);
     ready_file.or_else(|| program().map(Source::Program))

@@ -74,7 +74,8 @@ enum Scenario {
     Cost(cost::CostOptions),
     /// Measures throughput and latency of pairs: each publisher sends to one subscriber
     Pairs(pairs::PairsOptions),
-    /// Measures the latency of a quiet tenant of a running `tessera dev`, alone and beside the load of another tenant
+    /// Measures the latency of a quiet tenant, alone and beside the load of another tenant, and prints a table. The other
+    /// brokers that are installed are measured too
     NoisyNeighbour(noisy_neighbour::NeighbourOptions),
     /// Creates many tenants in a running `tessera dev`, and measures the memory and CPU time that they cost its node
     IdleTenants(idle_tenants::IdleOptions),

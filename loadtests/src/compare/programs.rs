@@ -25,7 +25,7 @@ use peer::{Peer, Product};
 use rumqttd::RUMQTTD;
 
 pub(crate) use child::{Child, free_ports, wait_for_port};
-pub(crate) use tessera::{Source, Tessera};
+pub(crate) use tessera::{NAME as TESSERA, Source, Tessera};
 
 /// A row needs one tenant, or two that have nothing to do with each other.
 const TENANTS: usize = 2;
@@ -75,7 +75,7 @@ pub(crate) fn find(tessera: Option<Source>, places: &Places, folder: &Path) -> F
             let tessera = Tessera::new(source, folder, TENANTS);
             found.programs.push(Program::Tessera(tessera));
         }
-        None => found.absent.push(tessera::NAME),
+        None => found.absent.push(TESSERA),
     }
     for product in PRODUCTS {
         match places.find(product.name) {
@@ -92,7 +92,7 @@ pub(crate) fn find(tessera: Option<Source>, places: &Places, folder: &Path) -> F
 impl Program {
     pub(crate) const fn name(&self) -> &'static str {
         match self {
-            Self::Tessera(_) => tessera::NAME,
+            Self::Tessera(_) => TESSERA,
             Self::Peer(peer) => peer.product.name,
         }
     }

@@ -43,53 +43,54 @@ pub(super) struct Path {
     work: Work,
     /// How often it is done for one count.
     times: usize,
+    /// The tenant has every limit, and reaches none. Otherwise it has none.
+    is_limited: bool,
 }
 
-pub(super) const PATHS: [Path; 5] = [
+pub(super) const PATHS: [Path; 7] = [
+    QOS_0,
+    QOS_1,
     Path {
-        name: "qos-0",
-        work: Work::Messages(Messages {
-            qos: Qos::AtMostOnce,
-            subscribers: 1,
-            session: Session::Clean,
-        }),
-        times: 400 * BURST,
+        name: "qos-0-limited",
+        is_limited: true,
+        ..QOS_0
     },
     Path {
-        name: "qos-1",
-        work: Work::Messages(Messages {
-            qos: Qos::AtLeastOnce,
-            subscribers: 1,
-            session: Session::Clean,
-        }),
-        times: 200 * BURST,
+        name: "qos-1-limited",
+        is_limited: true,
+        ..QOS_1
     },
-    Path {
-        name: "fan-out",
-        work: Work::Messages(Messages {
-            qos: Qos::AtMostOnce,
-            subscribers: 100,
-            session: Session::Clean,
-        }),
-        times: 10 * BURST,
-    },
-    Path {
-        name: "offline",
-        work: Work::Messages(Messages {
-            qos: Qos::AtLeastOnce,
-            subscribers: 1,
-            session: Session::Stored,
-        }),
-        times: 30 * BURST,
-    },
+    Path::of_messages("fan-out", Qos::AtMostOnce, (100, Session::Clean), 10),
+    Path::of_messages("offline", Qos::AtLeastOnce, (1, Session::Stored), 30),
     Path {
         name: "connect",
         work: Work::Connections,
         times: 200,
+        is_limited: false,
     },
 ];
+const QOS_0: Path = Path::of_messages("qos-0", Qos::AtMostOnce, (1, Session::Clean), 400);
+const QOS_1: Path = Path::of_messages("qos-1", Qos::AtLeastOnce, (1, Session::Clean), 200);
 
 impl Path {
+    const fn of_messages(
+        name: &'static str,
+        qos: Qos,
+        (subscribers, session): (usize, Session),
+        bursts: usize,
+    ) -> Self {
+        Self {
+            name,
+            work: Work::Messages(Messages {
+                qos,
+                subscribers,
+                session,
+            }),
+            times: bursts * BURST,
+            is_limited: false,
+        }
+    }
+
     /// Counts several times. The results are for one message or connection.
     pub(super) fn count(
         &self,
@@ -97,7 +98,10 @@ impl Path {
         counter: &mut Counter,
         samples: usize,
     ) -> anyhow::Result<Vec<Counts>> {
-        let mut run = self.prepare(broker)?;
+        let mut run = match self.is_limited {
+            true => self.prepare(&broker.neighbour())?,
+            false => self.prepare(broker)?,
+        };
         // Afterwards the node does nothing for the first time.
         run()?;
         counter.take()?;

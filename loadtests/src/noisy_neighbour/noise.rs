@@ -9,11 +9,11 @@ use tessera_mqtt::{
     ClientId, Connect, Message, MqttString, Packet, PacketId, Password, Publish, Qos, Subscribe,
     SubscribeFilter, SubscriptionOptions, TopicName, Unsubscribe, UnsubscribeFilter, Will, encode,
 };
-use tessera_sdk::rest::TenantClient;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 
+use super::tenant::User;
 use crate::client::VERSION;
 use crate::target::Target;
 
@@ -59,11 +59,7 @@ enum Act {
 }
 
 impl Noise {
-    pub(super) fn start(
-        shape: Shape,
-        devices: &Target,
-        api: &TenantClient,
-    ) -> anyhow::Result<Self> {
+    pub(super) fn start(shape: Shape, User { devices, api }: &User) -> anyhow::Result<Self> {
         let acts = shape
             .acts()?
             .into_iter()
@@ -87,7 +83,8 @@ impl Noise {
                 }
             });
         }
-        for _ in (0..CLIENTS).filter(|_| shape == Shape::Rest) {
+        let api = api.as_ref().filter(|_| shape == Shape::Rest);
+        for api in std::iter::repeat_n(api, CLIENTS).flatten() {
             let (api, rounds) = (api.clone(), Arc::clone(&rounds));
             runtime.spawn(async move {
                 loop {

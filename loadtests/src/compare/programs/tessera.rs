@@ -10,7 +10,8 @@ use anyhow::{Context as _, ensure};
 use rustix::process::Signal;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, Wait};
-use tessera_sdk::types::{CredentialCreate, TenantEnsure};
+use tessera_sdk::types::{CredentialCreate, QuotaOverride, QuotasPut, TenantEnsure};
+use tessera_tenancy::{LIMITS, LimitRow};
 use tokio::time::sleep;
 
 use super::child::{Child, free_ports, signal, wait_for_port};
@@ -120,6 +121,23 @@ impl Tessera {
             others,
             pid,
         })
+    }
+
+    /// Gives the last tenant every limit, each with the largest value that it can have.
+    pub(crate) async fn limit_last_tenant(&self) -> anyhow::Result<()> {
+        let Tenants { api, tenants } = self.tenants.as_ref().context("Tessera is not started")?;
+        let slug = tenants.last().context("there is no tenant")?.slug.as_str();
+        let largest = |row: &LimitRow| {
+            let limit = Some(row.value_max);
+            (row.name.to_owned(), QuotaOverride { limit })
+        };
+        let put = QuotasPut {
+            quotas: LIMITS.iter().map(largest).collect(),
+            reason: None,
+        };
+        let etag = api.tenant(slug).quotas().await?.etag;
+        api.put_quotas(slug, &put, &etag, Wait::Applied).await?;
+        Ok(())
     }
 
     /// The ready file of the installation.

@@ -1,0 +1,119 @@
+//! The tenants of a run. They are created by REST, as customers do it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use serde::Deserialize;
+use tessera_sdk::rest::{self, TenantClient, Wait};
+use tessera_sdk::types::{ApiKeyCreate, CredentialCreate, Role, TenantEnsure};
+
+use crate::compare::broker::Broker;
+use crate::target::{Target, TargetOptions};
+
+/// How long the removal of a tenant's data may take. It would disturb the next measurement.
+const DELETION_MAX: Duration = Duration::from_secs(120);
+
+/// A running Tessera.
+#[derive(Debug)]
+pub(super) struct Installation {
+    platform: rest::Client,
+    broker: Target,
+}
+
+#[derive(Deserialize)]
+struct ReadyFile {
+    api_url: String,
+    platform_api_key: String,
+}
+
+#[derive(Debug)]
+pub(super) struct Tenant {
+    pub(super) user: User,
+    /// With the platform's key.
+    managed: TenantClient,
+}
+
+/// Somebody who uses a broker.
+#[derive(Debug, Clone)]
+pub(super) struct User {
+    pub(super) devices: Target,
+    /// With the tenant's own key. `None`: the broker has no REST API.
+    pub(super) api: Option<TenantClient>,
+}
+
+impl User {
+    /// Of a broker that accepts everybody.
+    pub(super) fn anybody(broker: &Broker) -> Self {
+        let address = broker.port.address.to_string();
+        let devices = Target {
+            addresses: vec![address.clone()],
+            address,
+            username: None,
+            password: None,
+            pids: vec![broker.pid],
+        };
+        Self { devices, api: None }
+    }
+}
+
+impl Installation {
+    pub(super) fn open(ready_file: &Path) -> anyhow::Result<Self> {
+        let broker = TargetOptions::from_ready_file(ready_file)?;
+        let file: ReadyFile = serde_json::from_slice(&std::fs::read(ready_file)?)?;
+        let platform = rest::Client::builder(file.api_url).api_key(file.platform_api_key);
+        Ok(Self {
+            platform: platform.build()?,
+            broker,
+        })
+    }
+
+    pub(super) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
+        let slug = format!("{name}-{}", std::process::id());
+        let ensure = TenantEnsure {
+            plan: plan.to_owned(),
+            organization: None,
+            labels: BTreeMap::new(),
+        };
+        self.platform
+            .ensure_tenant(&slug, &ensure, Wait::Committed)
+            .await?;
+        let managed = self.platform.tenant(&slug);
+        let user = User {
+            api: Some(self.viewer(&managed).await?.tenant(slug)),
+            devices: self.devices(&managed).await?,
+        };
+        Ok(Tenant { user, managed })
+    }
+
+    pub(super) async fn delete_tenant(&self, tenant: Tenant) -> anyhow::Result<()> {
+        if let Some(operation) = tenant.managed.begin_delete(Wait::Applied).await?.operation {
+            let platform = &self.platform;
+            platform.finished_operation(operation, DELETION_MAX).await?;
+        }
+        Ok(())
+    }
+
+    async fn viewer(&self, tenant: &TenantClient) -> anyhow::Result<rest::Client> {
+        let key = ApiKeyCreate {
+            name: "load".to_owned(),
+            role: Role::TenantViewer,
+        };
+        let key = tenant.create_api_key(&key).await?;
+        let client = rest::Client::builder(self.platform.address()).api_key(key.secret.expose());
+        Ok(client.build()?)
+    }
+
+    async fn devices(&self, tenant: &TenantClient) -> anyhow::Result<Target> {
+        let credential = CredentialCreate {
+            username: "device".to_owned(),
+            policy: None,
+        };
+        let made = tenant.create_credential(&credential, Wait::Applied).await?;
+        Ok(Target {
+            username: Some(made.credential.mqtt_username),
+            password: Some(made.secret.expose().to_owned()),
+            ..self.broker.clone()
+        })
+    }
+}
