@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use axum::{Extension, Router};
+use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_api_types::Endpoints;
 use tessera_domain::Role;
 use tessera_push::Hub;
@@ -48,17 +49,21 @@ pub struct Control {
 }
 
 /// Runs a control plane until `shutdown`: migrates the database, calls `on_ready`, then serves.
-pub async fn run(
+///
+/// The futures are boxed, so that the control plane is compiled in this crate and with its options, not in the caller's.
+pub fn run(
     options: ControlOptions,
     on_ready: fn(),
-    shutdown: impl Future<Output = ()> + Send,
-) -> anyhow::Result<()> {
-    let control = Control::start(options).await?;
-    tracing::info!(address = %control.local_addr()?, "the control plane serves");
-    on_ready();
-    control.serve(shutdown).await;
-    tracing::info!("stopped");
-    Ok(())
+    shutdown: BoxFuture<'static, ()>,
+) -> LocalBoxFuture<'static, anyhow::Result<()>> {
+    Box::pin(async move {
+        let control = Control::start(options).await?;
+        tracing::info!(address = %control.local_addr()?, "the control plane serves");
+        on_ready();
+        control.serve(shutdown).await;
+        tracing::info!("stopped");
+        Ok(())
+    })
 }
 
 impl Control {

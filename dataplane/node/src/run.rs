@@ -4,9 +4,9 @@ use std::convert::Infallible;
 use std::future::Future;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::pin::pin;
 use std::sync::Arc;
 
+use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_config::Config;
 use tessera_frontend::{Frontend, LoginOptions, Seams, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
@@ -70,12 +70,21 @@ impl Tasks {
 }
 
 /// Starts a node and serves until `shutdown` resolves. Calls `on_ready` when its ports are open.
-pub async fn run(
+///
+/// The futures are boxed, so that the node is compiled in this crate and with its options, not in the caller's.
+pub fn run(
     options: NodeOptions,
     on_ready: fn(),
-    shutdown: impl Future<Output = ()> + Send,
+    shutdown: BoxFuture<'static, ()>,
+) -> LocalBoxFuture<'static, Result<(), NodeError>> {
+    Box::pin(run_until(options, on_ready, shutdown))
+}
+
+async fn run_until(
+    options: NodeOptions,
+    on_ready: fn(),
+    mut shutdown: BoxFuture<'static, ()>,
 ) -> Result<(), NodeError> {
-    let mut shutdown = pin!(shutdown);
     let node = tokio::select! {
         node = Node::open(&options) => node?,
         // Nothing is closed properly, as in a crash. A crash loses nothing.

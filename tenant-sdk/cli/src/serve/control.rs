@@ -69,7 +69,7 @@ impl ControlArgs {
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
             endpoints: self.device_url,
         };
-        tessera_api::run(options, notify_ready, shutdown).await
+        tessera_api::run(options, notify_ready, Box::pin(shutdown)).await
     }
 }
 

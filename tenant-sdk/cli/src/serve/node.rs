@@ -168,7 +168,7 @@ impl NodeArgs {
             traces_percent: holding.traces_percent.unwrap_or_default(),
         };
         let (_traces, shutdown) = process.begin("tessera-node")?;
-        Ok(tessera_node::run(node_options(holding)?, notify_ready, shutdown).await?)
+        Ok(tessera_node::run(node_options(holding)?, notify_ready, Box::pin(shutdown)).await?)
     }
 
     /// What the command line and the file say together.
