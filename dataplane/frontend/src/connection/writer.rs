@@ -3,7 +3,7 @@
 use std::pin::pin;
 use std::sync::Arc;
 
-use bytes::BytesMut;
+use bytes::{Buf as _, BytesMut};
 use futures_util::FutureExt as _;
 use tessera_tenancy::TenantId;
 use tokio::io::{AsyncWriteExt as _, Interest};
@@ -116,8 +116,9 @@ impl<S: DeviceStream> Writer<'_, S> {
     pub(super) fn write(&mut self) -> Result<(), End> {
         let (was_blocked, before) = (self.stream.has_buffered_output(), self.unwritten.len());
         while !self.unwritten.is_empty() && self.holds_lease() {
-            let (stream, unwritten) = (&mut *self.stream, &mut *self.unwritten);
-            let mut write = || stream.write_buf(unwritten).now_or_never();
+            let (stream, unwritten) = (&mut *self.stream, &self.unwritten[..]);
+            // Not `write_buf`: it calls `writev`, which takes a longer way through the kernel than `send`.
+            let mut write = || stream.write(unwritten).now_or_never();
             let written = match self.permit {
                 None => write(),
                 Some(permit) => permit.outbox.pass(write).map_err(End::Server)?,
@@ -125,7 +126,9 @@ impl<S: DeviceStream> Writer<'_, S> {
             match written {
                 Some(Ok(0)) => return Err(End::Lost),
                 Some(written) => {
-                    let bytes = written? as u64;
+                    let written = written?;
+                    self.unwritten.advance(written);
+                    let bytes = written as u64;
                     let had_to_wait =
                         *self.position == WritePosition::WithinPacket || !self.unwritten.is_empty();
                     match self.permit {
