@@ -6,6 +6,7 @@
 //! - [`document`]: the API document, made from the routes.
 //! - `edge`: what happens to every request: its id, its bounds, and how a refusal is written.
 //! - `request_log`: the log line and the span of each request. `metrics`: the pages for Prometheus.
+//! - `slot`, `request_rates`: how many requests are handled at once, and how many a tenant may make.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do.
 //! - `ask`: asks the nodes.

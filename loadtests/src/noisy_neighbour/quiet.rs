@@ -32,7 +32,7 @@ pub(super) enum Action {
     Subscribe,
     /// Until the CONNACK.
     Connect,
-    /// Publishes a retained message, until the PUBACK.
+    /// Publishes to an offline session, until the PUBACK.
     Store,
     /// Reads its tenant by REST.
     Rest,
@@ -98,6 +98,9 @@ impl Probe {
         if matches!(action, Action::DeliverQos0 | Action::DeliverQos1) {
             reader.subscribe(&topic, Qos::AtMostOnce).await?;
         }
+        if action == Action::Store {
+            Client::leave_subscription(&user.devices, &topic).await?;
+        }
         Ok(Self {
             device: Client::connect(&user.devices, &format!("{action:?}")).await?,
             user: user.clone(),
@@ -143,7 +146,7 @@ impl Probe {
             }
             Action::Subscribe => device.subscribe(topic, Qos::AtLeastOnce).await?,
             Action::Connect => return Ok(Some(Client::connect(&self.user.devices, "new").await?)),
-            Action::Store => device.retain(topic, "x").await?,
+            Action::Store => device.publish_acknowledged(topic, "x").await?,
             Action::Rest => {
                 let api = self.user.api.as_ref().context("there is no REST API")?;
                 api.get().await?;

@@ -43,6 +43,8 @@ use crate::will::publish_earlier;
 
 /// How long a client waits until its previous connection handles no more packets.
 const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
+/// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
+const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(100);
 
 impl<S: DeviceStream> Connection<S> {
     /// Waits for CONNECT and accepts it, within the connect timeout. If another node has its tenant, this returns only at
@@ -218,7 +220,10 @@ impl<S: DeviceStream> Connection<S> {
         {
             return Err(unavailable(&DurableError::NoLease));
         }
-        self.admit(&limits, identity.principal, request)?;
+        if let Err(refusal) = self.admit(&limits, identity.principal, request) {
+            tokio::time::sleep(NOT_ADMITTED_DELAY).await;
+            return Err(refusal);
+        }
         let tenant = self.shared.tenant(identity.tenant, limits).await;
         tenant.map_err(|error| unavailable(&error))
     }

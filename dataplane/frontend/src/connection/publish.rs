@@ -65,6 +65,7 @@ impl<S: DeviceStream> Connection<S> {
                 }));
             }
             RateDecision::Refuse(refusal) => {
+                self.turn.note_useless();
                 self.shared.metrics.publishes_refused.add(1);
                 self.report_limit(&refusal);
                 if let Some(ticket) = publish.ticket {

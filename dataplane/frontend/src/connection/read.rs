@@ -1,6 +1,6 @@
 //! Handling the packets that one read brought, without waiting.
 
-use tessera_mqtt::ReasonCode;
+use tessera_mqtt::{Packet, ReasonCode};
 use tessera_session::{ClientAck, Event, Ticket};
 
 use super::completions::{Completion, PublishOutcome};
@@ -24,6 +24,9 @@ impl<S: DeviceStream> Connection<S> {
                 break;
             };
             self.turn.note_work(1);
+            if matches!(packet, Packet::PingReq) {
+                self.turn.note_useless();
+            }
             let event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
             if let Some(step) = self.handle_event(event)? {
                 return Ok(Some(Box::new(step)));
@@ -74,16 +77,17 @@ impl<S: DeviceStream> Connection<S> {
             Event::Unsubscribe(request) => Ok(Some(Step::Unsubscribe(request))),
             Event::Disconnect(disconnect) => Err(End::Client(disconnect)),
             Event::Refused(reason) => {
+                self.turn.note_useless();
                 self.note_refused(reason);
                 Ok(None)
             }
-            // CONNECT is handled elsewhere. A second one is a protocol error.
             Event::Reauthenticated => {
                 if let Some(session) = &mut self.session {
                     session.reauthenticate();
                 }
                 Ok(None)
             }
+            // CONNECT is handled elsewhere. A second one is a protocol error.
             Event::Connect(_) | Event::Nothing => Ok(None),
         }
     }

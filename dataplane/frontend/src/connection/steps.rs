@@ -8,6 +8,7 @@ use tessera_inbox::PublishOrigin;
 use tessera_mqtt::PacketId;
 use tessera_session::{InboundPublish, SubscribeRequest, Ticket, UnsubscribeRequest};
 
+use super::turn::REST;
 use super::{Connection, End};
 use crate::route::{FanOut, Publication};
 use crate::stream::DeviceStream;
@@ -95,7 +96,12 @@ impl<S: DeviceStream> Connection<S> {
             Step::FanOut(large) => return self.fan_out_in_turns(*large).await,
             Step::Subscribe(request) => self.subscribe(request).await?,
             Step::Unsubscribe(request) => self.unsubscribe(request).await?,
-            Step::Yield => self.begin_turn().await,
+            Step::Yield => {
+                if self.turn.take_rest() {
+                    self.write_during(tokio::time::sleep(REST)).await;
+                }
+                self.begin_turn().await;
+            }
         }
         Ok(None)
     }

@@ -2,6 +2,12 @@
 //!
 //! Work is counted in units. A packet of any kind is one, and so is each receiver of a message.
 
+use std::time::Duration;
+
+/// How long a connection is not read after [`USELESS_MAX`] packets in one turn that had no effect.
+pub(super) const REST: Duration = Duration::from_millis(10);
+/// No rate counts such packets. Without the rest, a client could keep a core busy with them.
+const USELESS_MAX: u8 = u8::MAX;
 /// Work after which other tasks may run.
 const WORK_MAX: u16 = 256;
 /// A connection that did this much work in one turn is busy: it needs a place for its next one.
@@ -18,6 +24,8 @@ pub(super) struct Turn {
     /// Bytes that were read since the connection last had a place.
     bytes: u32,
     work: u16,
+    /// PINGREQ packets and refused messages since the connection last rested or had nothing to do.
+    useless: u8,
     /// This turn goes on with the packets for which the last one was too short.
     is_continued: bool,
 }
@@ -28,6 +36,7 @@ impl Turn {
         *self = Self {
             bytes: 0,
             work: 0,
+            useless: self.useless,
             is_continued: self.is_continued || self.work > 0,
         };
     }
@@ -46,6 +55,19 @@ impl Turn {
         self.note_work(count.saturating_mul(FILTER_WORK));
     }
 
+    pub(super) const fn note_useless(&mut self) {
+        self.useless = self.useless.saturating_add(1);
+    }
+
+    /// Whether the connection has to rest now.
+    pub(super) const fn take_rest(&mut self) -> bool {
+        let must_rest = self.useless == USELESS_MAX;
+        if must_rest {
+            self.useless = 0;
+        }
+        must_rest
+    }
+
     /// Whether other tasks must run before the next packet.
     pub(super) const fn is_over(&self) -> bool {
         self.work >= WORK_MAX
@@ -54,7 +76,7 @@ impl Turn {
     /// The connection has nothing more to do for now. `true`: it is busy.
     pub(super) fn end(&mut self) -> bool {
         let (work, is_continued) = (self.work, self.is_continued);
-        (self.work, self.is_continued) = (0, false);
+        (self.work, self.useless, self.is_continued) = (0, 0, false);
         work >= BUSY_WORK || is_continued || self.bytes >= BUSY_BYTES
     }
 }
@@ -85,6 +107,20 @@ mod tests {
         turn.begin();
         turn.note_work(1);
         assert!(!turn.end());
+    }
+
+    #[test]
+    fn only_many_useless_packets_at_once_make_a_connection_rest() {
+        let mut turn = Turn::default();
+        for _ in 0..1_000 {
+            turn.note_useless();
+            assert!(!turn.take_rest());
+            turn.end();
+        }
+        (0..200).for_each(|_| turn.note_useless());
+        turn.begin();
+        (0..200).for_each(|_| turn.note_useless());
+        assert!(turn.take_rest() && !turn.take_rest());
     }
 
     #[test]

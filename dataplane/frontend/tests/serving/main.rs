@@ -40,6 +40,7 @@ mod settings;
 mod settled;
 mod shared;
 mod subscriptions;
+mod turns;
 mod usage;
 mod v311;
 mod wills;

@@ -1,0 +1,42 @@
+//! A client that sends many packets at once lets others go first, whatever the packets are.
+
+use bytes::BytesMut;
+use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, encode};
+use tessera_mqtt::{SubscriptionOptions, Unsubscribe, UnsubscribeFilter};
+
+use crate::client::{Hello, id, message, text};
+use crate::harness::{ACME, Harness};
+
+// One thread: the node finds the bytes of both clients at the same moment.
+#[tokio::test]
+async fn a_single_message_does_not_wait_for_a_thousand_packets_of_another_client() {
+    let filter = SubscribeFilter::new(text("a"), SubscriptionOptions::new(Qos::AtMostOnce));
+    let harness = Harness::start().await;
+    for packet in [
+        Packet::PingReq,
+        Packet::Subscribe(Subscribe::new(id(1), vec![filter])),
+        Packet::Unsubscribe(Unsubscribe::new(
+            id(1),
+            vec![UnsubscribeFilter::new(text("a"))],
+        )),
+    ] {
+        let mut reader = harness.connected(&Hello::new(ACME, "reader")).await;
+        reader.subscribe("order", Qos::AtMostOnce).await;
+        let mut busy = harness.connected(&Hello::new(ACME, "busy")).await;
+        let mut quiet = harness.connected(&Hello::new(ACME, "quiet")).await;
+        let last = Packet::Publish(Publish::new(
+            message("order", "busy", Qos::AtMostOnce),
+            None,
+        ));
+        let mut bytes = BytesMut::new();
+        for packet in std::iter::repeat_n(&packet, 1_000).chain([&last]) {
+            encode(packet, ProtocolVersion::V5, &mut bytes).unwrap();
+        }
+        busy.send_bytes(&bytes).await;
+        quiet
+            .send_publish(message("order", "quiet", Qos::AtMostOnce))
+            .await;
+        assert_eq!(reader.receive_payload().await, "quiet", "{packet:?}");
+        assert_eq!(reader.receive_payload().await, "busy");
+    }
+}
