@@ -184,8 +184,7 @@ mod tests {
 
     #[test]
     fn one_tenant_cannot_fill_the_queue_for_another() {
-        let [first, second] =
-            [1, 2].map(|byte| Scope::Tenant(tessera_tenancy::TenantId::from_bytes([byte; 16])));
+        let [first, second] = [1, 2].map(|byte| Scope::Tenant(TenantId::from_bytes([byte; 16])));
         let mut queue = FairQueue::new();
         let fill = |queue: &mut FairQueue<()>, scope| {
             while queue.has_room(scope, 10, 1_000) {
