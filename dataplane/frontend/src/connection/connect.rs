@@ -44,7 +44,7 @@ use crate::will::publish_earlier;
 /// How long a client waits until its previous connection handles no more packets.
 const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
 /// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
-const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(100);
+const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(20);
 
 impl<S: DeviceStream> Connection<S> {
     /// Waits for CONNECT and accepts it, within the connect timeout. If another node has its tenant, this returns only at
