@@ -99,6 +99,9 @@ impl Probe {
             reader.subscribe(&topic, Qos::AtMostOnce).await?;
         }
         if action == Action::Store {
+            // This ends the session of the last measurement, with its messages.
+            let keeper = Client::connect(&user.devices, "keeper").await?;
+            keeper.disconnect().await?;
             Client::leave_subscription(&user.devices, &topic).await?;
         }
         Ok(Self {
