@@ -1,7 +1,7 @@
 //! The limit `memory_bytes`: what waits for all connected clients of a tenant.
 //!
-//! At the limit, a client for which messages wait gets small bounds. Its queue is then full, and all follows that
-//! follows from a full queue. Clients that keep up notice nothing. No client is refused or left unread for this limit:
+//! At the limit, a client for which messages wait gets small bounds, so its queue counts as full. Clients that keep up
+//! notice nothing. No client is refused or left unread for this limit:
 //! new connections and acknowledgements are what frees memory.
 
 use tessera_session::OutboundBounds;
