@@ -7,6 +7,7 @@
 //! replays the log from the last checkpoint.
 
 mod applier;
+mod checkpoint;
 mod extent;
 mod extents;
 mod group;

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use crate::error::RowError;
 use crate::raft_types::{BatchReply, Types};
+use crate::state::checkpoint::make_durable;
 use crate::state::extent::Extent;
 use crate::state::group::{Durable, Group};
 use crate::state::install::{Installing, clear};
@@ -225,12 +226,7 @@ impl Applier {
         for group in &groups {
             group.durable.lock().take();
         }
-        let database = self.shared.database.get_open()?;
-        let mut txn = database.begin_write().map_err(RowError::storage)?;
-        txn.set_durability(Durability::Immediate)
-            .map_err(RowError::storage)?;
-        txn.set_quick_repair(true);
-        txn.commit().map_err(RowError::storage)?;
+        make_durable(&*self.shared.database.get_open()?)?;
         self.dirty_bytes = 0;
         self.dirty_since = None;
         let txn = self.shared.begin_read()?;

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use redb::Durability;
 use tokio::sync::{Notify, oneshot};
 
 use crate::database::SharedDatabase;
@@ -14,6 +15,7 @@ use crate::fence::Fence;
 use crate::machine::StateMachine;
 use crate::range::ShardId;
 use crate::state::applier::Applier;
+use crate::state::checkpoint::make_durable;
 use crate::state::extent::{Extent, SplitChild};
 use crate::state::extents::stored_extents;
 use crate::state::group::Group;
@@ -190,12 +192,12 @@ impl Stripe {
 }
 
 fn make_tables(database: &SharedDatabase) -> Result<(), RowError> {
-    let mut txn = database
-        .get_open()?
-        .begin_write()
+    let database = database.get_open()?;
+    let mut txn = database.begin_write().map_err(RowError::storage)?;
+    txn.set_durability(Durability::None)
         .map_err(RowError::storage)?;
-    txn.set_quick_repair(true);
     txn.open_table(ROWS).map_err(RowError::storage)?;
     txn.open_table(LOCAL).map_err(RowError::storage)?;
-    txn.commit().map_err(RowError::storage)
+    txn.commit().map_err(RowError::storage)?;
+    make_durable(&database)
 }
