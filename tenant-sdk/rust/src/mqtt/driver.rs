@@ -20,6 +20,8 @@ const OUT_BYTES_MAX: usize = 256 << 10;
 const READ_BYTES: usize = 16 << 10;
 /// How long sending the last bytes and DISCONNECT may take.
 const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the server may take after that to close the connection.
+const CLOSE_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The time until the next PINGREQ if keep alive is turned off: longer than any connection lasts.
 const NO_PING: Duration = Duration::from_secs(365 * 24 * 3600);
 
@@ -257,11 +259,22 @@ impl Driver {
             self.writer.shutdown().await
         };
         match (sent, timeout(DISCONNECT_TIMEOUT, close).await) {
-            (Ok(()), Ok(Ok(()))) => Closed::ByClient,
+            (Ok(()), Ok(Ok(()))) => {
+                self.wait_for_close().await;
+                Closed::ByClient
+            }
             (Ok(()), Ok(Err(error))) => error.into(),
             (Ok(()), Err(_elapsed)) => Closed::Silent,
             (Err(error), _) => Closed::Protocol(error.to_string()),
         }
+    }
+
+    /// Reads until the server closes its side. Closing a socket with unread bytes resets the connection, and the server
+    /// could lose the last acknowledgements and the DISCONNECT.
+    async fn wait_for_close(&mut self) {
+        let mut nowhere = tokio::io::sink();
+        let reading = tokio::io::copy(&mut self.reader, &mut nowhere);
+        drop(timeout(CLOSE_WAIT_MAX, reading).await);
     }
 }
 

@@ -244,6 +244,22 @@ async fn published_messages_are_sent_before_disconnect() {
 }
 
 #[tokio::test]
+async fn messages_that_arrive_after_disconnect_do_not_reset_the_connection() {
+    let (mut server, Connected { client, .. }) = connected().await;
+    let serving = async move {
+        assert!(matches!(server.next().await, Some(Packet::Disconnect(_))));
+        // After a reset, the second write would fail.
+        for number in 0..3 {
+            let publish = Publish::new(message(number, Qos::AtMostOnce), None);
+            server.send(Packet::Publish(publish)).await;
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::join!(serving, client.disconnect());
+    assert_eq!(client.closed(), Some(&Closed::ByClient));
+}
+
+#[tokio::test]
 async fn dropping_client_and_messages_sends_disconnect() {
     let (mut server, connected) = connected().await;
     drop(connected);
