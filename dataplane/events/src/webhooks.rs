@@ -45,6 +45,8 @@ struct Shared {
     /// Bytes in all queues.
     bytes: AtomicUsize,
     dropped: AtomicU64,
+    accepted: AtomicU64,
+    failed: AtomicU64,
 }
 
 impl Webhooks {
@@ -67,6 +69,8 @@ impl Webhooks {
             queues: Mutex::default(),
             bytes: AtomicUsize::new(0),
             dropped: AtomicU64::new(0),
+            accepted: AtomicU64::new(0),
+            failed: AtomicU64::new(0),
         }))
     }
 
@@ -74,6 +78,18 @@ impl Webhooks {
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.0.dropped.load(Ordering::Relaxed)
+    }
+
+    /// Requests that a webhook has accepted, since the start.
+    #[must_use]
+    pub fn requests_accepted(&self) -> u64 {
+        self.0.accepted.load(Ordering::Relaxed)
+    }
+
+    /// Requests that got an error or no answer, since the start.
+    #[must_use]
+    pub fn requests_failed(&self) -> u64 {
+        self.0.failed.load(Ordering::Relaxed)
     }
 }
 

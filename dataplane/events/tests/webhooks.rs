@@ -148,6 +148,10 @@ async fn a_webhook_that_fails_gets_the_same_events_again_and_delays_no_other_ten
         repeated.headers["webhook-id"]
     );
     assert_eq!(webhooks.dropped(), 0);
+    // The next batch leaves only after the answer to the last one.
+    events.report(tenant(1), 0, dropped(3));
+    failing.next_request().await;
+    assert!(webhooks.requests_failed() >= 1 && webhooks.requests_accepted() >= 1);
 }
 
 #[tokio::test]

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use crate::disk::Storage;
 use crate::error::{ChangeError, OpenError};
 use crate::fence::{Fence, FenceCause};
+use crate::figures::{Figures, StoreFigures};
 use crate::folder::Folder;
 use crate::link::NodeLink;
 use crate::local::{LocalStore, LocalStoreError};
@@ -84,6 +85,7 @@ impl Engine {
             log,
             link,
             gauge,
+            figures: Figures::default(),
             // Batches of an older format have generation 0.
             generations: Arc::new(AtomicU64::new(1)),
             is_placed: Arc::default(),
@@ -228,6 +230,11 @@ impl Engine {
     pub fn shards(&self) -> Vec<ShardStatus> {
         let replicas = self.0.replicas().into_iter();
         replicas.map(|replica| replica.status()).collect()
+    }
+
+    /// What the replicas of a store have counted.
+    pub fn figures(&self, kind: StoreKind) -> &StoreFigures {
+        self.0.setup.figures.of(kind)
     }
 
     /// For how long the log has been waiting for the disk; zero if nothing is being written.

@@ -31,7 +31,7 @@
 //! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps. [`Frozen`]: the
 //!   same for the rows of one moment.
 //! - `space`, `digest`, `status`: how full the disk is; whether replicas are equal; the state of a
-//!   replica.
+//!   replica. [`StoreFigures`], [`Times`]: what is counted for metrics.
 //! - [`Seams`], [`Disk`], [`Workers`], `runtime`, `watched`: what a simulation replaces to make
 //!   every run repeatable from a seed.
 //! - [`LocalStore`], [`NodeIdentity`]: other files of a node.
@@ -121,6 +121,7 @@ mod engine;
 mod error;
 mod fair;
 mod fence;
+mod figures;
 mod folder;
 mod frozen;
 mod growth;
@@ -157,6 +158,7 @@ mod state;
 mod status;
 mod store;
 mod submission;
+mod times;
 mod transport;
 mod walks;
 mod watched;
@@ -168,6 +170,7 @@ pub use disk::{Disk, DiskFile};
 pub use engine::{Engine, WeakEngine};
 pub use error::{ChangeError, OpenError, ProposeError, ReadError, RowError};
 pub use fence::FenceCause;
+pub use figures::StoreFigures;
 pub use frozen::Frozen;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
 pub use local::{LocalStore, LocalStoreError};
@@ -189,6 +192,7 @@ pub use space::{Capacity, DISK_FULL_PERCENT, DISK_HIGH_PERCENT, DiskState};
 pub use status::ShardStatus;
 pub use store::{Shard, Store};
 pub use submission::{DiskUse, Submission};
+pub use times::{Times, TimesSoFar};
 pub use transport::{Lane, MESSAGE_BYTES_MAX, Transport, TransportError};
 pub use walks::{StepBudget, Walks};
 pub use workers::Workers;

@@ -26,6 +26,7 @@ use crate::dedupe::ANSWERS_KEPT;
 use crate::error::ProposeError;
 use crate::fair::FairQueue;
 use crate::fence::Fence;
+use crate::figures::StoreFigures;
 use crate::log::{GroupLog, WrittenBatches};
 use crate::machine::Scope;
 use crate::options::COMMAND_BYTES_MAX;
@@ -62,6 +63,7 @@ pub(crate) struct Proposer {
     written: Arc<WrittenBatches>,
     fence: Fence,
     gauge: SharedDiskGauge,
+    figures: Arc<StoreFigures>,
     limits: ProposerLimits,
     /// Takes the commands whose range has moved.
     rerouting: Arc<Rerouting>,
@@ -116,7 +118,7 @@ impl Proposer {
         group: Arc<Group>,
         log: &GroupLog,
         fence: Fence,
-        gauge: SharedDiskGauge,
+        (gauge, figures): (SharedDiskGauge, Arc<StoreFigures>),
         limits: ProposerLimits,
         rerouting: Arc<Rerouting>,
     ) -> Self {
@@ -129,6 +131,7 @@ impl Proposer {
             written,
             fence,
             gauge,
+            figures,
             limits,
             rerouting,
             queue: Mutex::new(Queue {

@@ -98,16 +98,31 @@ impl Raft {
 pub(crate) struct NewLeaders(WatchReceiverOf<Types, RaftServerMetrics<Types>>);
 
 impl NewLeaders {
+    /// The present leader. Waits if there is none.
+    pub(crate) async fn first(&mut self) -> NodeId {
+        match self.present() {
+            Some(leader) => leader,
+            None => self.next_where(|_| true).await,
+        }
+    }
+
     /// Waits until the replica learns of another leader than this one.
     pub(crate) async fn next_but(&mut self, known: NodeId) -> NodeId {
+        self.next_where(|leader| *leader != known).await
+    }
+
+    async fn next_where(&mut self, is_wanted: impl Fn(&NodeId) -> bool) -> NodeId {
         while self.0.changed().await.is_ok() {
-            let leader = self.0.borrow_watched().current_leader.map(NodeId);
-            if let Some(leader) = leader.filter(|leader| *leader != known) {
+            if let Some(leader) = self.present().filter(&is_wanted) {
                 return leader;
             }
         }
         // Raft has stopped.
         std::future::pending().await
+    }
+
+    fn present(&self) -> Option<NodeId> {
+        self.0.borrow_watched().current_leader.map(NodeId)
     }
 }
 

@@ -18,8 +18,10 @@ pub enum StoreKind {
 }
 
 impl StoreKind {
+    /// All stores.
+    pub const ALL: [Self; 3] = [Self::Dist, Self::Inbox, Self::Retain];
     /// The number of stores.
-    pub(crate) const COUNT: usize = 3;
+    pub(crate) const COUNT: usize = Self::ALL.len();
 
     /// The byte that stands for the store in keys and ids.
     pub(crate) const fn code(self) -> u8 {

@@ -16,6 +16,7 @@ use crate::digest::{StateDigest, digest};
 use crate::disk::Storage;
 use crate::error::{OpenError, ReadError, RowError};
 use crate::fence::Fence;
+use crate::figures::Figures;
 use crate::link::{CallError, GroupLink, NodeLink};
 use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
@@ -43,6 +44,7 @@ pub(crate) struct ReplicaSetup {
     pub(crate) log: NodeLog,
     pub(crate) link: Arc<NodeLink>,
     pub(crate) gauge: SharedDiskGauge,
+    pub(crate) figures: Figures,
     /// The generation of the next replica that is created in this run of the process.
     pub(crate) generations: Arc<AtomicU64>,
     /// The engine changes the members of groups by itself.
@@ -125,7 +127,7 @@ impl Replica {
                 group,
                 &state.log,
                 setup.fence.clone(),
-                Arc::clone(&setup.gauge),
+                (Arc::clone(&setup.gauge), Arc::clone(setup.figures.of(kind))),
                 limits,
                 rerouting,
             )),

@@ -127,8 +127,12 @@ impl Sender {
             return Sent::Deleted;
         };
         match self.try_send(&webhook, id, body).await {
-            Ok(()) => Sent::Accepted,
+            Ok(()) => {
+                self.shared.accepted.fetch_add(1, Ordering::Relaxed);
+                Sent::Accepted
+            }
             Err(error) => {
+                self.shared.failed.fetch_add(1, Ordering::Relaxed);
                 let (tenant, name) = (self.webhook.0, &webhook.name);
                 tracing::debug!(%tenant, webhook = %name, error, "events not sent");
                 Sent::Failed

@@ -1,5 +1,6 @@
 //! Forms batches and sends them to the leader.
 
+use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -60,6 +61,7 @@ impl Proposer {
     pub(crate) async fn run(self: Arc<Self>, context: ProposerContext) {
         let mut target = Target::Local;
         let mut new_leaders = context.raft.new_leaders();
+        let mut counting = pin!(self.count_leader_changes(context.raft.new_leaders()));
         let mut fenced = pin!(self.fence.tripped());
         // This timer is not reset in each turn: that would cost one timer per batch.
         let check_every = context.answer_timeout / 4;
@@ -78,6 +80,7 @@ impl Proposer {
                     self.end(&ProposeError::Fenced);
                     return;
                 }
+                never = &mut counting => match never {},
                 () = self.wake.notified() => {}
                 () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
                 () = &mut check, if activity == Activity::Busy => {
@@ -85,6 +88,14 @@ impl Proposer {
                     check.set(sleep(check_every));
                 }
             }
+        }
+    }
+
+    async fn count_leader_changes(&self, mut leaders: NewLeaders) -> Infallible {
+        let mut leader = leaders.first().await;
+        loop {
+            leader = leaders.next_but(leader).await;
+            self.figures.note_leader_change();
         }
     }
 
@@ -255,7 +266,15 @@ impl Proposer {
             BatchReply::Stale => return self.end(&ProposeError::Closed),
         };
         let batch = self.queue.lock().complete(number);
-        let responders = batch.map_or_else(Vec::new, |batch| batch.responders);
+        let Some(BatchInFlight {
+            responders,
+            formed_at,
+            ..
+        }) = batch
+        else {
+            return;
+        };
+        self.figures.commits.add(formed_at.elapsed(), 1);
         match answered {
             Ok(answers) => {
                 for (responder, answer) in responders.into_iter().zip(answers) {

@@ -38,3 +38,24 @@ fn a_call_ends_at_the_soft_timeout() {
         cluster.end().await;
     });
 }
+
+#[test]
+fn the_others_count_a_new_leader_and_the_time_of_their_commits() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(72);
+        cluster.begin(&[1, 2, 3], 1).await;
+        let leader = cluster.leader(1, 7).await;
+        let other = leader % 3 + 1;
+        cluster.add(other, 7, b"a").await;
+        let kind = cluster.shard(other, 7).await.status().kind;
+        let counts = |cluster: &Cluster| {
+            let figures = cluster.nodes[&other].engine.figures(kind);
+            (figures.leader_changes(), figures.commits.so_far().count)
+        };
+        assert_eq!(counts(&cluster), (0, 1));
+        cluster.stop(leader).await;
+        cluster.add(other, 7, b"a").await;
+        assert_eq!(counts(&cluster), (1, 2));
+        cluster.end().await;
+    });
+}
