@@ -29,6 +29,25 @@ run "ipv6_without_tls" {
   }
 }
 
+run "an_image_without_the_package_gets_the_unit_and_its_user" {
+  module {
+    source = "../../modules/node-config"
+  }
+  variables {
+    program = "/opt/bin/tessera"
+  }
+
+  assert {
+    condition     = strcontains(output.node_unit, "\nExecStart=/opt/bin/tessera node ") && strcontains(output.node_unit, "\nType=notify\n")
+    error_message = "The unit does not start the program as the package does."
+  }
+
+  assert {
+    condition     = length(yamldecode(output.cloud_init).write_files) == 3 && contains(yamldecode(output.cloud_init).write_files[*].content, output.node_unit)
+    error_message = "cloud-init does not write the unit."
+  }
+}
+
 run "refuses_a_host_name_and_init_cluster" {
   command = plan
   module {

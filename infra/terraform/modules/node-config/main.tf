@@ -1,4 +1,4 @@
-# Renders the configuration of a node that runs from the Debian package. Needs no provider.
+# Renders the configuration of a node, and its systemd unit. Needs no provider.
 
 terraform {
   required_version = ">= 1.11"
@@ -23,5 +23,15 @@ locals {
   node_toml = templatefile("${path.module}/node.toml.tftpl", {
     options   = { for name, value in local.options : name => jsonencode(value) if value != null }
     listeners = var.listeners
+  })
+
+  # The files of the package, so that both stay the same.
+  systemd   = "${path.module}/../../../packages/systemd"
+  unit      = join("", [for name in ["tessera-node.service", "both-services.conf"] : file("${local.systemd}/${name}")])
+  node_unit = replace(local.unit, "/usr/bin/tessera", coalesce(var.program, "/usr/bin/tessera"))
+
+  files = merge({ "/etc/tessera/node.toml" = local.node_toml }, var.program == null ? {} : {
+    "/etc/systemd/system/tessera-node.service" = local.node_unit
+    "/etc/sysusers.d/tessera.conf"             = file("${local.systemd}/sysusers.conf")
   })
 }

@@ -3,11 +3,17 @@ output "node_toml" {
   value       = local.node_toml
 }
 
+output "node_unit" {
+  description = "The content of tessera-node.service."
+  value       = local.node_unit
+}
+
 output "cloud_init" {
-  description = "User data that writes node.toml, for an image with the package. It has no keys, because user data is not secret."
-  value = "#cloud-config\n${yamlencode({
-    write_files = [{ path = "/etc/tessera/node.toml", permissions = "0644", content = local.node_toml }]
-  })}"
+  description = "User data that writes node.toml. With `program` it also adds the unit and its user. It has no keys, because user data is not secret."
+  value = "#cloud-config\n${yamlencode(merge(
+    { write_files = [for path, content in local.files : { path = path, permissions = "0644", content = content }] },
+    var.program == null ? {} : { runcmd = [["systemd-sysusers"], ["systemctl", "daemon-reload"]] },
+  ))}"
 }
 
 output "admin_address" {

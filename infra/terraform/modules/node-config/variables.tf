@@ -34,3 +34,14 @@ variable "options" {
     error_message = "init-cluster is for the first start only: after the loss of its disk, the node would begin an empty cluster."
   }
 }
+
+variable "program" {
+  description = "The path of `tessera` on an image that has only the program. Leave it out if the image has the package."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.program == null || can(regex("^/[\\w./-]+$", var.program))
+    error_message = "It must be an absolute path of letters, digits and . _ - /"
+  }
+}
