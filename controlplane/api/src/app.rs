@@ -7,11 +7,13 @@ use tessera_domain::CursorKey;
 use tessera_push::{Hub, Questions};
 use tessera_store::Store;
 use tessera_tenancy::{FrameKey, ServerKey};
+use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::contract::Contract;
+use crate::metrics::PropagationTimes;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
 use crate::slot::REQUESTS_MAX;
@@ -28,6 +30,7 @@ pub(crate) const STREAM_READS_MAX: usize = 4;
 pub(crate) struct App {
     pub(crate) store: Store,
     pub(crate) hub: Hub,
+    pub(crate) propagation: PropagationTimes,
     pub(crate) questions: Questions,
     pub(crate) server_key: ServerKey,
     pub(crate) push_key: FrameKey,
@@ -50,24 +53,25 @@ impl App {
         server_key: ServerKey,
         push_key: FrameKey,
         document: Value,
-    ) -> Self {
-        Self {
+    ) -> Result<Self, prometheus::Error> {
+        Ok(Self {
             cursors: CursorKey::new(&server_key),
             store,
             hub,
+            propagation: PropagationTimes::new()?,
             questions: Questions::default(),
             server_key,
             push_key,
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
-            request_rates: RequestRates::default(),
+            request_rates: RequestRates::new(Handle::current().metrics().num_workers()),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stream_reads: Arc::new(Semaphore::new(STREAM_READS_MAX)),
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),
-        }
+        })
     }
 
     /// Where the nodes' streams read the configuration.

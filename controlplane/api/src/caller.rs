@@ -1,6 +1,7 @@
 //! Who is calling, and what it may do.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use axum::extract::FromRequestParts;
 use axum::http::header;
@@ -79,13 +80,18 @@ impl FromRequestParts<Arc<App>> for Caller {
     }
 }
 
-/// Counts a request for its tenant's rate, and waits for one of the tenant's places.
+/// Counts a request for its tenant's rate, and waits for one of the tenant's places and for its pace.
 async fn admit(app: &App, slot: Option<Slot>, tenant: TenantId) -> Result<(), ApiError> {
     let slot = slot.ok_or_else(ApiError::internal)?;
     slot.give_up();
     let head = app.hub.head().newest;
     let places = app.request_rates.admit(&app.store, head, tenant).await?;
-    slot.wait_for(places, &app.requests).await
+    slot.wait_for(places, &app.requests).await?;
+    let pause = app.request_rates.pause(tenant, Instant::now());
+    if !pause.is_zero() {
+        tokio::time::sleep(pause).await;
+    }
+    Ok(())
 }
 
 fn about(parts: &Parts) -> About {

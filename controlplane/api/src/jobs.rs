@@ -46,6 +46,7 @@ fn remember(app: &App, nodes: Vec<NodeRow>, unwritten: Duration) {
         let life = (row.node, row.incarnation);
         app.hub.take_from_other_process(life, row.report, heard_at);
     }
+    app.propagation.take_from(&app.hub);
 }
 
 fn spawn(app: &Arc<App>, job: impl Future<Output = ()> + Send + 'static) {

@@ -6,15 +6,17 @@ use std::time::{Duration, Instant};
 
 use prometheus::core::Collector;
 use prometheus::{
-    Error, Gauge, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts, Registry,
-    TextEncoder,
+    Error, Gauge, Histogram, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts,
+    Registry, TextEncoder,
 };
 use tessera_api_types::{QuotaDetails, TenantQuotas};
-use tessera_push::NodeView;
+use tessera_push::{Hub, NodeView};
 use tessera_tenancy::{LimitCode, Revision, TenantSlug};
 
 /// Upper bounds in seconds. A write that waits for the nodes takes up to seven.
 const REQUEST_BUCKETS: [f64; 9] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 2.5, 10.0];
+/// The same for changes. A node that was killed counts as live for ten more seconds.
+const PROPAGATION_BUCKETS: [f64; 9] = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0, 15.0];
 
 /// The limits whose usage the platform sees as a sum: with the name and the help of each metric.
 const TOTALS: [(LimitCode, &str, &str); 4] = [
@@ -59,10 +61,30 @@ impl RequestTimes {
     }
 }
 
+/// How long changes took to reach all nodes since the process started. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(crate) struct PropagationTimes(Histogram);
+
+impl PropagationTimes {
+    pub(crate) fn new() -> Result<Self, Error> {
+        let help = "from the commit of a change until all live nodes have applied it";
+        let options = HistogramOpts::new("tessera_config_propagation_seconds", help);
+        Histogram::with_opts(options.buckets(PROPAGATION_BUCKETS.into())).map(Self)
+    }
+
+    /// To be called when the hub has learned what a node has applied.
+    pub(crate) fn take_from(&self, hub: &Hub) {
+        for time in hub.take_propagation_times() {
+            self.0.observe(time.as_secs_f64());
+        }
+    }
+}
+
 /// What the platform's page shows.
 #[derive(Debug)]
 pub(crate) struct PlatformFigures {
     pub(crate) requests: RequestTimes,
+    pub(crate) propagation: PropagationTimes,
     pub(crate) newest: Revision,
     pub(crate) nodes: Vec<NodeView>,
     /// By the name of the limit.
@@ -73,6 +95,7 @@ impl PlatformFigures {
     pub(crate) fn page(self, now: Instant) -> Result<String, Error> {
         let page = Registry::new();
         add(&page, self.requests.0)?;
+        add(&page, self.propagation.0)?;
         let gauge = |name, help, value| {
             Gauge::new(name, help)
                 .and_then(|gauge| add(&page, gauge))

@@ -1,4 +1,5 @@
-//! The quota `api_requests_per_second`, and the places of each tenant. Each control plane counts for itself.
+//! The quota `api_requests_per_second`, the places of each tenant, and its pace while others make requests too. Each
+//! control plane counts for itself.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,10 +18,23 @@ const LIMIT: LimitCode = LimitCode::ApiRequestsPerSecond;
 const BURST: Duration = Duration::from_secs(2);
 /// A refusal leaves after this time. So a program that repeats its request at once costs little.
 const REFUSAL_DELAY: Duration = Duration::from_millis(100);
+/// While other tenants make requests, one without a limit may make this many per second for each core. More wait: they
+/// would keep the processors of control plane and database busy.
+const PACE_PER_CORE: u32 = 100;
+/// How long a request of another tenant counts for that.
+const NEIGHBOUR_FOR: Duration = Duration::from_secs(1);
+/// After a pause, the requests of this time need not wait.
+const PACE_BURST: Duration = Duration::from_millis(500);
 
 /// The tenants that have made requests lately.
-#[derive(Debug, Default)]
-pub(crate) struct RequestRates(Mutex<HashMap<TenantId, Rate>>);
+#[derive(Debug)]
+pub(crate) struct RequestRates {
+    rates: Mutex<HashMap<TenantId, Rate>>,
+    /// The last request, and the last one of another tenant before it.
+    latest: Mutex<[Option<(TenantId, Instant)>; 2]>,
+    /// The time between two requests of a tenant at its pace.
+    pace: Duration,
+}
 
 #[derive(Debug)]
 struct Rate {
@@ -29,6 +43,8 @@ struct Rate {
     read_at: HistoryPoint,
     /// When a whole burst passes again.
     whole_at: Instant,
+    /// When its requests would have ended, if all had kept the pace.
+    paced_until: Instant,
     places: Arc<Semaphore>,
 }
 
@@ -36,6 +52,36 @@ struct Rate {
 type Counted = Result<Arc<Semaphore>, ApiError>;
 
 impl RequestRates {
+    pub(crate) fn new(cores: usize) -> Self {
+        let per_second = u32::try_from(cores).map_or(u32::MAX, |n| n.saturating_mul(PACE_PER_CORE));
+        Self {
+            rates: Mutex::default(),
+            latest: Mutex::default(),
+            pace: Duration::from_secs(1) / per_second.max(1),
+        }
+    }
+
+    /// How long a request has to wait that has one of its tenant's places.
+    pub(crate) fn pause(&self, tenant: TenantId, now: Instant) -> Duration {
+        let has_neighbour = self.note_request(tenant, now);
+        let mut rates = self.lock();
+        let rate = rates.get_mut(&tenant);
+        let Some(rate) = rate.filter(|rate| has_neighbour && rate.limit.is_none()) else {
+            return Duration::ZERO;
+        };
+        rate.paced_until = rate.paced_until.max(now) + self.pace;
+        rate.paced_until.saturating_duration_since(now + PACE_BURST)
+    }
+
+    /// Returns whether another tenant has made a request lately.
+    fn note_request(&self, tenant: TenantId, now: Instant) -> bool {
+        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut requests = latest.iter().flatten().copied();
+        let other = requests.find(|(other, _)| *other != tenant);
+        *latest = [Some((tenant, now)), other];
+        other.is_some_and(|(_, at)| now < at + NEIGHBOUR_FOR)
+    }
+
     /// Counts one request, and returns the places of its tenant. `head` is the newest change of the configuration.
     pub(crate) async fn admit(
         &self,
@@ -74,7 +120,7 @@ impl RequestRates {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<TenantId, Rate>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rates.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -91,6 +137,7 @@ impl Rate {
             limit: None,
             read_at: HistoryPoint::START,
             whole_at: now,
+            paced_until: now,
             places: Arc::new(Semaphore::new(TENANT_REQUESTS_MAX)),
         }
     }
@@ -127,5 +174,22 @@ mod tests {
         assert_eq!(passed.count(), 120);
         rate.limit = Some(0);
         assert!(rate.take(start + Duration::from_secs(60)).is_err());
+    }
+
+    #[test]
+    fn a_tenant_keeps_a_pace_only_while_another_one_makes_requests() {
+        let [busy, quiet] = [1, 2].map(|number| TenantId::from_bytes([number; 16]));
+        let (rates, start) = (RequestRates::new(2), Instant::now());
+        let request = |tenant, now| {
+            drop(rates.count_with(None, HistoryPoint::START, tenant));
+            rates.pause(tenant, now)
+        };
+        let time_of_500 =
+            |from: Instant| (0..500).fold(from, |at, _| at + request(busy, at)) - from;
+        assert_eq!(time_of_500(start), Duration::ZERO);
+        let later = start + Duration::from_secs(3_600);
+        assert_eq!(request(quiet, later), Duration::ZERO);
+        assert_eq!(time_of_500(later), NEIGHBOUR_FOR);
+        assert_eq!(request(quiet, later + NEIGHBOUR_FOR), Duration::ZERO);
     }
 }

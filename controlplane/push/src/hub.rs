@@ -9,10 +9,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use tessera_tenancy::{ConfigReport, HistoryPoint, Incarnation, NodeId};
+use tessera_tenancy::{ConfigReport, HistoryPoint, Incarnation, NodeId, Revision};
 use tokio::sync::watch;
 
 use crate::nodes::{AppliedCount, KnownNodes, NodeView};
+use crate::propagation::Propagation;
 use crate::source::{Head, PushSource};
 
 /// How often a waiting request checks again, since a node that stops does not say so.
@@ -32,6 +33,7 @@ struct Shared {
     unsaved: Mutex<HashSet<NodeId>>,
     /// Counts reports, so that waiting requests check again.
     reports: watch::Sender<u64>,
+    propagation: Mutex<Propagation>,
 }
 
 impl Hub {
@@ -42,6 +44,7 @@ impl Hub {
             nodes: Mutex::new(KnownNodes::default()),
             unsaved: Mutex::new(HashSet::new()),
             reports: watch::Sender::new(0),
+            propagation: Mutex::default(),
         };
         Self {
             shared: Arc::new(shared),
@@ -80,6 +83,11 @@ impl Hub {
 
     /// Takes a change that this process committed.
     pub fn note_commit(&self, newest: HistoryPoint) {
+        let now = Instant::now();
+        if self.applied_by_all(now).is_some() {
+            let mut propagation = self.shared.propagation.lock();
+            propagation.note_commit(newest.revision, now);
+        }
         self.shared.head.send_if_modified(|head| {
             let newer = newest.revision > head.newest.revision;
             if newer {
@@ -89,6 +97,22 @@ impl Hub {
             }
             newer
         });
+    }
+
+    /// For each change of this process that all live nodes have applied since the last call: the time since its commit.
+    pub fn take_propagation_times(&self) -> Vec<Duration> {
+        if self.shared.propagation.lock().is_empty() {
+            return Vec::new();
+        }
+        let now = Instant::now();
+        let take = |applied| self.shared.propagation.lock().take_times(applied, now);
+        self.applied_by_all(now).map(take).unwrap_or_default()
+    }
+
+    /// `None`: no node is live.
+    fn applied_by_all(&self, now: Instant) -> Option<Revision> {
+        let applied = self.shared.nodes.lock().applied(now);
+        applied.iter().map(|point| point.revision).min()
     }
 
     /// A node took what it was sent: a sign of life.
@@ -206,7 +230,6 @@ fn count<'a>(nodes: impl Iterator<Item = &'a HistoryPoint>) -> u32 {
 mod tests {
     use super::*;
     use crate::testing::{Memory, head, point};
-    use tessera_tenancy::Revision;
 
     const LONG: Duration = Duration::from_secs(60);
     const SHORT: Duration = Duration::from_millis(10);
@@ -294,6 +317,21 @@ mod tests {
         hub.take_report(report(2, 1, point(6)));
         let count = hub.wait_applied(&memory, point(5), SHORT).await;
         assert_eq!(count, AppliedCount { nodes: 1, of: 2 });
+    }
+
+    #[test]
+    fn a_change_is_timed_once_when_the_last_live_node_has_it() {
+        let hub = Hub::new(head(4));
+        // No node is live, so nothing waits for this one.
+        hub.note_commit(point(5));
+        hub.take_report(report(1, 1, point(5)));
+        hub.take_report(report(2, 1, point(5)));
+        (6..=8).for_each(|revision| hub.note_commit(point(revision)));
+        let timed = [(1, 8), (2, 7), (2, 7), (2, 8)].map(|(node, revision)| {
+            hub.take_report(report(node, revision, point(revision)));
+            hub.take_propagation_times().len()
+        });
+        assert_eq!(timed, [0, 2, 0, 1]);
     }
 
     #[test]

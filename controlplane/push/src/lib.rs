@@ -6,6 +6,7 @@
 //! - [`sealing`]: numbers and signs the frames of one stream.
 //! - [`source`]: a trait for reading changes and snapshots, which the store implements.
 //! - [`hub`]: the shared state of one control plane: the newest change, the nodes, and waiting for `applied`.
+//!   `propagation`: how long nodes take to apply a change.
 //! - [`stream`]: writes one node's stream.
 //! - [`questions`]: asks nodes about the devices of a tenant.
 //!
@@ -30,6 +31,7 @@
 pub mod hub;
 pub mod nodes;
 pub mod plan;
+mod propagation;
 pub mod questions;
 pub mod sealing;
 pub mod source;

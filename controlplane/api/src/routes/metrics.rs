@@ -50,6 +50,7 @@ async fn get_platform_metrics(
     let mut tx = read.begin(Scope::PlatformRead).await?;
     let figures = PlatformFigures {
         requests,
+        propagation: read.app.propagation.clone(),
         newest: tx.config_head().await?.newest.revision,
         nodes: read.app.hub.nodes(),
         usage: tx.usage_of_all().await?,

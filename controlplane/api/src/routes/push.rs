@@ -108,6 +108,7 @@ async fn take_report(
     check_signature(&app, &headers, &bytes)?;
     let report: ConfigReport = read_json(&bytes, |_| Vec::new())?;
     app.hub.take_report(report);
+    app.propagation.take_from(&app.hub);
     Ok(StatusCode::NO_CONTENT)
 }
 
