@@ -11,6 +11,8 @@ use tessera_tenancy::{LimitCode, QueueOverflow};
 /// QoS 1 and 2 messages that a client may have without having acknowledged them. A client can ask for fewer, not
 /// for more.
 pub(crate) const WINDOW_MAX: u16 = 256;
+/// A member of a shared subscription may have more small messages than that: as many as have these bytes.
+const WIDE_WINDOW_BYTES: usize = 1024 * 1024;
 /// Bytes that may wait to be written to one client. Above this, QoS 0 messages are dropped.
 const OUTBOX_BYTES_MAX: usize = 256 * 1024;
 /// QoS 1 and 2 messages that may wait until the client has acknowledged earlier ones.
@@ -25,6 +27,7 @@ const HELD_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// All of these together.
 pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     window_max: WINDOW_MAX,
+    wide_window_bytes: WIDE_WINDOW_BYTES,
     queue_messages_max: QUEUE_MESSAGES_MAX,
     queue_bytes_max: QUEUE_BYTES_MAX,
     held_messages_max: HELD_MESSAGES_MAX,
@@ -38,6 +41,7 @@ pub(crate) const MEMORY_STEP_BYTES: usize = 8 * 1024;
 
 /// The bounds of a client for which messages wait while its tenant is at `memory_bytes`.
 pub(crate) static SCARCE_BOUNDS: OutboundBounds = OutboundBounds {
+    wide_window_bytes: 0,
     queue_bytes_max: MEMORY_STEP_BYTES,
     buffer_bytes_max: MEMORY_STEP_BYTES,
     ..OUTBOX_BOUNDS

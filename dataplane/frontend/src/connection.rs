@@ -10,10 +10,12 @@
 //! small. An idle connection has no buffers.
 
 mod admit;
+mod attach;
 mod close;
 mod completions;
 mod connect;
 mod events;
+mod fairness;
 mod inbox_delivery;
 mod inbox_session;
 mod orders;
@@ -209,13 +211,17 @@ impl<S: DeviceStream> Connection<S> {
         // A client may send packets before it has the CONNACK (MQTT 5, 3.1.4).
         let mut may_have_packets = true;
         loop {
-            if std::mem::take(&mut may_have_packets)
-                && let Some(step) = self.handle_and_submit()?
-            {
+            if may_have_packets && let Some(step) = self.handle_and_submit()? {
                 Box::pin(self.run_steps(step)).await?;
             }
             self.exchange()?;
             self.place = None;
+            // A connection that has only written does not rest: its publishers do.
+            let has_read = std::mem::take(&mut may_have_packets);
+            if self.count_cost() && has_read {
+                Box::pin(self.rest()).await;
+                self.exchange()?;
+            }
             if self.must_store_shared_subscriptions() {
                 // Messages may wait in the inbox already.
                 Box::pin(self.store_shared_subscriptions()).await?;
@@ -244,23 +250,6 @@ impl<S: DeviceStream> Connection<S> {
         Ok(true)
     }
 
-    /// As [`wait`](Self::wait), for a busy connection: its packets are handled when it has a place.
-    async fn wait_for_turn(&mut self) -> Result<Wake, End> {
-        let wake = self.wait().await?;
-        if !matches!(wake, Wake::Signal) {
-            self.begin_turn().await;
-        }
-        Ok(wake)
-    }
-
-    async fn begin_turn(&mut self) {
-        self.place = None;
-        if let Some(session) = &self.session {
-            self.place = Some(self.shared.turns.enter(session.tenant.id).await);
-        }
-        self.turn.begin();
-    }
-
     /// Runs a step, then handles the packets after it, and waits where one of them needs it.
     async fn run_steps(&mut self, first: Box<Step>) -> Result<(), End> {
         let mut next = Some(first);
@@ -277,6 +266,13 @@ impl<S: DeviceStream> Connection<S> {
     fn handle_and_submit(&mut self) -> Result<Option<Box<Step>>, End> {
         let step = self.handle_packets();
         self.submit_unsent();
+        let goes_on = matches!(&step, Ok(Some(step)) if step.is_next_turn());
+        if !goes_on
+            && self.turn.take_burst()
+            && let Some(session) = &self.session
+        {
+            session.tenant.unwoken.end_burst();
+        }
         step
     }
 

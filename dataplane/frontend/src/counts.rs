@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
@@ -10,6 +11,7 @@ use tessera_tenancy::TenantId;
 
 use crate::clock::Clock;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
+use crate::slowdown::TenantWork;
 
 /// What one tenant's connections did since this process started. Everything is counted for all tenants together
 /// too.
@@ -22,6 +24,7 @@ pub(crate) struct TenantCounts {
     dropped: Drops,
     retained: Counter,
     metrics: Arc<Metrics>,
+    pub(crate) work: Arc<TenantWork>,
     pub(crate) events: TenantEvents,
     /// The front end's clock. It is here so that no outbox needs a copy.
     pub(crate) clock: Clock,
@@ -40,6 +43,12 @@ impl TenantCounts {
     pub(crate) fn add_delivered(&self, more: u64) {
         self.delivered.add(more);
         self.metrics.messages_delivered.add(more);
+    }
+
+    /// The same for messages that were not stored, and have waited for this time.
+    pub(crate) fn add_delivered_after(&self, more: u64, time: Duration) {
+        self.add_delivered(more);
+        self.metrics.direct_delivery_times.add(time, more);
     }
 
     pub(crate) fn add_bytes_received(&self, more: u64) {
@@ -117,6 +126,7 @@ impl AllCounts {
                 bytes_sent: Counter::default(),
                 dropped: Drops::default(),
                 retained: Counter::default(),
+                work: Arc::new(TenantWork::new(tenant)),
                 events: self.events.of_tenant(tenant),
                 clock: self.clock,
                 limits: Arc::clone(limits),

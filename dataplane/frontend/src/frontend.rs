@@ -29,6 +29,7 @@ use crate::passing::OtherServers;
 use crate::peers::Peers;
 use crate::registry::Registry;
 use crate::shared::Shared;
+use crate::slowdown::Slowdown;
 use crate::stores::Stores;
 use crate::stream::DeviceStream;
 use crate::tenants::Tenants;
@@ -87,6 +88,7 @@ impl Frontend {
         let listener = Arc::new(ConfigListener(Arc::downgrade(&shared)));
         shared.config.subscribe(listener);
         shared.tasks.spawn(turn_wheel(Arc::clone(&shared)));
+        shared.tasks.spawn(watch_delays(Arc::clone(&shared)));
         shared.tasks.spawn(will::publish_due(Arc::clone(&shared)));
         shared
             .tasks
@@ -245,6 +247,7 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         orders: Orders::default(),
         expiring: Expiring::default(),
         turns: Turns::new(),
+        slowdown: Slowdown::default(),
         wheel: Wheel::new(),
         counts: AllCounts::new(Arc::clone(&metrics), services.events.clone(), clock),
         events: services.events,
@@ -256,6 +259,11 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         next_connection: AtomicU64::new(1),
         next_stream: AtomicU64::new(1),
     }
+}
+
+async fn watch_delays(shared: Arc<Shared>) {
+    let watching = shared.slowdown.watch(&shared.metrics.tenants_slowed);
+    shared.shutdown.run_until_cancelled(watching).await;
 }
 
 async fn turn_wheel(shared: Arc<Shared>) {

@@ -8,6 +8,7 @@
 //! - `retaining`: which retained messages are being stored. `once`: who already has a publish that may come again.
 //! - `outbox`: the messages that wait for one client. `bounds`: how many may wait.
 //! - `connection_limits`: what a connection is allowed when it begins. `totals`, `usage`: what tenants use of their limits.
+//! - `turns`, `slowdown`: how busy connections and tenants let others work.
 //! - `writers`: whether what a device left may still be delivered.
 //! - `local`, `tenants`, `registry`, `counts`: what this node knows of its own connections.
 //! - `answers`: answers questions about clients. `clients`: tells what is known of them; `client_sessions`: ends their
@@ -73,6 +74,7 @@ mod registry;
 mod retaining;
 mod route;
 mod shared;
+mod slowdown;
 mod stores;
 mod stream;
 mod system_topics;
@@ -89,7 +91,9 @@ pub use answers::AnswerError;
 pub use background::Background;
 pub use clock::Seams;
 pub use frontend::{Frontend, Services, TenantLive};
-pub use metrics::{Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts};
+pub use metrics::{
+    ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
+};
 pub use passing::{Duplex, OtherServers, Passage};
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use tessera_mqtt::{PacketType, ReasonCode};
+use tessera_mqtt::{PacketType, ProtocolVersion, ReasonCode};
+use tessera_shard::Times;
 use tessera_tenancy::LimitCode;
 
 /// A number that only grows.
@@ -33,6 +34,11 @@ impl Gauge {
         self.0.fetch_add(change, Ordering::Relaxed);
     }
 
+    pub(crate) fn set(&self, count: usize) {
+        let value = i64::try_from(count).unwrap_or(i64::MAX);
+        self.0.store(value, Ordering::Relaxed);
+    }
+
     /// The current value.
     pub fn get(&self) -> i64 {
         self.0.load(Ordering::Relaxed)
@@ -46,14 +52,16 @@ pub struct Metrics {
     pub connections: Gauge,
     /// Connections whose bytes this node passes on to another one.
     pub connections_passed_on: Gauge,
+    /// Busy tenants that are slowed, so that quiet ones need not wait.
+    pub tenants_slowed: Gauge,
     /// CONNECT packets that were accepted.
     pub connects_accepted: Counter,
     /// CONNECT packets that were refused, and connections that never sent a valid one.
     pub connects_refused: Counter,
     /// Among them: devices that named no tenant, or one that does not exist. No tenant can be told of them.
     pub connects_without_tenant: Counter,
-    /// Valid CONNECT packets, by the reason code of their answer.
-    pub connect_attempts: ReasonCounts,
+    /// Valid CONNECT packets, by their version and the reason code of their answer.
+    pub connect_attempts: ConnectCounts,
     /// PUBLISH packets received.
     pub messages_received: Counter,
     /// Messages written to clients.
@@ -68,6 +76,34 @@ pub struct Metrics {
     pub bytes_sent: Counter,
     /// How often limits of tenants were exceeded, until usage was last measured.
     pub limits_exceeded: LimitCounts,
+    /// From handling a PUBLISH until its PUBACK or PUBREC may leave. A pause for the tenant's rate does not count.
+    pub acknowledgement_times: Times,
+    /// From handling a PUBLISH until it is written to a receiver, if it is not stored and the receiver has room. Messages
+    /// that are written together get the time of the oldest one.
+    pub direct_delivery_times: Times,
+    /// The same through a stored queue, if the receiver was waiting for it. In whole milliseconds.
+    pub stored_delivery_times: Times,
+}
+
+/// Answers to CONNECT, for each version of MQTT.
+#[derive(Debug, Default)]
+pub struct ConnectCounts([ReasonCounts; 3]);
+
+impl ConnectCounts {
+    /// The counts, each with the number of its version.
+    pub fn by_version(&self) -> impl Iterator<Item = (&'static str, &ReasonCounts)> {
+        ["3.1", "3.1.1", "5"].into_iter().zip(&self.0)
+    }
+
+    pub(crate) fn count(&self, version: ProtocolVersion, reason: ReasonCode) {
+        let [v31, v311, v5] = &self.0;
+        let counts = match version {
+            ProtocolVersion::V31 => v31,
+            ProtocolVersion::V311 => v311,
+            ProtocolVersion::V5 => v5,
+        };
+        counts.0[usize::from(reason.as_u8())].add(1);
+    }
 }
 
 /// A count for each reason code.
@@ -86,10 +122,6 @@ impl ReasonCounts {
         let with_count = |reason: &ReasonCode| (*reason, self.0[usize::from(reason.as_u8())].get());
         let all = ReasonCode::ALL.iter().map(with_count);
         all.filter(|(reason, count)| *count > 0 || reason.is_listed_for(PacketType::ConnAck))
-    }
-
-    pub(crate) fn count(&self, reason: ReasonCode) {
-        self.0[usize::from(reason.as_u8())].add(1);
     }
 }
 

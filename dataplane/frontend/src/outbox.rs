@@ -6,16 +6,17 @@
 //! Once the connection ends, the outbox accepts no more messages. Once another connection has taken the session over,
 //! nothing more is written to this client, not even what was taken from the outbox before: [`Outbox::pass`] refuses it.
 
+mod burst;
 mod end_reason;
 mod held;
 mod memory;
+mod owner;
 mod pace;
 mod take;
 mod wake;
 
 use std::future::{Future, poll_fn};
 use std::net::IpAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Context;
@@ -23,7 +24,6 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use parking_lot::{Mutex, MutexGuard};
-use tessera_inbox::{LiveGrant, Owner};
 use tessera_limits::PermitRef;
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, Message};
@@ -40,6 +40,7 @@ use crate::counts::TenantCounts;
 use crate::keep_alive::{KeepAlive, Watched};
 use crate::metrics::DropReason;
 
+pub(crate) use burst::Unwoken;
 pub(crate) use end_reason::EndReason;
 pub(crate) use held::{HeldMessage, HeldOutcome, STALL_MAX};
 pub(crate) use wake::Woken;
@@ -269,13 +270,28 @@ impl Outbox {
         now: Duration,
     ) -> Delivery {
         let mut state = self.state.lock();
+        let delivery = self.encode(&mut state, (message, grant), loan, now);
+        if delivery == Delivery::Written {
+            self.wake_once(state);
+        }
+        delivery
+    }
+
+    #[inline]
+    fn encode(
+        &self,
+        state: &mut State,
+        (message, grant): (&Message, &Grant<'_>),
+        loan: Option<&Arc<LoanTerms>>,
+        now: Duration,
+    ) -> Delivery {
         if state.ended {
             return Delivery::Closed;
         }
-        self.check_memory(&mut state);
+        self.check_memory(state);
         let State {
             outbound, buffer, ..
-        } = &mut *state;
+        } = state;
         if buffer.capacity() == 0 {
             *buffer = buffers::take_small();
         }
@@ -283,18 +299,20 @@ impl Outbox {
             None => outbound.deliver(message, grant, now, buffer),
             Some(terms) => outbound.lend(message, grant, terms, now, buffer),
         };
-        self.count_memory(&mut state);
+        self.count_memory(state);
         match delivery {
             Delivery::Written => {
+                if state.delivered == 0 {
+                    self.wake.note_cause(now);
+                }
                 state.delivered += 1;
-                self.wake_once(state);
             }
             Delivery::DroppedTooLarge => self.counts.add_dropped(DropReason::TooLarge, 1),
             Delivery::DroppedFull => {
                 self.counts.add_dropped(DropReason::OutboxFull, 1);
-                self.note_no_room(&state);
+                self.note_no_room(state);
             }
-            Delivery::WouldOverflow => self.note_no_room(&state),
+            Delivery::WouldOverflow => self.note_no_room(state),
             Delivery::Expired => self.counts.add_dropped(DropReason::Expired, 1),
             // Counted when it leaves the queue.
             Delivery::Queued | Delivery::Known | Delivery::Closed => {}
@@ -478,54 +496,5 @@ impl Watched for Outbox {
 
     fn has_ended(&self) -> bool {
         self.state.lock().ended
-    }
-}
-
-impl Owner for Outbox {
-    fn taken_over(&self) {
-        self.end(EndReason::TakenOver);
-    }
-
-    fn closed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(self.wait_closed())
-    }
-
-    fn available(&self) {
-        let mut state = self.state.lock();
-        state.signals.available = true;
-        self.wake_once(state);
-    }
-
-    fn room(&self) -> usize {
-        let state = self.state.lock();
-        if state.ended {
-            return 0;
-        }
-        state.outbound.window_room()
-    }
-
-    fn notify_shared(&self) -> bool {
-        let mut state = self.state.lock();
-        if state.ended {
-            return false;
-        }
-        state.signals.shared_available = true;
-        let has_room = state.outbound.window_room() > 0;
-        if has_room {
-            self.wake_once(state);
-        }
-        has_room
-    }
-
-    fn deliver_live(&self, message: &Message, grant: &LiveGrant<'_>) -> bool {
-        let grant = Grant {
-            qos: tessera_mqtt::Qos::AtMostOnce,
-            retain: grant.retain,
-            dup: false,
-            sequence: None,
-            subscription_ids: grant.subscription_ids,
-            expires_at: grant.expires_at,
-        };
-        self.deliver(message, &grant, None, self.counts.clock.now()) != Delivery::Closed
     }
 }

@@ -25,7 +25,7 @@ use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
 use crate::once::Receivers;
-use crate::outbox::{HeldMessage, HeldOutcome};
+use crate::outbox::{HeldMessage, HeldOutcome, Outbox};
 use crate::peers::WireMessage;
 use crate::retaining::RetainedPublish;
 use crate::shared::Shared;
@@ -88,6 +88,9 @@ pub(crate) struct FanOut {
     fallbacks: Vec<(usize, Group)>,
     /// Whether stored queues had the publish before this fan-out. `None`: nobody has asked yet.
     is_known: Option<bool>,
+    /// More messages follow at once, so sessions of this node are woken later. The publisher must call
+    /// [`Unwoken::end_burst`](crate::outbox::Unwoken::end_burst).
+    pub(crate) is_in_burst: bool,
 }
 
 impl FanOut {
@@ -120,9 +123,14 @@ impl FanOut {
             publication,
             now,
             is_large: targets.len() > RECEIVERS_PER_TURN,
+            unwoken: Vec::new(),
             fan_out: self,
         };
-        walk.turn(targets)
+        let is_over = walk.turn(targets);
+        if !walk.unwoken.is_empty() {
+            tenant.unwoken.add(walk.unwoken, &shared.tasks);
+        }
+        is_over
     }
 }
 
@@ -143,6 +151,7 @@ struct Walk<'a> {
     now: Duration,
     /// There are more receivers than one turn reaches.
     is_large: bool,
+    unwoken: Vec<Arc<Outbox>>,
     fan_out: &'a mut FanOut,
 }
 
@@ -211,7 +220,14 @@ impl Walk<'_> {
             expires_at,
             ..
         } = self.publication;
-        match target.deliver(message, *expires_at, self.now) {
+        let delivery = if self.fan_out.is_in_burst && target.loan.is_none() {
+            let copy = (message, &target.grant(message, *expires_at));
+            let outbox = &target.outbox;
+            outbox.deliver_in_burst(copy, self.now, &mut self.unwoken)
+        } else {
+            target.deliver(message, *expires_at, self.now)
+        };
+        match delivery {
             Delivery::WouldOverflow => {
                 self.hold(target);
                 true

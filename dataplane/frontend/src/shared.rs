@@ -27,6 +27,7 @@ use crate::outbox::{ConnectionId, Outbox};
 use crate::passing::OtherServers;
 use crate::peers::{Link, LinkSender, Peers};
 use crate::registry::Registry;
+use crate::slowdown::Slowdown;
 use crate::tenants::{Tenant, Tenants};
 use crate::turns::Turns;
 use crate::writers::Writers;
@@ -53,6 +54,7 @@ pub(crate) struct Shared {
     pub(crate) orders: Orders,
     pub(crate) expiring: Expiring,
     pub(crate) turns: Turns,
+    pub(crate) slowdown: Slowdown,
     pub(crate) wheel: Wheel<Outbox>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) counts: AllCounts,

@@ -21,6 +21,7 @@ use crate::local::LocalMembers;
 use crate::metrics::Gauge;
 use crate::node_routes::NodeRoutes;
 use crate::once::DeliveredPublishes;
+use crate::outbox::Unwoken;
 use crate::peers::{Link, ReceivedStreams};
 use crate::retaining::{RetainedPut, Retaining};
 use crate::unsent::Unsent;
@@ -47,6 +48,8 @@ pub(crate) struct Tenant {
     pub(crate) inserts: Unsent<InsertRequest, Result<(), DurableError>>,
     /// Retained messages that their store does not have yet.
     pub(crate) puts: Unsent<RetainedPut, Result<(), DurableError>>,
+    /// Receivers that have messages of a burst, and are woken at its end.
+    pub(crate) unwoken: Arc<Unwoken>,
     /// The batches that other nodes sent.
     pub(crate) received: ReceivedStreams,
     /// Messages that wait for other nodes.
@@ -169,6 +172,7 @@ impl Tenants {
             retaining: Arc::default(),
             inserts: Unsent::default(),
             puts: Unsent::default(),
+            unwoken: Arc::default(),
             received: ReceivedStreams::default(),
             links: Mutex::default(),
             dist: dist.clone(),

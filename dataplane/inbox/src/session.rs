@@ -182,6 +182,8 @@ pub struct Attached {
     pub ended: Option<SessionEnd>,
     /// Another connection owned the session. It was told, and can change nothing any more.
     pub former: Option<FormerOwner>,
+    /// `false`: [`Inbox::earlier_wills`](crate::Inbox::earlier_wills) would find none.
+    pub may_have_earlier_wills: bool,
     /// Packet identifiers of QoS 2 messages from the client that are stored for every receiver and
     /// wait for their PUBREL. If the client sends one again, do not route it again.
     pub received_qos2: Vec<PacketId>,

@@ -27,7 +27,9 @@ use crate::{
 const NOW: u64 = 1_800_000_000;
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
 const TIMELINE: TimelineId = TimelineId::from_bytes([9; 16]);
-const SERVER_KEY: ServerKey = ServerKey::from_bytes([1; 32]);
+fn server_key() -> ServerKey {
+    ServerKey::from_bytes([1; 32])
+}
 const ACME: &str = "acme";
 const BETA: &str = "beta";
 
@@ -71,7 +73,7 @@ impl Node {
     /// Starts the node again on its disk. From then on it has no control plane.
     pub(crate) fn restart(&mut self, key_source: Arc<dyn KeySource>) {
         let config = Config::open(Arc::new(self.disk.clone())).unwrap();
-        self.login = Login::new(config, SERVER_KEY, options(key_source));
+        self.login = Login::new(config, server_key(), options(key_source));
     }
 
     pub(crate) fn with_options(options: LoginOptions) -> Self {
@@ -79,7 +81,7 @@ impl Node {
         let config = Config::open(Arc::new(disk.clone())).unwrap();
         let mut node = Self {
             push: PushStream::new(&config, key(), NONCE),
-            login: Login::new(config, SERVER_KEY, options),
+            login: Login::new(config, server_key(), options),
             disk,
             sent: 0,
             revision: 1,
@@ -198,7 +200,7 @@ fn with_secrets(username: &str, secrets: &[&GeneratedSecret]) -> CredentialRecor
         .iter()
         .map(|secret| CredentialSecret {
             key_id: secret.key_id(),
-            digest: SERVER_KEY.digest(secret.expose().as_bytes()),
+            digest: server_key().digest(secret.expose().as_bytes()),
             scram: None,
         })
         .collect();

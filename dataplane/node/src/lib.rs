@@ -30,6 +30,7 @@ mod eraser;
 mod error;
 mod events;
 mod figures;
+mod histogram;
 mod identity;
 mod metrics;
 mod options;

@@ -4,18 +4,18 @@
 use std::sync::Arc;
 
 use prometheus::core::Collector;
-use prometheus::{
-    Encoder as _, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, TextEncoder,
-};
+use prometheus::proto::MetricFamily;
+use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, TextEncoder};
 use tessera_config::Config;
 use tessera_events::Webhooks;
 use tessera_frontend::{DropReason, Metrics};
 use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
-use tessera_shard::{DiskState, Engine, PlaceState};
+use tessera_shard::{DiskState, Engine, PlaceState, StoreKind};
 use tessera_tenancy::LIMITS;
 
 use crate::cluster::ClusterView;
+use crate::histogram::histogram;
 
 /// The sources of the figures on `/metrics`.
 #[derive(Debug)]
@@ -51,12 +51,42 @@ impl NodeMetrics {
         add(&page, self.dropped()?)?;
         add(&page, self.limits_exceeded()?)?;
         add(&page, self.tls_failures()?)?;
-        let mut text = Vec::new();
-        TextEncoder::new().encode(&page.gather(), &mut text)?;
-        Ok(String::from_utf8_lossy(&text).into_owned())
+        add(&page, self.leader_changes()?)?;
+        add(&page, self.webhook_requests()?)?;
+        let mut families = page.gather();
+        families.extend(self.histograms());
+        TextEncoder::new().encode_to_string(&families)
     }
 
-    fn gauges(&self) -> [(&'static str, &'static str, i64); 3] {
+    fn histograms(&self) -> [MetricFamily; 3] {
+        let commits = StoreKind::ALL.map(|kind| {
+            let times = &self.engine.figures(kind).commits;
+            (Some(("kind", kind.name())), times)
+        });
+        let deliveries = [
+            ("persistent", &self.frontend.stored_delivery_times),
+            ("transient", &self.frontend.direct_delivery_times),
+        ];
+        [
+            histogram(
+                "tessera_mqtt_publish_ack_seconds",
+                "from handling a PUBLISH until its PUBACK or PUBREC may leave",
+                [(None, &self.frontend.acknowledgement_times)],
+            ),
+            histogram(
+                "tessera_mqtt_deliver_seconds",
+                "from handling a PUBLISH until it is written to a receiver that was waiting for it",
+                deliveries.map(|(path, times)| (Some(("path", path)), times)),
+            ),
+            histogram(
+                "tessera_raft_commit_seconds",
+                "from proposing a batch of commands until it is on disk and applied",
+                commits,
+            ),
+        ]
+    }
+
+    fn gauges(&self) -> [(&'static str, &'static str, i64); 4] {
         let revision = self.config.position().1.0;
         let disk = match *self.engine.disk_state().borrow() {
             DiskState::Normal => 0,
@@ -68,6 +98,11 @@ impl NodeMetrics {
                 "tessera_mqtt_connections",
                 "devices connected",
                 self.frontend.connections.get(),
+            ),
+            (
+                "tessera_tenants_slowed",
+                "busy tenants that are slowed, because the processors are too busy for quiet ones",
+                self.frontend.tenants_slowed.get(),
             ),
             (
                 "tessera_config_revision",
@@ -188,15 +223,17 @@ impl NodeMetrics {
             "tessera_mqtt_connect_attempts_total",
             "valid CONNECT packets, by the answer that MQTT 5 has for them",
         );
-        let attempts = IntCounterVec::new(attempts, &["result", "reason"])?;
-        for (reason, value) in self.frontend.connect_attempts.of_connack() {
-            let result = if reason.is_failure() {
-                "refused"
-            } else {
-                "accepted"
-            };
-            let reason = reason.name().replace(' ', "_");
-            attempts.with_label_values(&[result, &reason]).inc_by(value);
+        let attempts = IntCounterVec::new(attempts, &["result", "reason", "proto"])?;
+        for (proto, counts) in self.frontend.connect_attempts.by_version() {
+            for (reason, value) in counts.of_connack() {
+                let result = match reason.is_failure() {
+                    true => "refused",
+                    false => "accepted",
+                };
+                let reason = reason.name().replace(' ', "_");
+                let series = attempts.with_label_values(&[result, &reason, proto]);
+                series.inc_by(value);
+            }
         }
         Ok(attempts)
     }
@@ -216,44 +253,64 @@ impl NodeMetrics {
         Ok(lag)
     }
 
+    fn leader_changes(&self) -> Result<IntCounterVec, prometheus::Error> {
+        let changes = |kind: StoreKind| (kind.name(), self.engine.figures(kind).leader_changes());
+        counters_by(
+            ("tessera_raft_leader_changes_total", "kind"),
+            "times that a key range of this node got another leader",
+            StoreKind::ALL.map(changes),
+        )
+    }
+
+    fn webhook_requests(&self) -> Result<IntCounterVec, prometheus::Error> {
+        counters_by(
+            ("tessera_webhook_delivery_total", "result"),
+            "requests with events to the webhooks of tenants",
+            [
+                ("accepted", self.webhooks.requests_accepted()),
+                ("failed", self.webhooks.requests_failed()),
+            ],
+        )
+    }
+
     fn dropped(&self) -> Result<IntCounterVec, prometheus::Error> {
-        let dropped = Opts::new(
-            "tessera_mqtt_messages_dropped_total",
+        let dropped = &self.frontend.messages_dropped;
+        counters_by(
+            ("tessera_mqtt_messages_dropped_total", "reason"),
             "messages that did not reach a session",
-        );
-        let dropped = IntCounterVec::new(dropped, &["reason"])?;
-        for reason in DropReason::ALL {
-            let value = self.frontend.messages_dropped.get(reason);
-            dropped.with_label_values(&[reason.name()]).inc_by(value);
-        }
-        Ok(dropped)
+            DropReason::ALL.map(|reason| (reason.name(), dropped.get(reason))),
+        )
     }
 
     fn limits_exceeded(&self) -> Result<IntCounterVec, prometheus::Error> {
-        let exceeded = Opts::new(
-            "tessera_limits_exceeded_total",
+        let counted = LIMITS.iter().filter(|row| row.kind.is_counted());
+        counters_by(
+            ("tessera_limits_exceeded_total", "limit"),
             "times that a limit of a tenant refused or delayed something, or would have",
-        );
-        let exceeded = IntCounterVec::new(exceeded, &["limit"])?;
-        for row in LIMITS.iter().filter(|row| row.kind.is_counted()) {
-            let value = self.frontend.limits_exceeded.get(row.code);
-            exceeded.with_label_values(&[row.name]).inc_by(value);
-        }
-        Ok(exceeded)
+            counted.map(|row| (row.name, self.frontend.limits_exceeded.get(row.code))),
+        )
     }
 
     fn tls_failures(&self) -> Result<IntCounterVec, prometheus::Error> {
-        let failures = Opts::new(
-            "tessera_tls_handshakes_failed_total",
+        counters_by(
+            ("tessera_tls_handshakes_failed_total", "reason"),
             "TLS handshakes of devices that failed",
-        );
-        let failures = IntCounterVec::new(failures, &["reason"])?;
-        for reason in TlsFailure::ALL {
-            let value = self.tls_failures.get(reason);
-            failures.with_label_values(&[reason.name()]).inc_by(value);
-        }
-        Ok(failures)
+            TlsFailure::ALL.map(|reason| (reason.name(), self.tls_failures.get(reason))),
+        )
     }
+}
+
+/// A counter for each value of one label.
+fn counters_by(
+    (name, label): (&str, &str),
+    help: &str,
+    counts: impl IntoIterator<Item = (&'static str, u64)>,
+) -> Result<IntCounterVec, prometheus::Error> {
+    let counters = IntCounterVec::new(Opts::new(name, help), &[label])?;
+    for (value, count) in counts {
+        counters.with_label_values(&[value]).inc_by(count);
+    }
+    Ok(counters)
 }
 
 fn add(page: &Registry, figure: impl Collector + 'static) -> Result<(), prometheus::Error> {

@@ -97,6 +97,8 @@ pub struct Matches {
     /// Set if a limit ended the page: where the next page starts. A page can be empty and still
     /// have it.
     pub next: Option<MatchCursor>,
+    /// How many rows were read for it.
+    pub rows_read: usize,
 }
 
 /// Where the next page of matches starts.

@@ -110,6 +110,7 @@ impl Search {
         rows.scan(&start, &messages_end(*tenant), &mut |key, value| {
             let path = &key[MESSAGE_PREFIX_LEN..];
             let is_behind = path < &from[..];
+            page.found.rows_read += 1;
             let end = if !budget.take_row() {
                 Some(Scan::Pauses)
             } else if is_behind {

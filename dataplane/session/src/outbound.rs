@@ -18,6 +18,7 @@
 
 mod acknowledge;
 mod alias;
+mod config;
 mod delivery;
 mod kept;
 mod loan;
@@ -40,6 +41,7 @@ use queue::{Queue, Queued};
 use window::{Admission, Window};
 
 pub use acknowledge::AckOutcome;
+pub use config::{Numbering, OutboundBounds, OutboundConfig};
 pub use delivery::{Delivery, Grant, LeftQueue};
 pub use loan::{Loan, LoanTerms};
 pub use queue::{Place, QUEUED_MESSAGE_BYTES};
@@ -47,65 +49,6 @@ pub use window::{SPAN_MAX, Sequence};
 
 /// The largest possible packet. A client with this limit accepts every packet.
 const PACKET_BYTES_MAX: u32 = 268_435_460;
-
-/// Who numbers the deliveries of QoS 1 and 2.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Numbering {
-    /// This machine, for a transient session. PUBREC is answered with PUBREL at once.
-    Own,
-    /// The session's inbox. [`Grant::sequence`] is always set, and PUBREL is sent only after
-    /// [`Outbound::release`].
-    Inbox,
-}
-
-/// The server's limits for each client's outbox.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OutboundBounds {
-    /// How many messages of QoS 1 and 2 may be unacknowledged, also if the client allows more.
-    /// Version 3 clients cannot set a limit.
-    pub window_max: u16,
-    /// How many messages may wait for the window.
-    pub queue_messages_max: usize,
-    /// Bytes of those messages. Each one costs [`QUEUED_MESSAGE_BYTES`] in addition.
-    pub queue_bytes_max: usize,
-    /// How many messages may be held behind a full queue, while their publishers wait.
-    pub held_messages_max: usize,
-    /// Bytes of those messages, counted in the same way.
-    pub held_bytes_max: usize,
-    /// If the caller's buffer has this many bytes, nothing more is written. One packet may exceed
-    /// it.
-    pub buffer_bytes_max: usize,
-}
-
-impl OutboundBounds {
-    /// The defaults.
-    pub const DEFAULT: Self = Self {
-        window_max: 100,
-        queue_messages_max: 1_000,
-        queue_bytes_max: 1024 * 1024,
-        held_messages_max: 1_000,
-        held_bytes_max: 1024 * 1024,
-        buffer_bytes_max: 256 * 1024,
-    };
-}
-
-/// The configuration of [`Outbound`]. Created by
-/// [`Inbound::outbound_config`](crate::Inbound::outbound_config).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OutboundConfig {
-    /// The client's protocol version.
-    pub version: ProtocolVersion,
-    /// Who numbers the deliveries.
-    pub numbering: Numbering,
-    /// The client's Receive Maximum, 1 to 65,535.
-    pub receive_maximum: u16,
-    /// The client's Maximum Packet Size in bytes.
-    pub packet_bytes_max: u32,
-    /// The client's Topic Alias Maximum.
-    pub topic_alias_maximum: u16,
-    /// The server's own limits.
-    pub bounds: &'static OutboundBounds,
-}
 
 /// Sends messages to one client.
 #[derive(Debug)]
@@ -129,7 +72,7 @@ impl Outbound {
             version: config.version,
             numbering: config.numbering,
             packet_bytes_max: config.packet_bytes_max,
-            window: Window::new(config.receive_maximum.min(bounds.window_max).max(1)),
+            window: Window::new(config.receive_maximum.max(1), bounds.window_max.max(1)),
             aliases: Aliases::new(config.topic_alias_maximum),
             queue: Queue::new(bounds),
             loans: Loans::default(),
@@ -167,13 +110,26 @@ impl Outbound {
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
+        self.deliver_within(0, (message, grant), now, out)
+    }
+
+    /// `wide`: see [`Window::admit`].
+    fn deliver_within(
+        &mut self,
+        wide: usize,
+        (message, grant): (&Message, &Grant<'_>),
+        now: Duration,
+        out: &mut BytesMut,
+    ) -> Delivery {
         if self.closed {
             return Delivery::Closed;
         }
         match grant.qos {
             Qos::AtMostOnce if self.is_full(out) => Delivery::DroppedFull,
             Qos::AtMostOnce => self.write_publish(message, grant, None, now, out),
-            Qos::AtLeastOnce | Qos::ExactlyOnce => self.deliver_numbered(message, grant, now, out),
+            Qos::AtLeastOnce | Qos::ExactlyOnce => {
+                self.deliver_numbered(wide, (message, grant), now, out)
+            }
         }
     }
 
@@ -189,7 +145,8 @@ impl Outbound {
         out: &mut BytesMut,
     ) -> Delivery {
         let sequence = self.window.next();
-        let delivery = self.deliver(message, grant, now, out);
+        let wide = self.wide_window(message, grant.qos);
+        let delivery = self.deliver_within(wide, (message, grant), now, out);
         match delivery {
             Delivery::Written => self.note_lent(sequence, grant, terms, message),
             Delivery::Queued => self.queue.lend_last(terms),
@@ -254,11 +211,15 @@ impl Outbound {
     pub fn flush(&mut self, now: Duration, out: &mut BytesMut) -> usize {
         let mut written = 0;
         while !self.closed && !self.is_full(out) {
-            let front = self.queue.front().map(|queued| queued.sequence);
-            let Some(sequence) = front.map(|given| self.sequence(given)) else {
+            let Some(front) = self.queue.front() else {
                 break;
             };
-            let admission = self.window.admit(sequence);
+            let sequence = self.sequence(front.sequence);
+            let wide = match front.loan {
+                Some(_) => self.wide_window(&front.message, front.qos),
+                None => 0,
+            };
+            let admission = self.window.admit(sequence, wide);
             if admission == Admission::Closed {
                 break;
             }
@@ -358,13 +319,13 @@ impl Outbound {
 
     fn deliver_numbered(
         &mut self,
-        message: &Message,
-        grant: &Grant<'_>,
+        wide: usize,
+        (message, grant): (&Message, &Grant<'_>),
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
         let sequence = self.sequence(grant.sequence);
-        let admission = self.window.admit(sequence);
+        let admission = self.window.admit(sequence, wide);
         if admission == Admission::Known || self.is_queued(grant.sequence) {
             return Delivery::Known;
         }
@@ -399,6 +360,17 @@ impl Outbound {
             self.note_lent(sequence, &grant, terms, &queued.message);
         }
         is_written
+    }
+
+    /// How many messages may be unacknowledged if this one, of a shared subscription, is written.
+    fn wide_window(&self, message: &Message, qos: Qos) -> usize {
+        match qos {
+            Qos::AtLeastOnce => {
+                self.bounds().wide_window_bytes / (message.body_bytes() + QUEUED_MESSAGE_BYTES)
+            }
+            // Once it is written, no other member may get it.
+            Qos::ExactlyOnce | Qos::AtMostOnce => 0,
+        }
     }
 
     fn note_lent(

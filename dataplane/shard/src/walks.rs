@@ -180,7 +180,12 @@ impl Walks {
         };
         match self.0.workers {
             Workers::Threads => {
-                tokio::task::spawn_blocking(move || while turns.take() {});
+                tokio::task::spawn_blocking(move || {
+                    while turns.take() {
+                        // If all cores are busy, a thread that serves sockets may be waiting for this one's core.
+                        std::thread::yield_now();
+                    }
+                });
             }
             Workers::Tasks => {
                 tokio::spawn(async move {

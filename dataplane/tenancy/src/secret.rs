@@ -236,15 +236,18 @@ impl fmt::Debug for GeneratedSecret {
 /// key are still known.
 #[derive(Clone)]
 pub struct ServerKey {
-    current: [u8; 32],
-    former: Vec<[u8; 32]>,
+    current: KeyedHmac,
+    former: Vec<KeyedHmac>,
 }
+
+/// An HMAC that has its key already. Giving it the key for each secret would make a login a tenth slower.
+type KeyedHmac = Hmac<Sha256>;
 
 impl ServerKey {
     /// The key that these bytes are.
-    pub const fn from_bytes(bytes: [u8; 32]) -> Self {
+    pub fn from_bytes(bytes: [u8; 32]) -> Self {
         Self {
-            current: bytes,
+            current: keyed(bytes),
             former: Vec::new(),
         }
     }
@@ -277,15 +280,22 @@ impl FromStr for ServerKey {
     /// Reads the content of a key file: a key in each line, the current one first.
     fn from_str(text: &str) -> Result<Self, KeyFileError> {
         let (current, former) = read_keys(text)?;
-        Ok(Self { current, former })
+        Ok(Self {
+            current: keyed(current),
+            former: former.into_iter().map(keyed).collect(),
+        })
     }
 }
 
-fn digest_under(key: &[u8; 32], secret: &[u8]) -> SecretDigest {
-    // A key of any length is valid for HMAC, so construction cannot fail.
-    let Ok(mut mac) = Hmac::<Sha256>::new_from_slice(key) else {
-        return SecretDigest([0; 32]);
-    };
+fn keyed(key: [u8; 32]) -> KeyedHmac {
+    // HMAC fills a shorter key with zeros up to the size of a block (RFC 2104).
+    let mut block = [0; 64];
+    block[..key.len()].copy_from_slice(&key);
+    KeyedHmac::new(&block.into())
+}
+
+fn digest_under(key: &KeyedHmac, secret: &[u8]) -> SecretDigest {
+    let mut mac = key.clone();
     mac.update(secret);
     SecretDigest(mac.finalize().into_bytes().into())
 }

@@ -24,6 +24,8 @@ const STORE_WAIT_MAX: Duration = Duration::from_secs(3);
 const LAST_WRITE_MAX: Duration = Duration::from_secs(1);
 /// How long bytes of the client are still read after the server closed its side.
 const READ_AFTER_CLOSE_MAX: Duration = Duration::from_secs(1);
+/// Pause between two of these reads: no limit counts their bytes.
+const READ_AFTER_CLOSE_PAUSE: Duration = Duration::from_millis(1);
 /// How long the close may wait until the session is detached, if the client did not ask for the close.
 const DETACH_WAIT_MAX: Duration = Duration::from_millis(500);
 
@@ -185,6 +187,7 @@ impl<S: DeviceStream> Connection<S> {
             let mut ignored = buffers::take_large();
             while matches!(self.stream.read_buf(&mut ignored).await, Ok(1..)) {
                 ignored.clear();
+                tokio::time::sleep(READ_AFTER_CLOSE_PAUSE).await;
             }
             buffers::give_back(ignored);
         };

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -24,6 +25,8 @@ pub(crate) enum Completion {
         outcome: Result<PublishOutcome, PublishError>,
         /// See [`Session::waiting_bytes`](super::session::Session::waiting_bytes).
         waiting_bytes: usize,
+        /// When it was handled.
+        since: Duration,
     },
     /// After PUBREL: the packet identifier can be used again.
     Released {

@@ -5,20 +5,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt as _;
-use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
+use tessera_inbox::{Attached, SessionKind};
+use tessera_limits::TenantLimits;
 use tessera_login::{Answer, Attempt, Identity, LoggedIn, REFUSAL_STEP, Refused};
 use tessera_mqtt::{ClientId, Packet, ReasonCode, TopicName};
 use tessera_session::{
     Accepted, ConnectRequest, Event, Numbering, Outbound, Refusal, Sequence, assign_client_id,
 };
-use tessera_tenancy::{Action, LimitCode, PrincipalId};
-use tokio::io::{AsyncReadExt as _, Interest};
+use tessera_tenancy::{Action, LimitCode};
+use tokio::io::Interest;
 use tokio::time::Instant;
 use tracing::Span;
 use tracing::field::{Empty, display};
 
-use super::admit::at_limit;
+use super::attach::{finish_previous, unavailable};
 use super::completions::Completions;
 use super::inbox_session::InboxSession;
 use super::pass_on::Served;
@@ -29,9 +29,9 @@ use super::scram::Scram;
 use super::session::Session;
 use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
+use super::turn::{CONNECT_COST, STORED_CONNECT_COST};
 use super::{Connection, End, WritePosition};
 use crate::bounds::OUTBOX_BOUNDS;
-use crate::buffers;
 use crate::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
 use crate::route::DurableError;
@@ -39,10 +39,7 @@ use crate::shared::Shared;
 use crate::stream::DeviceStream;
 use crate::targets::Memo;
 use crate::tenants::Tenant;
-use crate::will::publish_earlier;
 
-/// How long a client waits until its previous connection handles no more packets.
-const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
 /// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
 const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(20);
 
@@ -126,19 +123,6 @@ impl<S: DeviceStream> Connection<S> {
         }
     }
 
-    async fn read_more(&mut self) -> Result<(), End> {
-        if self.unread.capacity() == 0 {
-            self.unread = buffers::take_small();
-        }
-        match self.stream.read_buf(&mut self.unread).await? {
-            0 => Err(End::Lost),
-            bytes => {
-                self.shared.metrics.bytes_received.add(bytes as u64);
-                Ok(())
-            }
-        }
-    }
-
     async fn handle_connect(
         &mut self,
         request: ConnectRequest,
@@ -151,25 +135,25 @@ impl<S: DeviceStream> Connection<S> {
             tessera.tenant = Empty,
             tessera.reason = Empty,
         );
+        let version = request.connect.version;
+        let note_answer = |shared: &Shared, reason: ReasonCode| {
+            shared.metrics.connect_attempts.count(version, reason);
+            span.record("tessera.reason", reason.name());
+        };
         match self.open_session(request, scram, &span).await {
             Ok(elsewhere @ Served::Elsewhere(_)) => Ok(elsewhere),
             Ok(Served::Here) => {
-                self.note_answer(ReasonCode::Success, &span);
+                note_answer(&self.shared, ReasonCode::Success);
                 self.shared.metrics.connects_accepted.add(1);
                 self.shared.metrics.connections.add(1);
                 Ok(Served::Here)
             }
             Err(refusal) => {
-                self.note_answer(refusal.reason, &span);
+                note_answer(&self.shared, refusal.reason);
                 self.inbound.close(&refusal, &mut self.unwritten);
                 Err(End::Refused)
             }
         }
-    }
-
-    fn note_answer(&self, reason: ReasonCode, span: &Span) {
-        self.shared.metrics.connect_attempts.count(reason);
-        span.record("tessera.reason", reason.name());
     }
 
     async fn open_session(
@@ -224,8 +208,22 @@ impl<S: DeviceStream> Connection<S> {
             tokio::time::sleep(NOT_ADMITTED_DELAY).await;
             return Err(refusal);
         }
+        self.pay_for_connecting(&limits).await;
         let tenant = self.shared.tenant(identity.tenant, limits).await;
         tenant.map_err(|error| unavailable(&error))
+    }
+
+    /// Counts the connection as work of its tenant, and rests if the tenant is slowed.
+    async fn pay_for_connecting(&mut self, limits: &Arc<TenantLimits>) {
+        let is_stored = self.inbound.will().is_some() || self.inbound.session_expiry_seconds() > 0;
+        let cost = match is_stored {
+            true => STORED_CONNECT_COST,
+            false => CONNECT_COST,
+        };
+        let counts = self.shared.counts.ensure(limits);
+        if self.shared.slowdown.add(&counts.work, cost) {
+            Box::pin(counts.work.rest()).await;
+        }
     }
 
     /// The identifier that the client has sent, or a new one.
@@ -363,67 +361,6 @@ impl<S: DeviceStream> Connection<S> {
         })
     }
 
-    async fn attach(
-        &mut self,
-        request: &ConnectRequest,
-        (tenant, principal): (&Tenant, PrincipalId),
-        client: Arc<ClientId>,
-        kind: SessionKind,
-        outbox: &Arc<Outbox>,
-        arrived_ms: u64,
-    ) -> Result<Attached, Refusal> {
-        let request = AttachRequest {
-            tenant: tenant.id,
-            client,
-            principal,
-            arrived_ms,
-            clean_start: request.clean_start,
-            kind,
-            owner: Arc::<Outbox>::clone(outbox),
-            will: self.inbound.take_will(),
-        };
-        let inbox = self.shared.inbox.clone();
-        let attached = tokio::select! {
-            biased;
-            attached = inbox.attach(request) => attached,
-            () = self.closed_by_client() => {
-                let text = "the client closed the connection before its session was open";
-                return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
-            }
-        };
-        attached.map_err(|error| match error {
-            AttachError::OtherPrincipal => {
-                Refusal::new(ReasonCode::ClientIdentifierNotValid, error.to_string())
-            }
-            AttachError::TooManyConnections => {
-                at_limit(&tenant.limits.refuse(LimitCode::Connections))
-            }
-            AttachError::TooManySessions => at_limit(&tenant.limits.refuse(LimitCode::Sessions)),
-            AttachError::Contended { .. } => {
-                Refusal::new(ReasonCode::ServerBusy, error.to_string())
-            }
-            AttachError::FormerOwner { .. }
-            | AttachError::Propose(_)
-            | AttachError::Read(_)
-            | AttachError::Answer => unavailable(&error),
-        })
-    }
-
-    /// Returns when the client has closed the connection. If it sends more packets first, which it may do before the
-    /// CONNACK (MQTT 5, 3.1.4), this never returns. Cancel safe.
-    async fn closed_by_client(&mut self) {
-        while self.unread.is_empty() {
-            let read = match self.stream.ready(Interest::READABLE).await {
-                Ok(_) => self.read_more().now_or_never(),
-                Err(_lost) => return,
-            };
-            if let Some(Err(_lost)) = read {
-                return;
-            }
-        }
-        std::future::pending::<()>().await;
-    }
-
     /// Adds the CONNACK to the write buffer and resumes unfinished handshakes.
     fn begin(&mut self, session: Session, attached: Attached, assigned: Option<ClientId>) {
         // Certificates take kilobytes, and nobody needs them any more.
@@ -474,18 +411,6 @@ impl<S: DeviceStream> Connection<S> {
     }
 }
 
-/// The client's messages from its previous connection, and that connection's will, must be published before its new
-/// messages.
-async fn finish_previous(shared: &Arc<Shared>, tenant: &Arc<Tenant>, attached: &Attached) {
-    if let Some(previous) = &attached.former {
-        let closed = tokio::time::timeout(PREVIOUS_WAIT_MAX, previous.closed());
-        if closed.await.is_err() {
-            tracing::debug!(tenant = %tenant.id, "the client's previous connection still handles packets");
-        }
-    }
-    publish_earlier(shared, tenant, &attached.session);
-}
-
 const fn kind_of(session_expiry_seconds: u32) -> SessionKind {
     match session_expiry_seconds {
         0 => SessionKind::Transient,
@@ -517,12 +442,4 @@ fn refusal_of(answer: Answer) -> Refusal {
         Answer::TooManyFailures => ReasonCode::ConnectionRateExceeded,
     };
     Refusal::new(reason, answer.to_string())
-}
-
-fn unavailable(error: &dyn std::fmt::Display) -> Refusal {
-    tracing::warn!(%error, "session not opened");
-    Refusal::new(
-        ReasonCode::ServerUnavailable,
-        "the session's shard does not answer",
-    )
 }

@@ -48,11 +48,13 @@ impl Session {
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
             if room == 0 {
+                self.inbox.is_caught_up = false;
                 return moved;
             }
             match self.fetch(shared, room) {
                 Ok(fetched) if fetched.next == self.inbox.next_fetch => {
                     self.inbox.available = false;
+                    self.inbox.is_caught_up = true;
                 }
                 Ok(fetched) => {
                     let first = self.inbox.next_fetch;
@@ -138,6 +140,13 @@ impl Session {
         self.outbox
             .note_dropped(DropReason::NotAuthorized, denied.len() as u64);
         self.inbox.next_fetch = no_room_for.unwrap_or(fetched.next);
+        if let Some(first) = fetched.messages.first().filter(|_| delivered > 0)
+            && std::mem::take(&mut self.inbox.is_caught_up)
+        {
+            let waited_ms = shared.seams.now_ms().saturating_sub(first.stored_at_ms);
+            let times = &shared.metrics.stored_delivery_times;
+            times.add(Duration::from_millis(waited_ms), delivered);
+        }
         self.mark_unsent(shared, fetched, &denied);
         self.store_acknowledged(shared);
         no_room_for.is_none()

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{PacketId, Qos, ReasonCode};
@@ -21,6 +22,9 @@ use crate::shared::Shared;
 use crate::stream::DeviceStream;
 use crate::targets::Origin;
 
+/// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
+const BURST_RECEIVERS_MIN: usize = 8;
+
 /// What happens to a QoS 2 publish that is refused because something is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum OnRefusal {
@@ -37,6 +41,8 @@ struct Unstored {
     durable: Vec<Durable>,
     /// See [`Session::waiting_bytes`].
     waiting_bytes: usize,
+    /// When the message was handled.
+    since: Duration,
 }
 
 impl<S: DeviceStream> Connection<S> {
@@ -81,6 +87,7 @@ impl<S: DeviceStream> Connection<S> {
             if let Some(ticket) = publish.ticket {
                 self.complete_publish(ticket, PublishOutcome::refused(reason, text))?;
             }
+            self.turn.note_useless();
             self.note_refused(reason);
             return Ok(None);
         }
@@ -144,6 +151,10 @@ impl<S: DeviceStream> Connection<S> {
         if let Some(targets) = &targets {
             let receivers = targets.len();
             self.turn.note_work(receivers);
+            if targets.local.len() >= BURST_RECEIVERS_MIN && !self.unread.is_empty() {
+                fan_out.is_in_burst = true;
+                self.turn.note_burst();
+            }
             if fan_out.turn(&self.shared, tenant, &publication, targets, self.now) {
                 let (ticket, routed) = (publish.ticket, fan_out.routed);
                 self.acknowledge_when_stored(ticket, once, &publication, routed, receivers)?;
@@ -191,7 +202,7 @@ impl<S: DeviceStream> Connection<S> {
             }
         };
         while !fan_out.turn(&self.shared, &tenant, &publication, &targets, self.now) {
-            self.begin_turn().await;
+            self.next_turn().await;
             self.now = self.shared.clock.now();
         }
         self.acknowledge_when_stored(ticket, once, &publication, fan_out.routed, targets.len())?;
@@ -214,6 +225,7 @@ impl<S: DeviceStream> Connection<S> {
         session
             .unpaid
             .add_copies(bytes, receivers, routed.stored_copies);
+        self.turn.note_stored(routed.stored_copies);
         let is_waiting = !routed.durable.is_empty() || once.is_some();
         let unstored = Unstored {
             waiting_bytes: match is_waiting && ticket.is_some() {
@@ -221,6 +233,7 @@ impl<S: DeviceStream> Connection<S> {
                 false => 0,
             },
             durable: routed.durable,
+            since: self.now,
         };
         session.waiting_bytes += unstored.waiting_bytes;
         match (ticket, once) {
@@ -242,6 +255,7 @@ impl<S: DeviceStream> Connection<S> {
                 } else {
                     ReasonCode::NoMatchingSubscribers
                 };
+                self.turn.note_acknowledged();
                 self.complete_publish(ticket, PublishOutcome::plain(code))?;
             }
             (None, _) => {}
@@ -284,6 +298,7 @@ impl Session {
         let Unstored {
             durable,
             waiting_bytes,
+            since,
         } = unstored;
         let stored = stored_or_refused(all(durable), shared, can_refuse);
         let is_persistent = self.inbox.is_persistent();
@@ -299,6 +314,7 @@ impl Session {
                 ticket,
                 outcome,
                 waiting_bytes,
+                since,
             }
         });
     }
@@ -316,6 +332,7 @@ impl Session {
         let Unstored {
             durable,
             waiting_bytes,
+            since,
         } = unstored;
         let received = self.inbox.received_once(shared, id);
         let (task_shared, tenant) = (Arc::clone(shared), Arc::clone(&self.tenant));
@@ -352,6 +369,7 @@ impl Session {
                 ticket,
                 outcome,
                 waiting_bytes,
+                since,
             }
         });
     }

@@ -1,5 +1,7 @@
 //! Handling the packets that one read brought, without waiting.
 
+use std::time::Duration;
+
 use tessera_mqtt::{Packet, ReasonCode};
 use tessera_session::{ClientAck, Event, Ticket};
 
@@ -44,6 +46,15 @@ impl<S: DeviceStream> Connection<S> {
             submit_unsent(&self.shared, &session.tenant);
             session.pay(&self.shared, self.now);
         }
+        if let count @ 1.. = self.turn.take_acknowledged() {
+            self.count_acknowledgements(count, self.now);
+        }
+    }
+
+    fn count_acknowledgements(&self, count: u16, since: Duration) {
+        let time = self.shared.clock.now().saturating_sub(since);
+        let times = &self.shared.metrics.acknowledgement_times;
+        times.add(time, count.into());
     }
 
     /// Whether the next packet may be handled. Acknowledgements that are ready are written first: they may make room
@@ -145,8 +156,10 @@ impl<S: DeviceStream> Connection<S> {
                 ticket,
                 outcome,
                 waiting_bytes,
+                since,
             } => {
                 self.note_not_waiting(waiting_bytes);
+                self.count_acknowledgements(1, since);
                 match outcome {
                     Ok(outcome) => self.complete_publish(ticket, outcome),
                     Err(error) => {
@@ -181,6 +194,7 @@ impl<S: DeviceStream> Connection<S> {
                 Ok(())
             }
             Completion::Retained(page) => {
+                self.turn.note_rows(page.rows());
                 if let Some(session) = &mut self.session {
                     session.replay.note_page(page);
                 }

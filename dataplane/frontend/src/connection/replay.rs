@@ -64,6 +64,13 @@ pub(crate) struct Page {
     pub(super) found: Result<Matches, ReadError>,
 }
 
+impl Page {
+    /// How many rows were searched for it.
+    pub(super) fn rows(&self) -> usize {
+        self.found.as_ref().map_or(0, |found| found.rows_read)
+    }
+}
+
 impl Replay {
     pub(super) fn begin(
         &mut self,

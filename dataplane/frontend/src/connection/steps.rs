@@ -32,6 +32,13 @@ pub(crate) enum Step {
     Yield,
 }
 
+impl Step {
+    /// Whether it only lets other tasks run, and waits for nothing else.
+    pub(super) const fn is_next_turn(&self) -> bool {
+        matches!(self, Self::FanOut(_) | Self::Yield)
+    }
+}
+
 /// A PUBLISH of the client.
 #[derive(Debug)]
 pub(crate) struct ReceivedPublish {
@@ -100,7 +107,7 @@ impl<S: DeviceStream> Connection<S> {
                 if self.turn.take_rest() {
                     self.write_during(tokio::time::sleep(REST)).await;
                 }
-                self.begin_turn().await;
+                self.next_turn().await;
             }
         }
         Ok(None)

@@ -1,6 +1,8 @@
 //! How much a connection has done since other tasks could run (PROTOCOLS.md, Fairness).
 //!
-//! Work is counted in units. A packet of any kind is one, and so is each receiver of a message.
+//! Work is counted in units. A packet of any kind is one, and so is each receiver of a message. The cost of a turn has
+//! the same units. It also counts what does not make a turn longer, such as the work of the stores, and is what
+//! `slowdown` goes by.
 
 use std::time::Duration;
 
@@ -16,39 +18,87 @@ const BUSY_WORK: u16 = 64;
 const FILTER_WORK: usize = 8;
 /// A connection that has read this many bytes is busy too. It is less than an outbox holds, so that the reader of a full
 /// outbox can empty it in time.
-const BUSY_BYTES: u32 = 64 * 1024;
+const BUSY_BYTES: u16 = u16::MAX;
+/// The cost of reading or writing once.
+const SYSTEM_CALL_COST: usize = 10;
+/// This many bytes that are read or written cost one unit more.
+const BYTES_PER_UNIT: usize = 512;
+/// The cost of a stored copy of a message.
+const STORED_COST: usize = 20;
+/// The cost of a connection's begin and end.
+pub(super) const CONNECT_COST: u16 = 100;
+/// The same if they need commands, for a will or a stored session.
+pub(super) const STORED_CONNECT_COST: u16 = 1_000;
 
 /// See the module.
 #[derive(Debug, Default)]
 pub(super) struct Turn {
     /// Bytes that were read since the connection last had a place.
-    bytes: u32,
+    bytes: u16,
     work: u16,
+    /// Units that the tenant was not charged yet.
+    cost: u16,
+    /// Messages that were acknowledged at once, and are not counted in the metrics yet.
+    acknowledged: u16,
     /// PINGREQ packets and refused messages since the connection last rested or had nothing to do.
     useless: u8,
     /// This turn goes on with the packets for which the last one was too short.
     is_continued: bool,
+    /// Some receivers are woken only when all packets that were read are handled.
+    is_in_burst: bool,
 }
 
 impl Turn {
     /// The connection has got a place.
     pub(super) const fn begin(&mut self) {
-        *self = Self {
-            bytes: 0,
-            work: 0,
-            useless: self.useless,
-            is_continued: self.is_continued || self.work > 0,
-        };
+        self.is_continued |= self.work > 0;
+        (self.bytes, self.work) = (0, 0);
     }
 
     pub(super) fn note_read(&mut self, bytes: usize) {
-        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
-        self.bytes = self.bytes.saturating_add(bytes);
+        add(&mut self.bytes, bytes);
+        add(&mut self.cost, SYSTEM_CALL_COST + bytes / BYTES_PER_UNIT);
+    }
+
+    pub(super) fn note_written(&mut self, bytes: usize) {
+        if bytes > 0 {
+            add(&mut self.cost, SYSTEM_CALL_COST + bytes / BYTES_PER_UNIT);
+        }
     }
 
     pub(super) fn note_work(&mut self, units: usize) {
-        let units = u16::try_from(units).unwrap_or(u16::MAX);
-        self.work = self.work.saturating_add(units);
+        add(&mut self.work, units);
+        add(&mut self.cost, units);
+    }
+
+    pub(super) fn note_stored(&mut self, copies: usize) {
+        add(&mut self.cost, copies.saturating_mul(STORED_COST));
+    }
+
+    /// Rows were searched for the client.
+    pub(super) fn note_rows(&mut self, rows: usize) {
+        add(&mut self.cost, rows);
+    }
+
+    pub(super) fn take_cost(&mut self) -> u16 {
+        std::mem::take(&mut self.cost)
+    }
+
+    pub(super) fn note_acknowledged(&mut self) {
+        add(&mut self.acknowledged, 1);
+    }
+
+    pub(super) fn take_acknowledged(&mut self) -> u16 {
+        std::mem::take(&mut self.acknowledged)
+    }
+
+    pub(super) const fn note_burst(&mut self) {
+        self.is_in_burst = true;
+    }
+
+    /// Whether a burst has begun since the last call.
+    pub(super) fn take_burst(&mut self) -> bool {
+        std::mem::take(&mut self.is_in_burst)
     }
 
     pub(super) fn note_filters(&mut self, count: usize) {
@@ -77,8 +127,12 @@ impl Turn {
     pub(super) fn end(&mut self) -> bool {
         let (work, is_continued) = (self.work, self.is_continued);
         (self.work, self.useless, self.is_continued) = (0, 0, false);
-        work >= BUSY_WORK || is_continued || self.bytes >= BUSY_BYTES
+        work >= BUSY_WORK || is_continued || self.bytes == BUSY_BYTES
     }
+}
+
+fn add(sum: &mut u16, more: usize) {
+    *sum = sum.saturating_add(more.try_into().unwrap_or(u16::MAX));
 }
 
 #[cfg(test)]

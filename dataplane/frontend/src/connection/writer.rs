@@ -74,7 +74,10 @@ impl<S: DeviceStream> Connection<S> {
 
     /// See [`Writer::write`].
     pub(super) fn write(&mut self) -> Result<(), End> {
-        self.writer().write()
+        let before = self.unwritten.len();
+        self.writer().write()?;
+        self.turn.note_written(before - self.unwritten.len());
+        Ok(())
     }
 
     /// Waits until everything is written and flushed. Fails if this connection may not write any more.

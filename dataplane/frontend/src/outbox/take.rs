@@ -29,7 +29,10 @@ impl Outbox {
     fn take_buffer(self: &Arc<Self>, state: &mut State) -> BytesMut {
         state.signalled = false;
         let delivered = std::mem::take(&mut state.delivered);
-        self.counts.add_delivered(delivered.into());
+        if delivered > 0 {
+            let waited = self.wake.since_cause(self.counts.clock.now());
+            self.counts.add_delivered_after(delivered.into(), waited);
+        }
         self.count_left(state);
         let buffer = match self.counts.limits.limits_sending() {
             true => self.take_within_rates(state),

@@ -1,7 +1,8 @@
 //! Wakes a connection's task.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use futures_util::task::AtomicWaker;
 
@@ -13,6 +14,8 @@ pub(super) struct Wake {
     task: AtomicWaker,
     /// [`Woken::Soon`] was returned. Only the task uses this.
     is_ending: AtomicBool,
+    /// When the task got a reason to run, in microseconds. Only the lowest bits fit in here without more memory.
+    cause_at_us: AtomicU32,
 }
 
 /// Whether a task was woken.
@@ -29,6 +32,21 @@ impl Wake {
     pub(super) fn set(&self) {
         self.is_set.store(true, Ordering::Release);
         self.task.wake();
+    }
+
+    /// The same, but the task goes on sleeping until something else wakes it.
+    pub(super) fn set_for_next_poll(&self) {
+        self.is_set.store(true, Ordering::Release);
+    }
+
+    pub(super) fn note_cause(&self, now: Duration) {
+        self.cause_at_us.store(low_micros(now), Ordering::Relaxed);
+    }
+
+    /// The time since [`note_cause`](Self::note_cause), if it is less than an hour.
+    pub(super) fn since_cause(&self, now: Duration) -> Duration {
+        let cause_at_us = self.cause_at_us.load(Ordering::Relaxed);
+        Duration::from_micros(low_micros(now).wrapping_sub(cause_at_us).into())
     }
 
     /// Ready once [`set`](Self::set) was called.
@@ -69,6 +87,11 @@ impl Wake {
     fn take(&self) -> bool {
         self.is_set.load(Ordering::Acquire) && self.is_set.swap(false, Ordering::AcqRel)
     }
+}
+
+#[expect(clippy::cast_possible_truncation, reason = "only differences are used")]
+const fn low_micros(time: Duration) -> u32 {
+    time.as_micros() as u32
 }
 
 #[cfg(test)]

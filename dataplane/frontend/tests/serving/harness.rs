@@ -29,7 +29,9 @@ use crate::events::Told;
 
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
 const TIMELINE: TimelineId = TimelineId::from_bytes([9; 16]);
-pub(crate) const SERVER_KEY: ServerKey = ServerKey::from_bytes([1; 32]);
+pub(crate) fn server_key() -> ServerKey {
+    ServerKey::from_bytes([1; 32])
+}
 
 /// A tenant's number in a test.
 pub(crate) const ACME: u8 = 1;
@@ -194,7 +196,7 @@ impl Harness {
         let services = Services {
             config: config.clone(),
             stores: stores.clone(),
-            server_key: SERVER_KEY,
+            server_key: server_key(),
             login: LoginOptions::default(),
             events: Events::new(vec![Arc::<Told>::clone(&told)]),
         };
@@ -439,7 +441,7 @@ pub(crate) fn password(tenant: u8, name: &str) -> String {
 
 fn credential(tenant: u8, name: &str, policy: Policy) -> (TenantId, ChangeBody) {
     let secret = secret(tenant, name);
-    let digest = SERVER_KEY.digest(secret.expose().as_bytes());
+    let digest = server_key().digest(secret.expose().as_bytes());
     let mut record = CredentialRecord::new(name.parse().unwrap(), policy);
     record.secrets.push(CredentialSecret {
         key_id: secret.key_id(),

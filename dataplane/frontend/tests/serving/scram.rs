@@ -12,7 +12,7 @@ use tessera_tenancy::{
 };
 
 use crate::client::{Device, Hello, text};
-use crate::harness::{ACME, Harness, SERVER_KEY, credential_id, tenant_id};
+use crate::harness::{ACME, Harness, credential_id, server_key, tenant_id};
 
 const METHOD: &str = "SCRAM-SHA-256";
 
@@ -29,7 +29,7 @@ pub(crate) fn set_secrets(numbers: &[u8]) -> (TenantId, ChangeBody) {
         let text = secret.expose().as_bytes();
         CredentialSecret {
             key_id: secret.key_id(),
-            digest: SERVER_KEY.digest(text),
+            digest: server_key().digest(text),
             scram: Some(scram_keys(text, &scram_salt(id))),
         }
     });

@@ -1,4 +1,4 @@
-//! A client that sends many packets at once lets others go first, whatever the packets are.
+//! A client that sends many packets at once lets others go first, whatever the packets are. Its messages still arrive.
 
 use bytes::BytesMut;
 use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, encode};
@@ -38,5 +38,33 @@ async fn a_single_message_does_not_wait_for_a_thousand_packets_of_another_client
             .await;
         assert_eq!(reader.receive_payload().await, "quiet", "{packet:?}");
         assert_eq!(reader.receive_payload().await, "busy");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn many_receivers_get_a_burst_whatever_follows_it() {
+    let harness = Harness::start().await;
+    let mut readers = Vec::new();
+    for name in ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"] {
+        let mut reader = harness.connected(&Hello::new(ACME, name)).await;
+        reader.subscribe("news", Qos::AtMostOnce).await;
+        readers.push(reader);
+    }
+    let (ping, part_of_a_packet, disconnect, invalid) = ([0xC0, 0], [0x30, 9], [0xE0, 0], [0, 0]);
+    for last in [ping, part_of_a_packet, disconnect, invalid] {
+        let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+        let mut bytes = BytesMut::new();
+        for number in 0..40 {
+            let news = message("news", &number.to_string(), Qos::AtMostOnce);
+            let packet = Packet::Publish(Publish::new(news, None));
+            encode(&packet, ProtocolVersion::V5, &mut bytes).unwrap();
+        }
+        bytes.extend_from_slice(&last);
+        publisher.send_bytes(&bytes).await;
+        for reader in &mut readers {
+            for number in 0..40 {
+                assert_eq!(reader.receive_payload().await, number.to_string());
+            }
+        }
     }
 }

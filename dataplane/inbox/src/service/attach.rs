@@ -41,6 +41,8 @@ struct Stored {
     registration: Option<Registration>,
     /// The attach has ended another connection of the client.
     took_over: bool,
+    /// The shard has neither a session nor a will of the client, so it was not asked.
+    is_unknown: bool,
 }
 
 impl Inbox {
@@ -213,7 +215,10 @@ impl Inbox {
             SessionKind::Persistent { expiry_seconds } => (true, expiry_seconds),
             SessionKind::Transient => {
                 if self.needs_no_command(request)? {
-                    return Ok(Stored::default());
+                    return Ok(Stored {
+                        is_unknown: true,
+                        ..Stored::default()
+                    });
                 }
                 (false, 0)
             }
@@ -326,6 +331,7 @@ impl Inbox {
                 will: will.map(WillNumber),
                 registration: registration.map(Registration),
                 took_over: attach.takes_over,
+                is_unknown: false,
             });
         }
     }
@@ -359,6 +365,7 @@ impl Inbox {
             session_present,
             ended: stored.ended,
             former: None,
+            may_have_earlier_wills: !stored.is_unknown,
             received_qos2: Vec::new(),
             cursor: 0,
             sent_below: 0,
@@ -407,6 +414,7 @@ impl Inbox {
             session_present: false,
             ended: stored.ended,
             former: None,
+            may_have_earlier_wills: !stored.is_unknown,
             received_qos2: Vec::new(),
             cursor: 0,
             sent_below: 0,

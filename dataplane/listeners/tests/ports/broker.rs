@@ -33,7 +33,9 @@ pub(crate) const CARRIERS: [Carrier; 4] = [
 
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
 const TENANT: TenantId = TenantId::from_bytes([1; 16]);
-const SERVER_KEY: ServerKey = ServerKey::from_bytes([1; 32]);
+fn server_key() -> ServerKey {
+    ServerKey::from_bytes([1; 32])
+}
 
 pub(crate) struct Broker {
     frontend: Frontend,
@@ -68,7 +70,7 @@ impl Broker {
         let services = Services {
             config: config.clone(),
             stores: Stores::open(&engine, 1).await.unwrap(),
-            server_key: SERVER_KEY,
+            server_key: server_key(),
             login: LoginOptions::default(),
             events: Events::new(Vec::new()),
         };
@@ -136,7 +138,7 @@ fn configure(config: &Config) {
     let mut record = CredentialRecord::new("sensor".parse().unwrap(), Policy::AllowAll);
     record.secrets.push(CredentialSecret {
         key_id: secret.key_id(),
-        digest: SERVER_KEY.digest(secret.expose().as_bytes()),
+        digest: server_key().digest(secret.expose().as_bytes()),
         scram: None,
     });
     let id = CredentialId::from_bytes([2; 16]);

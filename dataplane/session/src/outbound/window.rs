@@ -98,17 +98,20 @@ pub(super) struct Window {
     next: u64,
     slots: VecDeque<Slot>,
     open: u32,
-    open_max: u32,
+    /// The smaller of the client's limit and the server's.
+    open_max: u16,
+    receive_maximum: u16,
 }
 
 impl Window {
-    pub(super) const fn new(receive_maximum: u16) -> Self {
+    pub(super) fn new(receive_maximum: u16, window_max: u16) -> Self {
         Self {
             base: 0,
             next: 0,
             slots: VecDeque::new(),
             open: 0,
-            open_max: receive_maximum as u32,
+            open_max: receive_maximum.min(window_max),
+            receive_maximum,
         }
     }
 
@@ -138,11 +141,12 @@ impl Window {
     pub(super) fn room(&self) -> usize {
         let span = SPAN_MAX.saturating_sub(self.next - self.base);
         let span = usize::try_from(span).unwrap_or(usize::MAX);
-        let open = self.open_max.saturating_sub(self.open) as usize;
+        let open = u32::from(self.open_max).saturating_sub(self.open) as usize;
         open.min(span)
     }
 
-    pub(super) fn admit(&self, sequence: Sequence) -> Admission {
+    /// If `wide` is more than the server's limit, it holds instead. The client's limit always holds.
+    pub(super) fn admit(&self, sequence: Sequence, wide: usize) -> Admission {
         // If a slot from `next` on is not unsent, it was skipped, or released on an earlier
         // connection.
         let ahead = self.slot(sequence);
@@ -151,7 +155,10 @@ impl Window {
         }
         // If nothing is open, the window moves to this delivery, however far it is.
         let spans = self.open > 0 && !self.is_within_span(sequence);
-        if self.open >= self.open_max || spans {
+        let open_max = wide
+            .min(self.receive_maximum.into())
+            .max(self.open_max.into());
+        if self.open as usize >= open_max || spans {
             return Admission::Closed;
         }
         Admission::Open

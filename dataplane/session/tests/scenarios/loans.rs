@@ -4,10 +4,10 @@ use std::num::NonZeroU16;
 use std::sync::Arc;
 
 use tessera_mqtt::{Ack, FilterSpec, Packet, ProtocolVersion, Qos, ReasonCode};
-use tessera_session::{Delivery, LoanTerms, ServerLimits};
+use tessera_session::{Accepted, Delivery, LoanTerms, OutboundBounds, ServerLimits};
 use tessera_tenancy::PrincipalId;
 
-use crate::pair::{Pair, grant, id, message, puback, pubcomp, pubrec};
+use crate::pair::{Pair, connect, grant, id, message, puback, pubcomp, pubrec};
 
 const V5: ProtocolVersion = ProtocolVersion::V5;
 const QOS1: Qos = Qos::AtLeastOnce;
@@ -28,7 +28,7 @@ fn terms() -> Arc<LoanTerms> {
 }
 
 impl Pair {
-    fn lend(&mut self, payload: &'static str, qos: Qos) -> Delivery {
+    fn lend(&mut self, payload: &str, qos: Qos) -> Delivery {
         self.with_outbound(|outbound, now, out| {
             outbound.lend(&message("t", payload), &grant(qos), &terms(), now, out)
         })
@@ -71,6 +71,37 @@ fn v5_mqtt_4_8_2_5_qos_2_is_not_returned_once_it_was_sent() {
     pair.receive();
     pair.acknowledge(pubrec(1));
     assert_eq!(pair.returned(), ["c"]);
+}
+
+#[test]
+fn small_messages_go_beyond_the_window_of_the_server_but_not_beyond_that_of_the_client() {
+    let (small, large) = ("x".repeat(10_000), "x".repeat(60_000));
+    for (receive_maximum, payload, qos, expected) in [
+        (100, &small, QOS1, 10),
+        (5, &small, QOS1, 5),
+        (100, &large, QOS1, 2),
+        (100, &small, QOS2, 2),
+    ] {
+        let mut pair = Pair::new(V5);
+        pair.bounds = OutboundBounds {
+            window_max: 2,
+            wide_window_bytes: 105_000,
+            ..OutboundBounds::DEFAULT
+        };
+        let mut connect = connect(V5);
+        connect.receive_maximum = NonZeroU16::new(receive_maximum).unwrap();
+        pair.connect(connect);
+        pair.accept(Accepted::default());
+        for _ in 0..15 {
+            pair.lend(payload, qos);
+        }
+        assert_eq!(pair.receive().len(), expected, "{receive_maximum}, {qos:?}");
+        if qos == QOS1 {
+            pair.acknowledge(puback(1));
+            assert_eq!(pair.receive().len(), 1, "the window stays as wide");
+            assert_eq!(pair.returned().len(), 14);
+        }
+    }
 }
 
 #[test]

@@ -290,7 +290,7 @@ impl Node {
         let services = Services {
             config: config.clone(),
             stores: stores.clone(),
-            server_key: tenants::SERVER_KEY,
+            server_key: tenants::server_key(),
             login: LoginOptions::default(),
             events: Events::default(),
         };

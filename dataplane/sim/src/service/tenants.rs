@@ -15,7 +15,9 @@ use crate::contract::Tenant;
 
 /// How many tenants there are.
 pub(crate) const TENANTS: u16 = 2;
-pub(crate) const SERVER_KEY: ServerKey = ServerKey::from_bytes([1; 32]);
+pub(crate) fn server_key() -> ServerKey {
+    ServerKey::from_bytes([1; 32])
+}
 
 const FRAME_KEY: [u8; 32] = [2; 32];
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
@@ -141,7 +143,7 @@ pub(crate) fn record(tenant: Tenant) -> Result<TenantRecord, Refused> {
 /// The credential of its clients.
 pub(crate) fn credential(tenant: Tenant) -> Result<ChangeBody, Refused> {
     let secret = secret(tenant);
-    let digest = SERVER_KEY.digest(secret.expose().as_bytes());
+    let digest = server_key().digest(secret.expose().as_bytes());
     let mut record = CredentialRecord::new(USERNAME.parse()?, Policy::AllowAll);
     record.secrets.push(CredentialSecret {
         key_id: secret.key_id(),

@@ -36,7 +36,7 @@ async fn a_tenant_reads_its_metrics_and_more_tenants_add_no_series_to_a_node() {
     }
     assert_eq!(series(&admin_address(&dev)), before);
     let accepted = format!(
-        "{{reason=\"success\",result=\"accepted\"}} {}\n",
+        "{{proto=\"3.1.1\",reason=\"success\",result=\"accepted\"}} {}\n",
         devices.len()
     );
     let (_, page) = get(&admin_address(&dev), "/metrics");
@@ -51,6 +51,40 @@ async fn a_tenant_reads_its_metrics_and_more_tenants_add_no_series_to_a_node() {
     .await;
     let foreign = place.tessera(&own.replace("demo", "more-0")).await;
     assert_eq!(foreign.status.code(), Some(4), "{foreign:?}");
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn messages_commits_and_changes_are_timed() {
+    let place = Place::new();
+    let mut dev = place.start().await;
+    let login = Login::of(&dev.ready, 0);
+    let mut stored = v311::Client::connect(&login, "stored", false).await;
+    stored.subscribe("private/#", QoS::AtLeastOnce).await;
+    let mut device = busy_device(&login).await;
+    stored.next().await;
+    device.publish("nobody", QoS::AtLeastOnce, false, "x").await;
+    let (_, page) = get(&admin_address(&dev), "/metrics");
+    for (series, count) in [
+        ("mqtt_publish_ack_seconds_count", 2),
+        ("mqtt_publish_ack_seconds_bucket{le=\"+Inf\"}", 2),
+        ("mqtt_deliver_seconds_count{path=\"transient\"}", 1),
+        ("mqtt_deliver_seconds_count{path=\"persistent\"}", 1),
+        ("raft_commit_seconds_count{kind=\"retain\"}", 0),
+        ("raft_leader_changes_total{kind=\"inbox\"}", 0),
+    ] {
+        let line = format!("tessera_{series} {count}\n");
+        assert!(page.contains(&line), "{line}{page}");
+    }
+    assert!(!page.contains("commit_seconds_count{kind=\"inbox\"} 0\n"));
+
+    json(&place, "tenant create timed").await;
+    until("the control plane has timed the change", || async {
+        let page = text(&place.tessera("platform metrics").await.stdout);
+        let count = "tessera_config_propagation_seconds_count";
+        page.contains(count) && !page.contains(&format!("{count} 0\n"))
+    })
+    .await;
     dev.stop().await;
 }
 

@@ -69,6 +69,17 @@ async fn the_will_of_a_device_whose_node_is_gone_is_published_by_another() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_connect_that_waits_for_the_others_is_refused_when_the_node_is_cut_off() {
+    let cluster = Cluster::start().await;
+    let _other = cluster.connected(3, &Hello::new(ACME, "other")).await;
+    let mut device = cluster.device(3).await;
+    cluster.isolate(3);
+    let answer = device.hello(&Hello::new(ACME, "device").watched()).await;
+    assert_eq!(answer.reason, ReasonCode::ServerUnavailable);
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn what_a_member_of_a_lost_node_did_not_acknowledge_goes_to_another() {
     let cluster = Cluster::start().await;
     let mut lost = cluster.connected(3, &Hello::new(ACME, "lost")).await;

@@ -20,7 +20,7 @@ use tessera_shard::{
 use tessera_tenancy::{ChangeBody, ClusterId, Incarnation, LimitCode, NodeId, TenantId};
 
 use crate::client::{Device, Hello};
-use crate::harness::{ACME, Port, Push, SERVER_KEY, free_but, remove_left, set_tenant, unix_ms};
+use crate::harness::{ACME, Port, Push, free_but, remove_left, server_key, set_tenant, unix_ms};
 
 /// Fast, so that elections do not take long.
 const TIMING: RaftTiming = RaftTiming {
@@ -152,7 +152,7 @@ impl Node {
         let services = Services {
             config: config.clone(),
             stores,
-            server_key: SERVER_KEY,
+            server_key: server_key(),
             login: LoginOptions::default(),
             events: Events::default(),
         };

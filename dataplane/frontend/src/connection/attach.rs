@@ -1,0 +1,136 @@
+//! The part of CONNECT that waits for the inbox: the connection becomes the owner of its session.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use tessera_dist::RENEW_EVERY;
+use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
+use tessera_mqtt::{ClientId, ReasonCode};
+use tessera_session::{ConnectRequest, Refusal};
+use tessera_tenancy::{LimitCode, PrincipalId, TenantId};
+use tokio::io::{AsyncReadExt as _, Interest};
+
+use super::admit::at_limit;
+use super::{Connection, End};
+use crate::buffers;
+use crate::outbox::Outbox;
+use crate::route::DurableError;
+use crate::shared::Shared;
+use crate::stream::DeviceStream;
+use crate::tenants::Tenant;
+use crate::will::publish_earlier;
+
+/// How long a client waits until its previous connection handles no more packets.
+const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
+
+impl<S: DeviceStream> Connection<S> {
+    pub(super) async fn attach(
+        &mut self,
+        request: &ConnectRequest,
+        (tenant, principal): (&Tenant, PrincipalId),
+        client: Arc<ClientId>,
+        kind: SessionKind,
+        outbox: &Arc<Outbox>,
+        arrived_ms: u64,
+    ) -> Result<Attached, Refusal> {
+        let request = AttachRequest {
+            tenant: tenant.id,
+            client,
+            principal,
+            arrived_ms,
+            clean_start: request.clean_start,
+            kind,
+            owner: Arc::<Outbox>::clone(outbox),
+            will: self.inbound.take_will(),
+        };
+        let shared = Arc::clone(&self.shared);
+        let attached = tokio::select! {
+            biased;
+            attached = shared.inbox.attach(request) => attached,
+            () = cut_off(&shared, tenant.id) => return Err(unavailable(&DurableError::NoLease)),
+            () = self.closed_by_client() => {
+                let text = "the client closed the connection before its session was open";
+                return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
+            }
+        };
+        attached.map_err(|error| match error {
+            AttachError::OtherPrincipal => {
+                Refusal::new(ReasonCode::ClientIdentifierNotValid, error.to_string())
+            }
+            AttachError::TooManyConnections => {
+                at_limit(&tenant.limits.refuse(LimitCode::Connections))
+            }
+            AttachError::TooManySessions => at_limit(&tenant.limits.refuse(LimitCode::Sessions)),
+            AttachError::Contended { .. } => {
+                Refusal::new(ReasonCode::ServerBusy, error.to_string())
+            }
+            AttachError::FormerOwner { .. }
+            | AttachError::Propose(_)
+            | AttachError::Read(_)
+            | AttachError::Answer => unavailable(&error),
+        })
+    }
+
+    /// Returns when the client has closed the connection. If it sends more packets first, which it may do before the
+    /// CONNACK (MQTT 5, 3.1.4), this never returns. Cancel safe.
+    pub(super) async fn closed_by_client(&mut self) {
+        while self.unread.is_empty() {
+            let read = match self.stream.ready(Interest::READABLE).await {
+                Ok(_) => self.read_more().now_or_never(),
+                Err(_lost) => return,
+            };
+            if let Some(Err(_lost)) = read {
+                return;
+            }
+        }
+        std::future::pending::<()>().await;
+    }
+
+    pub(super) async fn read_more(&mut self) -> Result<(), End> {
+        if self.unread.capacity() == 0 {
+            self.unread = buffers::take_small();
+        }
+        match self.stream.read_buf(&mut self.unread).await? {
+            0 => Err(End::Lost),
+            bytes => {
+                self.shared.metrics.bytes_received.add(bytes as u64);
+                Ok(())
+            }
+        }
+    }
+}
+
+/// Returns when the other nodes may have given this one up. They publish the wills of its clients then, so no connection
+/// may stay open.
+async fn cut_off(shared: &Shared, tenant: TenantId) {
+    while !shared.dist.is_cut_off(tenant) {
+        tokio::time::sleep(RENEW_EVERY).await;
+    }
+}
+
+/// The client's messages from its previous connection, and that connection's will, must be published before its new
+/// messages.
+pub(super) async fn finish_previous(
+    shared: &Arc<Shared>,
+    tenant: &Arc<Tenant>,
+    attached: &Attached,
+) {
+    if let Some(previous) = &attached.former {
+        let closed = tokio::time::timeout(PREVIOUS_WAIT_MAX, previous.closed());
+        if closed.await.is_err() {
+            tracing::debug!(tenant = %tenant.id, "the client's previous connection still handles packets");
+        }
+    }
+    if attached.may_have_earlier_wills {
+        publish_earlier(shared, tenant, &attached.session);
+    }
+}
+
+pub(super) fn unavailable(error: &dyn std::fmt::Display) -> Refusal {
+    tracing::warn!(%error, "session not opened");
+    Refusal::new(
+        ReasonCode::ServerUnavailable,
+        "the session's shard does not answer",
+    )
+}

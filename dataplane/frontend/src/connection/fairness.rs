@@ -1,0 +1,50 @@
+//! How a connection lets others work: its turns, and its rests while its tenant is slowed (PROTOCOLS.md, Fairness).
+
+use std::sync::Arc;
+
+use super::{Connection, End, Wake};
+use crate::stream::DeviceStream;
+
+impl<S: DeviceStream> Connection<S> {
+    /// As [`wait`](Self::wait), for a busy connection: its packets are handled when it has a place.
+    pub(super) async fn wait_for_turn(&mut self) -> Result<Wake, End> {
+        let wake = self.wait().await?;
+        if !matches!(wake, Wake::Signal) {
+            self.take_place().await;
+        }
+        Ok(wake)
+    }
+
+    /// Ends a turn after which there is more to do, and waits for the next one.
+    pub(super) async fn next_turn(&mut self) {
+        self.place = None;
+        if self.count_cost() {
+            Box::pin(self.rest()).await;
+        }
+        self.take_place().await;
+    }
+
+    /// Adds what the connection has done to the work of its tenant. `true`: the tenant is slowed.
+    pub(super) fn count_cost(&mut self) -> bool {
+        let (slowdown, units) = (&self.shared.slowdown, self.turn.take_cost());
+        let session = self.session.as_deref();
+        session.is_some_and(|session| slowdown.add(&session.tenant.counts.work, units))
+    }
+
+    /// Reads nothing until the tenant may do more. Messages are still written, or a receiver of many publishers would lose
+    /// some. Signals of the outbox are left for the next [`exchange`](Self::exchange).
+    pub(super) async fn rest(&mut self) {
+        if let Some(session) = &self.session {
+            let work = Arc::clone(&session.tenant.counts.work);
+            self.pause_keep_alive();
+            self.write_during(work.rest()).await;
+        }
+    }
+
+    async fn take_place(&mut self) {
+        if let Some(session) = &self.session {
+            self.place = Some(self.shared.turns.enter(session.tenant.id).await);
+        }
+        self.turn.begin();
+    }
+}

@@ -1,0 +1,88 @@
+//! Lets receivers sleep while a publisher hands them one message after the other.
+//!
+//! A message to many receivers ends its publisher's turn. If they were woken at once, each would write one message, which
+//! costs almost as much as writing fifty. So they are woken when the publisher has handled all that it has read.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tessera_mqtt::Message;
+use tessera_session::{Delivery, Grant};
+use tokio::sync::Notify;
+use tokio_util::task::TaskTracker;
+
+use super::Outbox;
+
+/// The longest time that a message waits for the next ones. Writing to a thousand receivers takes about as long.
+const WAIT_MAX: Duration = Duration::from_millis(20);
+/// A receiver is woken at once if this many bytes wait for it. That is half of the smallest bound of an outbox.
+const ENOUGH_BYTES: usize = 4 * 1024;
+/// Receivers that are woken before other tasks run.
+const WAKES_PER_TURN: usize = 128;
+
+/// The receivers of one tenant that have messages and were not woken.
+#[derive(Debug, Default)]
+pub(crate) struct Unwoken {
+    outboxes: Mutex<Vec<Arc<Outbox>>>,
+    burst_ended: Notify,
+}
+
+impl Outbox {
+    /// As [`deliver`](Self::deliver), if more messages follow at once. The caller must give `unwoken` to
+    /// [`Unwoken::add`].
+    pub(crate) fn deliver_in_burst(
+        self: &Arc<Self>,
+        (message, grant): (&Message, &Grant<'_>),
+        now: Duration,
+        unwoken: &mut Vec<Arc<Self>>,
+    ) -> Delivery {
+        let mut state = self.state.lock();
+        let delivery = self.encode(&mut state, (message, grant), None, now);
+        if delivery == Delivery::Written {
+            if state.buffer.len() >= ENOUGH_BYTES {
+                self.wake_once(state);
+            } else if state.delivered == 1 {
+                // If the client sends something meanwhile, it gets these messages before the answer.
+                self.wake.set_for_next_poll();
+                unwoken.push(Arc::clone(self));
+            }
+        }
+        delivery
+    }
+
+    fn wake_for_messages(&self) {
+        let state = self.state.lock();
+        if state.delivered > 0 {
+            self.wake_once(state);
+        }
+    }
+}
+
+impl Unwoken {
+    /// These are woken after [`end_burst`](Self::end_burst), or after [`WAIT_MAX`].
+    pub(crate) fn add(self: &Arc<Self>, mut more: Vec<Arc<Outbox>>, tasks: &TaskTracker) {
+        let mut outboxes = self.outboxes.lock();
+        if outboxes.is_empty() {
+            tasks.spawn(Arc::clone(self).wake_later());
+        }
+        outboxes.append(&mut more);
+    }
+
+    pub(crate) fn end_burst(&self) {
+        let outboxes = self.outboxes.lock();
+        if !outboxes.is_empty() {
+            self.burst_ended.notify_one();
+        }
+    }
+
+    async fn wake_later(self: Arc<Self>) {
+        let ended = tokio::time::timeout(WAIT_MAX, self.burst_ended.notified());
+        ended.await.unwrap_or_default();
+        let outboxes = std::mem::take(&mut *self.outboxes.lock());
+        for turn in outboxes.chunks(WAKES_PER_TURN) {
+            turn.iter().for_each(|outbox| outbox.wake_for_messages());
+            tokio::task::yield_now().await;
+        }
+    }
+}

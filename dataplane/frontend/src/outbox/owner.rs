@@ -1,0 +1,58 @@
+//! What the inbox tells the connection that owns a session.
+
+use std::pin::Pin;
+
+use tessera_inbox::{LiveGrant, Owner};
+use tessera_mqtt::Message;
+use tessera_session::{Delivery, Grant};
+
+use super::{EndReason, Outbox};
+
+impl Owner for Outbox {
+    fn taken_over(&self) {
+        self.end(EndReason::TakenOver);
+    }
+
+    fn closed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(self.wait_closed())
+    }
+
+    fn available(&self) {
+        let mut state = self.state.lock();
+        state.signals.available = true;
+        self.wake_once(state);
+    }
+
+    fn room(&self) -> usize {
+        let state = self.state.lock();
+        if state.ended {
+            return 0;
+        }
+        state.outbound.window_room()
+    }
+
+    fn notify_shared(&self) -> bool {
+        let mut state = self.state.lock();
+        if state.ended {
+            return false;
+        }
+        state.signals.shared_available = true;
+        let has_room = state.outbound.window_room() > 0;
+        if has_room {
+            self.wake_once(state);
+        }
+        has_room
+    }
+
+    fn deliver_live(&self, message: &Message, grant: &LiveGrant<'_>) -> bool {
+        let grant = Grant {
+            qos: tessera_mqtt::Qos::AtMostOnce,
+            retain: grant.retain,
+            dup: false,
+            sequence: None,
+            subscription_ids: grant.subscription_ids,
+            expires_at: grant.expires_at,
+        };
+        self.deliver(message, &grant, None, self.counts.clock.now()) != Delivery::Closed
+    }
+}

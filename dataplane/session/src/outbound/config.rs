@@ -1,0 +1,66 @@
+//! What the client and the server allow for the messages to one client.
+
+use tessera_mqtt::ProtocolVersion;
+
+/// Who numbers the deliveries of QoS 1 and 2.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Numbering {
+    /// This machine, for a transient session. PUBREC is answered with PUBREL at once.
+    Own,
+    /// The session's inbox. [`Grant::sequence`](super::Grant::sequence) is always set, and PUBREL is sent only after
+    /// [`Outbound::release`](super::Outbound::release).
+    Inbox,
+}
+
+/// The server's limits for each client's outbox.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct OutboundBounds {
+    /// How many messages of QoS 1 and 2 may be unacknowledged, also if the client allows more.
+    /// Version 3 clients cannot set a limit.
+    pub window_max: u16,
+    /// A QoS 1 message of a shared subscription is written beyond `window_max`, while messages of its size would not have
+    /// more bytes than this. It belongs to this member already, and would only wait in its queue.
+    pub wide_window_bytes: usize,
+    /// How many messages may wait for the window.
+    pub queue_messages_max: usize,
+    /// Bytes of those messages. Each one costs [`QUEUED_MESSAGE_BYTES`](super::QUEUED_MESSAGE_BYTES) in addition.
+    pub queue_bytes_max: usize,
+    /// How many messages may be held behind a full queue, while their publishers wait.
+    pub held_messages_max: usize,
+    /// Bytes of those messages, counted in the same way.
+    pub held_bytes_max: usize,
+    /// If the caller's buffer has this many bytes, nothing more is written. One packet may exceed
+    /// it.
+    pub buffer_bytes_max: usize,
+}
+
+impl OutboundBounds {
+    /// The defaults.
+    pub const DEFAULT: Self = Self {
+        window_max: 100,
+        wide_window_bytes: 0,
+        queue_messages_max: 1_000,
+        queue_bytes_max: 1024 * 1024,
+        held_messages_max: 1_000,
+        held_bytes_max: 1024 * 1024,
+        buffer_bytes_max: 256 * 1024,
+    };
+}
+
+/// The configuration of [`Outbound`]. Created by
+/// [`Inbound::outbound_config`](crate::Inbound::outbound_config).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct OutboundConfig {
+    /// The client's protocol version.
+    pub version: ProtocolVersion,
+    /// Who numbers the deliveries.
+    pub numbering: Numbering,
+    /// The client's Receive Maximum, 1 to 65,535.
+    pub receive_maximum: u16,
+    /// The client's Maximum Packet Size in bytes.
+    pub packet_bytes_max: u32,
+    /// The client's Topic Alias Maximum.
+    pub topic_alias_maximum: u16,
+    /// The server's own limits.
+    pub bounds: &'static OutboundBounds,
+}
