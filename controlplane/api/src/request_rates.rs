@@ -61,7 +61,7 @@ impl RequestRates {
         }
     }
 
-    /// How long a request has to wait that has one of its tenant's places.
+    /// How long a request has to wait for its tenant's pace. Call it when the request has its place.
     pub(crate) fn pause(&self, tenant: TenantId, now: Instant) -> Duration {
         let has_neighbour = self.note_request(tenant, now);
         let mut rates = self.lock();

@@ -11,7 +11,7 @@ use tessera_tenancy::{LimitCode, QueueOverflow};
 /// QoS 1 and 2 messages that a client may have without having acknowledged them. A client can ask for fewer, not
 /// for more.
 pub(crate) const WINDOW_MAX: u16 = 256;
-/// A member of a shared subscription may have more small messages than that: as many as have these bytes.
+/// A member of a shared subscription may have more small QoS 1 messages than that, up to about this many bytes.
 const WIDE_WINDOW_BYTES: usize = 1024 * 1024;
 /// Bytes that may wait to be written to one client. Above this, QoS 0 messages are dropped.
 const OUTBOX_BYTES_MAX: usize = 256 * 1024;

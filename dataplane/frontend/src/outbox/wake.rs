@@ -14,7 +14,7 @@ pub(super) struct Wake {
     task: AtomicWaker,
     /// [`Woken::Soon`] was returned. Only the task uses this.
     is_ending: AtomicBool,
-    /// When the task got a reason to run, in microseconds. Only the lowest bits fit in here without more memory.
+    /// When the oldest waiting message came, in microseconds. It is here, and has 32 bits, to keep the outbox small.
     cause_at_us: AtomicU32,
 }
 
