@@ -145,9 +145,10 @@ enum WritePosition {
 
 /// One connection and the state of its task.
 #[derive(Debug)]
-pub(crate) struct Connection<S> {
+pub(crate) struct Connection {
     shared: Arc<Shared>,
-    stream: S,
+    /// Not a type parameter: that would compile all of this once for each protocol, and outside of this crate.
+    stream: Box<dyn DeviceStream>,
     peer: Peer,
     decoder: Decoder,
     inbound: Inbound,
@@ -165,8 +166,8 @@ pub(crate) struct Connection<S> {
     session: Option<Box<Session>>,
 }
 
-impl<S: DeviceStream> Connection<S> {
-    pub(crate) fn new(shared: Arc<Shared>, stream: S, peer: Peer) -> Self {
+impl Connection {
+    pub(crate) fn new(shared: Arc<Shared>, stream: Box<dyn DeviceStream>, peer: Peer) -> Self {
         Self {
             decoder: Decoder::server(shared.decode_limits),
             inbound: Inbound::new(
@@ -344,7 +345,7 @@ impl<S: DeviceStream> Connection<S> {
             return Box::pin(wait_for_lease(&self.shared, session)).await;
         }
         if is_blocked {
-            return Box::pin(wait_blocked(&self.stream, session, may_read)).await;
+            return Box::pin(wait_blocked(&*self.stream, session, may_read)).await;
         }
         // `select!` would need more memory, which each idle connection has to keep.
         poll_fn(move |cx| self.poll_wake(cx, may_read)).await
@@ -417,7 +418,7 @@ async fn wait_for_lease(shared: &Shared, session: &mut Session) -> Result<Wake, 
 
 /// Waits while the network takes no more bytes. To be boxed: it has a timer.
 async fn wait_blocked(
-    stream: &impl DeviceStream,
+    stream: &dyn DeviceStream,
     session: &mut Session,
     may_read: bool,
 ) -> Result<Wake, End> {
@@ -439,8 +440,6 @@ async fn wait_blocked(
 
 #[cfg(test)]
 mod tests {
-    use tokio::net::TcpStream;
-
     use super::*;
     use crate::outbox::Outbox;
 
@@ -452,7 +451,7 @@ mod tests {
     fn an_idle_connection_takes_little_memory() {
         // With what is around it, each fills a block of the allocator. One byte more would cost the next larger block.
         for (part, bytes, bytes_max) in [
-            ("task", future_bytes(Connection::<TcpStream>::run), 376),
+            ("task", future_bytes(Connection::run), 376),
             ("session", size_of::<Session>(), 320),
             ("outbox", size_of::<Outbox>(), 304),
         ] {

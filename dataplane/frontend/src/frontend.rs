@@ -117,7 +117,11 @@ impl Frontend {
 
     /// Serves a device until it or the server ends the connection.
     pub fn serve(&self, stream: impl DeviceStream, peer: impl Into<Peer>) {
-        let connection = Connection::new(Arc::clone(&self.shared), stream, peer.into());
+        self.serve_boxed(Box::new(stream), peer.into());
+    }
+
+    fn serve_boxed(&self, stream: Box<dyn DeviceStream>, peer: Peer) {
+        let connection = Connection::new(Arc::clone(&self.shared), stream, peer);
         // Boxed, because a task takes memory in steps of 128 bytes.
         let tracked = self.shared.tasks.track_future(connection.run());
         tokio::spawn(Box::pin(tracked));

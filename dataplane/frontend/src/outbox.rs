@@ -10,6 +10,7 @@ mod burst;
 mod end_reason;
 mod held;
 mod memory;
+mod own_task;
 mod owner;
 mod pace;
 mod take;
@@ -336,25 +337,6 @@ impl Outbox {
     /// Counts messages that it dropped.
     pub(crate) fn note_dropped(&self, reason: DropReason, messages: u64) {
         self.counts.add_dropped(reason, messages);
-    }
-
-    /// For the connection's own task: uses [`Outbound`] and the buffer that is written next.
-    pub(crate) fn with<R>(&self, act: impl FnOnce(&mut Outbound, &mut BytesMut) -> R) -> R {
-        let mut state = self.state.lock();
-        let State {
-            outbound, buffer, ..
-        } = &mut *state;
-        if buffer.capacity() == 0 {
-            *buffer = buffers::take_small();
-        }
-        let result = act(outbound, buffer);
-        if buffer.is_empty() {
-            // An idle connection holds no buffer.
-            buffers::give_back(std::mem::take(buffer));
-        }
-        self.count_memory(&mut state);
-        state.settle_held();
-        result
     }
 
     /// Reads from [`Outbound`], and the number of bytes in the buffer.

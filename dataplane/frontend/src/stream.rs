@@ -43,9 +43,14 @@ pub trait DeviceStream:
         }
         self.poll_network_ready(cx, interest)
     }
+}
 
-    /// Waits for [`poll_ready`](Self::poll_ready). Cancel safe.
-    fn ready(&self, interest: Interest) -> impl Future<Output = io::Result<Ready>> + Send {
+impl dyn DeviceStream {
+    /// Waits for [`poll_ready`](DeviceStream::poll_ready). Cancel safe.
+    pub(crate) fn ready(
+        &self,
+        interest: Interest,
+    ) -> impl Future<Output = io::Result<Ready>> + Send {
         poll_fn(move |cx| self.poll_ready(cx, interest))
     }
 }

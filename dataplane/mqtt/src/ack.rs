@@ -41,6 +41,11 @@ impl Ack {
             user_properties: UserProperties::EMPTY,
         }
     }
+
+    #[inline]
+    fn has_properties(&self) -> bool {
+        self.reason_string.is_some() || !self.user_properties.is_empty()
+    }
 }
 
 /// Decodes a body without texts. Returns `None` if it may contain some, or has the wrong length.
@@ -81,7 +86,23 @@ pub(crate) fn decode(packet: PacketType, frame: Bytes, context: Context<'_>) -> 
     Ok(ack)
 }
 
+#[inline]
 pub(crate) fn encode(
+    packet: PacketType,
+    ack: &Ack,
+    version: ProtocolVersion,
+    out: &mut BytesMut,
+) -> Result<(), EncodeError> {
+    if ack.reason != ReasonCode::Success || ack.has_properties() {
+        return encode_any(packet, ack, version, out);
+    }
+    let [high, low] = ack.packet_id.get().to_be_bytes();
+    out.extend_from_slice(&[packet.first_byte(), 2, high, low]);
+    Ok(())
+}
+
+/// Encodes an acknowledgement that has a reason code or properties to tell.
+fn encode_any(
     packet: PacketType,
     ack: &Ack,
     version: ProtocolVersion,
@@ -98,12 +119,11 @@ pub(crate) fn encode(
     }
     put_packet(out, packet.first_byte(), |out| {
         out.put_u16(ack.packet_id.get());
-        let has_properties = ack.reason_string.is_some() || !ack.user_properties.is_empty();
-        if !version.is_v5() || (reason == ReasonCode::Success && !has_properties) {
+        if !version.is_v5() {
             return Ok(());
         }
         out.put_u8(reason.as_u8());
-        if !has_properties {
+        if !ack.has_properties() {
             return Ok(());
         }
         put_prefixed(out, |out| {

@@ -307,6 +307,7 @@ fn decode_body(header: Header, buf: &mut BytesMut, context: Context<'_>) -> Resu
 }
 
 /// Decodes an acknowledgement. Most have no texts, and then share no part of the buffer.
+#[inline(always)]
 fn decode_ack(header: Header, buf: &mut BytesMut, context: Context<'_>) -> Result<Ack, Fault> {
     let body = &buf[header.len..header.packet_len];
     if let Some(ack) = ack::decode_bare(header.packet, body, context.version)? {

@@ -23,7 +23,7 @@ pub(crate) struct Header {
 
 impl Header {
     /// Reads the header of a packet after CONNECT. Returns `None` if it is not complete.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn read(first: u8, buf: &[u8], context: Context<'_>) -> Result<Option<Self>, Fault> {
         let (packet, flags) = split_first(first)?;
         // Most packets are PUBLISH, which both sides may send.

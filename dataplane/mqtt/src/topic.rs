@@ -144,6 +144,7 @@ fn check_topic_slowly(bytes: &[u8]) -> Result<Characters, TopicError> {
 }
 
 /// Whether all bytes are printable ASCII and none is `+` or `#`.
+#[inline]
 fn is_printable_ascii_topic(bytes: &[u8]) -> bool {
     !any_byte(bytes, |byte| {
         is_unprintable_or_not_ascii(byte) | (byte == b'+') | (byte == b'#')

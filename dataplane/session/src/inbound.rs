@@ -111,6 +111,7 @@ impl Inbound {
     /// # Errors
     /// The client has broken a rule and the connection must end: pass the violation to
     /// [`Self::close`].
+    #[inline]
     pub fn handle_packet(
         &mut self,
         packet: Packet,
@@ -133,6 +134,7 @@ impl Inbound {
     /// read. There is one exception: if the limit for their identifiers is reached and some are
     /// being released, wait for those. Otherwise a client that sends everything at once would be
     /// closed again and again.
+    #[inline]
     pub fn wants_packets(&self) -> bool {
         match self.state {
             State::Opening | State::Proving => true,
@@ -187,6 +189,7 @@ impl Inbound {
         }
     }
 
+    #[inline]
     fn handle_online(&mut self, packet: Packet, out: &mut BytesMut) -> Result<Event, Violation> {
         match packet {
             Packet::Publish(publish) => self.handle_publish(publish),
@@ -225,6 +228,7 @@ impl Inbound {
     }
 }
 
+#[inline]
 fn acknowledged(kind: AckKind, ack: &tessera_mqtt::Ack) -> Event {
     Event::Acknowledged(ClientAck {
         kind,

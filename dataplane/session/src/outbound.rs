@@ -103,6 +103,7 @@ impl Outbound {
     /// With [`Numbering::Inbox`], sequence numbers must increase. A delivery skips all lower
     /// numbers that were not delivered yet: the inbox has dropped them. So after
     /// [`Delivery::WouldOverflow`] do not deliver a higher number before that one.
+    #[inline]
     pub fn deliver(
         &mut self,
         message: &Message,
@@ -261,11 +262,13 @@ impl Outbound {
     }
 
     /// How many messages wait.
+    #[inline]
     pub fn queued_messages(&self) -> usize {
         self.queue.len()
     }
 
     /// Bytes of the waiting messages, with the additional cost of each.
+    #[inline]
     pub fn queued_bytes(&self) -> usize {
         self.queue.bytes()
     }

@@ -93,6 +93,7 @@ impl Dist {
     ///
     /// It must also have applied the start of its own session. A SUBACK waits for all nodes whose
     /// session was open then. So a node whose session began later must know all earlier routes.
+    #[inline]
     pub fn holds_lease(&self, tenant: TenantId) -> bool {
         let holds = |shard| self.holds_lease_for(&shard, tenant.as_bytes());
         self.leases.is_none() || self.store.find_shard(tenant, &[]).is_some_and(holds)

@@ -11,7 +11,6 @@ use tessera_tenancy::{LimitCode, PrincipalId};
 use super::Connection;
 use super::completions::detail_of;
 use crate::connection_limits::is_allowed;
-use crate::stream::DeviceStream;
 use crate::tenants::Tenant;
 
 /// Counts a connection for the limit of its credential until the registry has it.
@@ -21,7 +20,7 @@ pub(super) struct Connecting<'a> {
     principal: PrincipalId,
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Checks the protocol version and the rates. Nothing of the tenant is loaded for a client that is refused here.
     pub(super) fn admit(
         &self,

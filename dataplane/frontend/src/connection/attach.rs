@@ -17,14 +17,13 @@ use crate::buffers;
 use crate::outbox::Outbox;
 use crate::route::DurableError;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 use crate::tenants::Tenant;
 use crate::will::publish_earlier;
 
 /// How long a client waits until its previous connection handles no more packets.
 const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     pub(super) async fn attach(
         &mut self,
         request: &ConnectRequest,

@@ -16,7 +16,6 @@ use crate::buffers;
 use crate::outbox::EndReason;
 use crate::route::return_loan;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 
 /// How long the connection waits for the client's last publishes to be stored.
 const STORE_WAIT_MAX: Duration = Duration::from_secs(3);
@@ -29,7 +28,7 @@ const READ_AFTER_CLOSE_PAUSE: Duration = Duration::from_millis(1);
 /// How long the close may wait until the session is detached, if the client did not ask for the close.
 const DETACH_WAIT_MAX: Duration = Duration::from_millis(500);
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Tells the client why, closes the stream, and cleans up.
     pub(super) async fn close(mut self, end: End) {
         tracing::debug!(peer = %self.peer, ?end, "connection ended");

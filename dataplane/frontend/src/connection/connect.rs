@@ -36,14 +36,13 @@ use crate::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
 use crate::route::DurableError;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 use crate::targets::Memo;
 use crate::tenants::Tenant;
 
 /// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
 const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(20);
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Waits for CONNECT and accepts it, within the connect timeout. If another node has its tenant, this returns only at
     /// the end of the connection.
     pub(super) async fn connect(&mut self) -> Result<Served, End> {

@@ -11,9 +11,8 @@ use super::session::Session;
 use super::{Connection, End};
 use crate::ended::session_ended;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     pub(super) fn report_connected(&self, session: &Session, session_present: bool) {
         let events = &session.tenant.counts.events;
         let now_ms = || self.shared.seams.now_ms();

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use super::{Connection, End, Wake};
-use crate::stream::DeviceStream;
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// As [`wait`](Self::wait), for a busy connection: its packets are handled when it has a place.
     pub(super) async fn wait_for_turn(&mut self) -> Result<Wake, End> {
         let wake = self.wait().await?;

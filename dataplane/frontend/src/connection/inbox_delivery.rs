@@ -16,7 +16,6 @@ use crate::bounds::MEMORY_STEP_BYTES;
 use crate::metrics::DropReason;
 use crate::outbox::EndReason;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 use crate::system_topics::send_current_values;
 
 /// Bytes of one fetch from the inbox.
@@ -264,7 +263,7 @@ impl Session {
     }
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// See [`Session::store_acknowledged`].
     pub(super) fn store_acknowledged(&mut self) {
         if let Some(session) = &mut self.session {
@@ -293,7 +292,7 @@ impl<S: DeviceStream> Connection<S> {
     pub(super) async fn publish_once(
         &mut self,
         received: ReceivedPublish,
-    ) -> Result<Option<Step>, End> {
+    ) -> Result<Option<Box<Step>>, End> {
         let publish = &received.publish;
         let (Some(session), Some(id)) = (&self.session, publish.packet_id) else {
             return Ok(None);

@@ -5,9 +5,8 @@ use tessera_session::SubscribeOutcome;
 
 use super::{Connection, End};
 use crate::orders::Order;
-use crate::stream::DeviceStream;
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     pub(super) fn has_orders(&self) -> bool {
         let session = self.session.as_ref();
         session.is_some_and(|session| self.shared.orders.has_any(session.outbox.id()))

@@ -11,7 +11,6 @@ use tessera_tenancy::TenantId;
 
 use super::{Connection, End};
 use crate::passing::OtherServers;
-use crate::stream::DeviceStream;
 
 /// Which node serves a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +20,7 @@ pub(super) enum Served {
     Elsewhere(TenantId),
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// `None`: this connection cannot be passed on. None is passed on twice.
     pub(super) fn other_servers(&self) -> Option<&Arc<dyn OtherServers>> {
         self.shared

@@ -19,7 +19,6 @@ use super::{Connection, End};
 use crate::retaining::RetainedPublish;
 use crate::route::{Durable, DurableError, FanOut, Publication, Routed};
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 use crate::targets::Origin;
 
 /// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
@@ -45,12 +44,12 @@ struct Unstored {
     since: Duration,
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Hands a message of the client to its receivers. Returns a step if that has to wait for something.
     pub(super) fn handle_publish(
         &mut self,
         received: ReceivedPublish,
-    ) -> Result<Option<Step>, End> {
+    ) -> Result<Option<Box<Step>>, End> {
         let publish = &received.publish;
         let can_refuse = publish.ticket.is_none() || self.is_v5();
         let Some(session) = &mut self.session else {
@@ -65,10 +64,10 @@ impl<S: DeviceStream> Connection<S> {
             RateDecision::Accept => {}
             RateDecision::PauseLong(_) if self.is_closed_by_client() => return Err(End::Lost),
             RateDecision::Pause(wait) | RateDecision::PauseLong(wait) => {
-                return Ok(Some(Step::Pause {
+                return Ok(Some(Box::new(Step::Pause {
                     publish: received,
                     wait,
-                }));
+                })));
             }
             RateDecision::Refuse(refusal) => {
                 self.turn.note_useless();
@@ -92,7 +91,7 @@ impl<S: DeviceStream> Connection<S> {
             return Ok(None);
         }
         if publish.message.qos == Qos::ExactlyOnce && session.inbox.is_persistent() {
-            return Ok(Some(Step::PublishOnce(received)));
+            return Ok(Some(Box::new(Step::PublishOnce(received))));
         }
         self.fan_out(received, None)
     }
@@ -102,7 +101,7 @@ impl<S: DeviceStream> Connection<S> {
         &mut self,
         received: ReceivedPublish,
         origin: PublishOrigin,
-    ) -> Result<Option<Step>, End> {
+    ) -> Result<Option<Box<Step>>, End> {
         let (id, dup) = (received.publish.packet_id, received.publish.dup);
         self.fan_out(received, id.map(|id| Once { id, origin, dup }))
     }
@@ -112,7 +111,7 @@ impl<S: DeviceStream> Connection<S> {
         &mut self,
         received: ReceivedPublish,
         once: Option<Once>,
-    ) -> Result<Option<Step>, End> {
+    ) -> Result<Option<Box<Step>>, End> {
         let ReceivedPublish {
             publish,
             expires_at,
@@ -161,13 +160,14 @@ impl<S: DeviceStream> Connection<S> {
                 return Ok(None);
             }
         }
-        Ok(Some(Step::FanOut(Box::new(LargeFanOut {
+        let large = Box::new(LargeFanOut {
             ticket: publish.ticket,
             once,
             publication,
             targets,
             fan_out,
-        }))))
+        });
+        Ok(Some(Box::new(Step::FanOut(large))))
     }
 
     /// Hands a message to many receivers, and lets other tasks run in between. The client's next packet waits, so
@@ -175,7 +175,7 @@ impl<S: DeviceStream> Connection<S> {
     pub(super) async fn fan_out_in_turns(
         &mut self,
         large: LargeFanOut,
-    ) -> Result<Option<Step>, End> {
+    ) -> Result<Option<Box<Step>>, End> {
         let LargeFanOut {
             ticket,
             once,

@@ -12,9 +12,8 @@ use super::{Connection, End};
 use crate::clock::expiry_of;
 use crate::metrics::DropReason;
 use crate::route::submit_unsent;
-use crate::stream::DeviceStream;
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.
     pub(super) fn handle_packets(&mut self) -> Result<Option<Box<Step>>, End> {
         self.now = self.shared.clock.now();
@@ -31,7 +30,7 @@ impl<S: DeviceStream> Connection<S> {
             }
             let event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
             if let Some(step) = self.handle_event(event)? {
-                return Ok(Some(Box::new(step)));
+                return Ok(Some(step));
             }
         }
         self.release_unread();
@@ -70,7 +69,7 @@ impl<S: DeviceStream> Connection<S> {
         }
     }
 
-    fn handle_event(&mut self, event: Event) -> Result<Option<Step>, End> {
+    fn handle_event(&mut self, event: Event) -> Result<Option<Box<Step>>, End> {
         match event {
             Event::Publish(publish) => {
                 let expires_at = expiry_of(&publish.message, self.now);
@@ -84,8 +83,8 @@ impl<S: DeviceStream> Connection<S> {
                 self.release(packet_id);
                 Ok(None)
             }
-            Event::Subscribe(request) => Ok(Some(Step::Subscribe(request))),
-            Event::Unsubscribe(request) => Ok(Some(Step::Unsubscribe(request))),
+            Event::Subscribe(request) => Ok(Some(Box::new(Step::Subscribe(request)))),
+            Event::Unsubscribe(request) => Ok(Some(Box::new(Step::Unsubscribe(request)))),
             Event::Disconnect(disconnect) => Err(End::Client(disconnect)),
             Event::Refused(reason) => {
                 self.turn.note_useless();
@@ -118,9 +117,7 @@ impl<S: DeviceStream> Connection<S> {
         let Some(session) = &mut self.session else {
             return Ok(());
         };
-        let outcome = session
-            .outbox
-            .with(|outbound, out| outbound.handle_ack(ack, self.now, out))?;
+        let outcome = session.outbox.handle_ack(ack, self.now)?;
         session.note_ack(&self.shared, outcome);
         Ok(())
     }

@@ -25,7 +25,6 @@ use crate::metrics::DropReason;
 use crate::outbox::HeldMessage;
 use crate::retaining::Mark;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 
 /// Rows that are searched before the SUBACK leaves.
 const ROWS_AT_ONCE: u32 = 256;
@@ -247,7 +246,7 @@ impl Session {
     }
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Writes the SUBACK, then the retained messages that arrive within [`FIRST_WAIT_MAX`]. Only then the client's next
     /// packet is answered: many clients send a PINGREQ and take its answer for the end of the retained messages.
     pub(super) async fn send_first_retained(&mut self) -> Result<(), End> {

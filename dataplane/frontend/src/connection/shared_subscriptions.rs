@@ -14,7 +14,6 @@ use super::subscriptions::Storing;
 use super::{Connection, End};
 use crate::outbox::Outbox;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 
 impl Session {
     /// Has the inbox notify this connection when messages wait for a member. QoS 0 messages never wait.
@@ -94,7 +93,7 @@ impl Session {
     }
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     pub(super) fn must_store_shared_subscriptions(&self) -> bool {
         let session = self.session.as_ref();
         session.is_some_and(|session| session.shared_memberships.must_store())

@@ -11,7 +11,6 @@ use tessera_session::{InboundPublish, SubscribeRequest, Ticket, UnsubscribeReque
 use super::turn::REST;
 use super::{Connection, End};
 use crate::route::{FanOut, Publication};
-use crate::stream::DeviceStream;
 use crate::targets::Targets;
 
 /// Something to wait for before the next packet is handled.
@@ -72,7 +71,7 @@ impl fmt::Debug for LargeFanOut {
     }
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Runs a step and those that follow from it. What the client has to get is written first.
     pub(crate) async fn run_step(&mut self, step: Box<Step>) -> Result<(), End> {
         let is_done = self.run_all(step).await;
@@ -81,18 +80,18 @@ impl<S: DeviceStream> Connection<S> {
     }
 
     async fn run_all(&mut self, step: Box<Step>) -> Result<(), End> {
-        let mut next = Some(*step);
+        let mut next = Some(step);
         while let Some(step) = next {
             self.release_unread();
             self.exchange()?;
             self.place = None;
-            next = self.run_one(step).await?;
+            next = self.run_one(*step).await?;
         }
         Ok(())
     }
 
     /// Returns the step that follows, if there is one.
-    async fn run_one(&mut self, step: Step) -> Result<Option<Step>, End> {
+    async fn run_one(&mut self, step: Step) -> Result<Option<Box<Step>>, End> {
         match step {
             Step::Pause { publish, wait } => {
                 self.write_during(tokio::time::sleep(wait)).await;

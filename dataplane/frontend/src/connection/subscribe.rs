@@ -21,7 +21,6 @@ use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 
 /// The answers to the filters of one SUBSCRIBE.
 #[derive(Debug, Default)]
@@ -31,7 +30,7 @@ pub(super) struct Answers {
     refusal: Option<Refusal>,
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     pub(super) async fn subscribe(&mut self, request: SubscribeRequest) -> Result<(), End> {
         let _span = tracing::debug_span!(
             "subscribe",

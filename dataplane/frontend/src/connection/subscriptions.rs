@@ -24,7 +24,6 @@ use super::{Connection, End};
 use crate::local::Member;
 use crate::outbox::EndReason;
 use crate::shared::Shared;
-use crate::stream::DeviceStream;
 
 /// Members that are added or removed while other connections of the tenant wait.
 const MEMBERS_AT_ONCE: usize = 256;
@@ -281,7 +280,7 @@ impl Session {
     }
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// Writes CONNACK, then loads the subscriptions of a resumed session. The client's next packets wait for that.
     pub(super) async fn load_subscriptions(&mut self) -> Result<(), End> {
         self.write()?;

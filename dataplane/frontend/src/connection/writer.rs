@@ -17,9 +17,9 @@ use crate::stream::DeviceStream;
 
 /// A device's stream and the bytes to be written to it.
 #[derive(Debug)]
-pub(super) struct Writer<'a, S> {
+pub(super) struct Writer<'a> {
     shared: &'a Shared,
-    stream: &'a mut S,
+    stream: &'a mut dyn DeviceStream,
     unwritten: &'a mut BytesMut,
     position: &'a mut WritePosition,
     /// `None` before CONNECT is accepted.
@@ -50,22 +50,22 @@ impl Session {
     }
 }
 
-impl<S: DeviceStream> Connection<S> {
+impl Connection {
     /// For a session that was taken out of the connection.
-    pub(super) fn writer_with<'a>(&'a mut self, permit: WritePermit<'a>) -> Writer<'a, S> {
+    pub(super) fn writer_with<'a>(&'a mut self, permit: WritePermit<'a>) -> Writer<'a> {
         Writer {
             shared: &self.shared,
-            stream: &mut self.stream,
+            stream: &mut *self.stream,
             unwritten: &mut self.unwritten,
             position: &mut self.write_position,
             permit: Some(permit),
         }
     }
 
-    fn writer(&mut self) -> Writer<'_, S> {
+    fn writer(&mut self) -> Writer<'_> {
         Writer {
             shared: &self.shared,
-            stream: &mut self.stream,
+            stream: &mut *self.stream,
             unwritten: &mut self.unwritten,
             position: &mut self.write_position,
             permit: self.session.as_deref().map(Session::write_permit),
@@ -105,7 +105,7 @@ impl<S: DeviceStream> Connection<S> {
     }
 }
 
-impl<S: DeviceStream> Writer<'_, S> {
+impl Writer<'_> {
     fn holds_lease(&self) -> bool {
         let holds = |permit: WritePermit<'_>| permit.holds_lease(self.shared);
         self.permit.is_none_or(holds)

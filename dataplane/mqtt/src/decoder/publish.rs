@@ -16,7 +16,7 @@ use crate::topic::TopicName;
     clippy::unnecessary_wraps,
     reason = "built where it is returned: moving it costs as much as cutting it"
 )]
-#[inline]
+#[inline(always)]
 pub(super) fn take_publish(
     checked: Checked,
     found: Scan,

@@ -42,6 +42,7 @@ impl From<Violation> for Unresolved {
 
 impl Aliases {
     /// Returns the topic of a PUBLISH. Defines its alias, or looks it up.
+    #[inline]
     pub(super) fn resolve(
         &mut self,
         topic: PublishTopic,

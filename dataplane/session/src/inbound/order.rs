@@ -61,6 +61,7 @@ impl Order {
 
     /// Completes an entry. Does nothing if the ticket is completed already or belongs to another
     /// connection.
+    #[inline]
     pub(super) fn complete(
         &mut self,
         ticket: Ticket,
@@ -98,6 +99,7 @@ impl Order {
     }
 
     /// The number of unanswered messages.
+    #[inline]
     pub(super) fn len(&self) -> usize {
         self.0.as_ref().map_or(0, |places| places.ring.len())
     }

@@ -59,6 +59,7 @@ impl Inbound {
     /// # Errors
     /// Neither this message nor any later one will be acknowledged: the version 3 connection must
     /// end.
+    #[inline]
     pub fn complete_publish(
         &mut self,
         ticket: Ticket,
@@ -113,6 +114,7 @@ impl Inbound {
         }
     }
 
+    #[inline]
     pub(super) fn handle_publish(&mut self, publish: Publish) -> Result<Event, Violation> {
         let sent = Sent {
             qos: publish.qos,
@@ -201,6 +203,7 @@ impl Inbound {
     }
 
     /// Adds a PUBLISH to the order of acknowledgements, if its QoS needs one.
+    #[inline]
     fn receive(&mut self, sent: Sent) -> Result<Received, Violation> {
         match (sent.qos, sent.packet_id) {
             (Qos::AtMostOnce, _) => Ok(Received::New(None)),
@@ -277,6 +280,7 @@ impl Inbound {
 
     /// Checks what CONNACK has forbidden. A version 3 client does not know it, so only the message
     /// is refused.
+    #[inline]
     fn check_grants(&self, publish: &Publish) -> Result<Option<Violation>, Violation> {
         if !publish.subscription_ids.is_empty() {
             let text = "a client sent a subscription identifier in PUBLISH";
@@ -301,6 +305,7 @@ impl Inbound {
     }
 
     /// Why this message is refused, while the connection may continue.
+    #[inline]
     pub(super) fn check_message(&self, message: &Message) -> Option<Violation> {
         let topic = &message.topic;
         let invalid = ReasonCode::TopicNameInvalid;

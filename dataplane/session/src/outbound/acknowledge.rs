@@ -46,7 +46,9 @@ impl Outbound {
             AckKind::PubRec => self.handle_pubrec(ack, out)?,
             AckKind::PubComp => self.handle_pubcomp(ack.packet_id)?,
         };
-        self.flush(now, out);
+        if !self.queue.is_empty() {
+            self.flush(now, out);
+        }
         let acknowledged_below = self.window.acknowledged_below();
         Ok(match received {
             Some(sequence) => AckOutcome::Received(sequence),

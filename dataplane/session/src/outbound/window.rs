@@ -166,6 +166,13 @@ impl Window {
 
     /// The delivery was written. Lower numbers that were not written count as done.
     pub(super) fn written(&mut self, sequence: Sequence, qos: Qos) {
+        let is_next = sequence.0 == self.next && self.next == self.base + self.slots.len() as u64;
+        if is_next && qos != Qos::AtMostOnce {
+            // The usual case, with the same result as below.
+            self.slots.push_back(Slot::written(qos));
+            (self.open, self.next) = (self.open + 1, self.next + 1);
+            return;
+        }
         self.pass_to(sequence);
         self.extend_to(sequence);
         self.set(sequence, Slot::written(qos));

@@ -1,0 +1,48 @@
+//! What the connection's own task does with [`Outbound`].
+
+use std::time::Duration;
+
+use bytes::BytesMut;
+use tessera_session::{AckKind, AckOutcome, ClientAck, Outbound, Violation};
+
+use super::{Outbox, State};
+use crate::buffers;
+
+impl Outbox {
+    /// Uses [`Outbound`] and the buffer that is written next.
+    pub(crate) fn with<R>(&self, act: impl FnOnce(&mut Outbound, &mut BytesMut) -> R) -> R {
+        let mut state = self.state.lock();
+        let State {
+            outbound, buffer, ..
+        } = &mut *state;
+        if buffer.capacity() == 0 {
+            *buffer = buffers::take_small();
+        }
+        let result = act(outbound, buffer);
+        if buffer.is_empty() {
+            // An idle connection holds no buffer.
+            buffers::give_back(std::mem::take(buffer));
+        }
+        self.count_memory(&mut state);
+        state.settle_held();
+        result
+    }
+
+    /// Handles an acknowledgement, and encodes the messages that have waited for it.
+    pub(crate) fn handle_ack(
+        &self,
+        ack: ClientAck,
+        now: Duration,
+    ) -> Result<AckOutcome, Violation> {
+        let mut state = self.state.lock();
+        // Then nothing is written, and borrowing a buffer would cost more than all the rest.
+        if ack.kind == AckKind::PubAck && state.outbound.queued_messages() == 0 {
+            let State {
+                outbound, buffer, ..
+            } = &mut *state;
+            return outbound.handle_ack(ack, now, buffer);
+        }
+        drop(state);
+        self.with(|outbound, out| outbound.handle_ack(ack, now, out))
+    }
+}
