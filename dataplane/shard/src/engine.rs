@@ -7,7 +7,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::future::try_join_all;
+use futures_util::future::{BoxFuture, try_join_all};
 use parking_lot::Mutex;
 use tessera_tenancy::{Incarnation, NodeId};
 use tokio::sync::watch;
@@ -245,14 +245,14 @@ impl Engine {
     /// Handles a request that another node sent with [`Transport::call`](crate::Transport::call).
     /// It may wait for the disk, or for a forwarded command to be applied. Drop the future when
     /// nobody needs the answer any more.
-    pub async fn handle_request(&self, _from: NodeId, request: Bytes) -> Bytes {
-        if request.len() > MESSAGE_BYTES_MAX {
-            return refuse(Refusal::Malformed);
-        }
-        match self.0.serve(&request).await {
-            Ok(answer) => answer,
-            Err(why) => refuse(why),
-        }
+    pub fn handle_request(&self, _from: NodeId, request: Bytes) -> BoxFuture<'_, Bytes> {
+        // Boxed, so that the crates that call this do not compile openraft again.
+        Box::pin(async move {
+            if request.len() > MESSAGE_BYTES_MAX {
+                return refuse(Refusal::Malformed);
+            }
+            self.0.serve(&request).await.unwrap_or_else(refuse)
+        })
     }
 
     /// How the other nodes of the cluster are reached; `None` if this node is alone.

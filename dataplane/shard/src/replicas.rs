@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
@@ -127,12 +128,14 @@ impl Replicas {
 
 impl OpenStore {
     /// Opens the replicas that are on disk. Does not wait for them to have a leader.
-    pub(crate) async fn open(
+    ///
+    /// Boxed: an async function is compiled again in each crate that calls it, and with this one all of openraft.
+    pub(crate) fn open(
         setup: ReplicaSetup,
         kind: StoreKind,
         records: Vec<RangeRecord>,
         make: MakeMachine,
-    ) -> Result<Arc<Self>, OpenError> {
+    ) -> BoxFuture<'static, Result<Arc<Self>, OpenError>> {
         let store = Arc::new(Self {
             kind,
             make,
@@ -143,16 +146,14 @@ impl OpenStore {
             tasks: Mutex::default(),
             checkpointed: Arc::default(),
         });
-        match store.start(records).await {
-            Ok(()) => {
-                store.tasks.lock().background = tasks::start(&store);
-                Ok(store)
-            }
-            Err(error) => {
+        Box::pin(async move {
+            if let Err(error) = store.start(records).await {
                 store.shutdown().await;
-                Err(error)
+                return Err(error);
             }
-        }
+            store.tasks.lock().background = tasks::start(&store);
+            Ok(store)
+        })
     }
 
     pub(crate) const fn kind(&self) -> StoreKind {
