@@ -66,10 +66,14 @@ impl RequestRates {
         let has_neighbour = self.note_request(tenant, now);
         let mut rates = self.lock();
         let rate = rates.get_mut(&tenant);
-        let Some(rate) = rate.filter(|rate| has_neighbour && rate.limit.is_none()) else {
+        let Some(rate) = rate.filter(|rate| rate.limit.is_none()) else {
             return Duration::ZERO;
         };
         rate.paced_until = rate.paced_until.max(now) + self.pace;
+        if !has_neighbour {
+            // It need not wait, but it spends its burst: else the first requests of a neighbour would meet the whole flood.
+            rate.paced_until = rate.paced_until.min(now + PACE_BURST);
+        }
         rate.paced_until.saturating_duration_since(now + PACE_BURST)
     }
 
@@ -191,5 +195,18 @@ mod tests {
         assert_eq!(request(quiet, later), Duration::ZERO);
         assert_eq!(time_of_500(later), NEIGHBOUR_FOR);
         assert_eq!(request(quiet, later + NEIGHBOUR_FOR), Duration::ZERO);
+    }
+
+    #[test]
+    fn a_flood_has_no_burst_left_when_another_tenant_begins() {
+        let [busy, quiet] = [1, 2].map(|number| TenantId::from_bytes([number; 16]));
+        let (rates, now) = (RequestRates::new(2), Instant::now());
+        let request = |tenant| {
+            drop(rates.count_with(None, HistoryPoint::START, tenant));
+            rates.pause(tenant, now)
+        };
+        assert!((0..500).all(|_| request(busy).is_zero()));
+        assert_eq!(request(quiet), Duration::ZERO);
+        assert_eq!(request(busy), rates.pace);
     }
 }
