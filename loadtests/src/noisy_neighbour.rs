@@ -17,7 +17,7 @@ use clap::{Args, ValueEnum as _};
 
 use self::noise::{Noise, Shape};
 use self::quiet::Latencies;
-use self::table::{Cell, Table};
+use self::table::{Measurement, Table};
 use self::tenant::{Installation, User};
 use crate::compare::broker::Transport;
 use crate::compare::programs::{self, Places, Program};
@@ -40,8 +40,11 @@ pub(crate) struct NeighbourOptions {
     #[arg(long, value_delimiter = ',')]
     shapes: Vec<Shape>,
     /// Seconds of each measurement
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     seconds: u64,
+    /// How often everything is measured. The median counts, because one pause of the machine decides a high percentile
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..))]
+    rounds: u8,
     /// The percentile that is compared. Short runs have too few samples for the 99th
     #[arg(long, default_value_t = 99, value_parser = clap::value_parser!(u8).range(1..=100))]
     percentile: u8,
@@ -85,15 +88,17 @@ impl NeighbourOptions {
     async fn measure_tessera(&self, ready_file: &Path, table: &mut Table) -> anyhow::Result<()> {
         let installation = Installation::open(ready_file)?;
         let quiet = installation.create_tenant("quiet", "dev").await?;
-        for plan in &self.plans {
-            let alone = self.quiet(&quiet.user).await?;
-            let column = table.add_column(programs::TESSERA, Some(plan), alone);
-            for (at, &shape) in self.shapes().iter().enumerate() {
-                let name = format!("noisy-{plan}-{at}");
-                let noisy = installation.create_tenant(&name, plan).await?;
-                let cell = self.beside(shape, &quiet.user, &noisy.user).await;
-                installation.delete_tenant(noisy).await?;
-                column.add(cell?);
+        for round in 0..self.rounds {
+            for plan in &self.plans {
+                let column = table.column(programs::TESSERA, Some(plan));
+                column.add_alone(self.quiet(&quiet.user).await?);
+                for (at, &shape) in self.shapes().iter().enumerate() {
+                    let name = format!("noisy-{plan}-{at}-{round}");
+                    let noisy = installation.create_tenant(&name, plan).await?;
+                    let measured = self.beside(shape, &quiet.user, &noisy.user).await;
+                    installation.delete_tenant(noisy).await?;
+                    column.add(measured?);
+                }
             }
         }
         installation.delete_tenant(quiet).await
@@ -101,25 +106,33 @@ impl NeighbourOptions {
 
     /// Each measurement has a new process, because the load leaves messages and sessions behind.
     async fn measure_peer(&self, peer: &mut Program, table: &mut Table) -> anyhow::Result<()> {
-        let anybody = User::anybody(&peer.start(Transport::Tcp).await?);
-        let column = table.add_column(peer.name(), None, self.quiet(&anybody).await?);
-        for &shape in self.shapes().iter().filter(|shape| **shape != Shape::Rest) {
+        let column = table.column(peer.name(), None);
+        for _ in 0..self.rounds {
             let anybody = User::anybody(&peer.start(Transport::Tcp).await?);
-            match self.beside(shape, &anybody, &anybody).await {
-                Ok(cell) => column.add(cell),
-                Err(error) => column.fail(shape, &error),
+            column.add_alone(self.quiet(&anybody).await?);
+            for &shape in self.shapes().iter().filter(|shape| **shape != Shape::Rest) {
+                let anybody = User::anybody(&peer.start(Transport::Tcp).await?);
+                match self.beside(shape, &anybody, &anybody).await {
+                    Ok(measured) => column.add(measured),
+                    Err(error) => column.fail(shape, &error),
+                }
             }
         }
         Ok(())
     }
 
-    async fn beside(&self, shape: Shape, quiet: &User, noisy: &User) -> anyhow::Result<Cell> {
+    async fn beside(
+        &self,
+        shape: Shape,
+        quiet: &User,
+        noisy: &User,
+    ) -> anyhow::Result<Measurement> {
         let noise = Noise::start(shape, noisy)?;
         tokio::time::sleep(LEAD).await;
         let latencies = self.quiet(quiet).await;
         let noise_rounds = noise.stop();
         ensure!(noise_rounds > 0, "the load {shape:?} did nothing");
-        Ok(Cell {
+        Ok(Measurement {
             shape,
             noise_rounds,
             latencies: latencies?,

@@ -1,5 +1,6 @@
 //! The result: a column for each broker and plan, and a row for each kind of load.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use clap::ValueEnum as _;
@@ -23,14 +24,16 @@ pub(super) struct Column {
     broker: &'static str,
     /// Of the noisy tenant.
     plan: Option<String>,
-    alone: Latencies,
-    beside: Vec<Cell>,
+    /// One for each round.
+    alone: Vec<Latencies>,
+    /// One for each round and kind of load.
+    beside: Vec<Measurement>,
     /// The kinds of load beside which the quiet clients got an error, or no answer.
     failed: Vec<Shape>,
 }
 
 #[derive(Debug, Serialize)]
-pub(super) struct Cell {
+pub(super) struct Measurement {
     pub(super) shape: Shape,
     /// Connections, writes and requests of the noisy tenant.
     pub(super) noise_rounds: u64,
@@ -38,20 +41,19 @@ pub(super) struct Cell {
 }
 
 impl Table {
-    pub(super) fn add_column(
-        &mut self,
-        broker: &'static str,
-        plan: Option<&String>,
-        alone: Latencies,
-    ) -> &mut Column {
-        say(&format!("{broker}, alone: {alone:?}"));
-        self.columns.push_mut(Column {
-            broker,
-            plan: plan.cloned(),
-            alone,
-            beside: Vec::new(),
-            failed: Vec::new(),
-        })
+    /// Adds the column if it is new.
+    pub(super) fn column(&mut self, broker: &'static str, plan: Option<&String>) -> &mut Column {
+        let is_it = |column: &Column| column.broker == broker && column.plan.as_ref() == plan;
+        match self.columns.iter().position(is_it) {
+            Some(at) => &mut self.columns[at],
+            None => self.columns.push_mut(Column {
+                broker,
+                plan: plan.cloned(),
+                alone: Vec::new(),
+                beside: Vec::new(),
+                failed: Vec::new(),
+            }),
+        }
     }
 
     /// What took longer than the bound allows, and beside which load.
@@ -63,9 +65,14 @@ impl Table {
 }
 
 impl Column {
-    pub(super) fn add(&mut self, cell: Cell) {
-        say(&format!("{}, {cell:?}", self.title()));
-        self.beside.push(cell);
+    pub(super) fn add_alone(&mut self, latencies: Latencies) {
+        say(&format!("{}, alone: {latencies:?}", self.title()));
+        self.alone.push(latencies);
+    }
+
+    pub(super) fn add(&mut self, measurement: Measurement) {
+        say(&format!("{}, {measurement:?}", self.title()));
+        self.beside.push(measurement);
     }
 
     pub(super) fn fail(&mut self, shape: Shape, error: &anyhow::Error) {
@@ -81,28 +88,33 @@ impl Column {
     }
 
     fn felt(&self) -> impl Iterator<Item = String> {
-        self.beside.iter().flat_map(move |cell| {
-            let slowed = self.slowed(&cell.latencies);
-            slowed.map(move |action| format!("{}, {:?}: {action:?}", self.title(), cell.shape))
+        Shape::value_variants().iter().flat_map(move |shape| {
+            let slowed = self.slowed(&self.medians_beside(*shape)).into_iter();
+            slowed.map(move |action| format!("{}, {shape:?}: {action:?}", self.title()))
         })
     }
 
-    fn slowed(&self, latencies: &Latencies) -> impl Iterator<Item = Action> {
-        let pairs = self.alone.iter().zip(latencies.values());
-        pairs.filter_map(|((action, alone), beside)| {
+    /// Empty if this load was not measured.
+    fn medians_beside(&self, shape: Shape) -> Latencies {
+        let rounds = self.beside.iter().filter(|round| round.shape == shape);
+        medians(rounds.map(|round| &round.latencies))
+    }
+
+    fn slowed(&self, latencies: &Latencies) -> Vec<Action> {
+        let alone = medians(&self.alone);
+        let pairs = alone.iter().zip(latencies.values());
+        let slowed = pairs.filter_map(|((action, alone), beside)| {
             (*beside > alone + MORE_US_MAX.max(*alone)).then_some(*action)
-        })
+        });
+        slowed.collect()
     }
 
     /// `None`: the row of the quiet tenant alone.
     fn text(&self, shape: Option<Shape>) -> String {
-        let Some(shape) = shape else {
-            return self.figures(&self.alone);
-        };
-        match self.beside.iter().find(|cell| cell.shape == shape) {
-            Some(cell) => self.figures(&cell.latencies),
-            None if self.failed.contains(&shape) => "failed".to_owned(),
-            None => String::new(),
+        match shape {
+            None => self.figures(&medians(&self.alone)),
+            Some(shape) if self.failed.contains(&shape) => "failed".to_owned(),
+            Some(shape) => self.figures(&self.medians_beside(shape)),
         }
     }
 
@@ -113,15 +125,29 @@ impl Column {
             Action::Store..=Action::Store,
             Action::Rest..=Action::Rest,
         ];
+        let slowed = self.slowed(latencies);
         let figures = groups.into_iter().filter_map(|group| {
             let slowest = latencies.range(group.clone()).map(|(_, us)| *us).max()?;
             let tenths = (slowest + 50) / 100;
-            let is_slowed = self.slowed(latencies).any(|action| group.contains(&action));
+            let is_slowed = slowed.iter().any(|action| group.contains(action));
             let mark = if is_slowed { "**" } else { "" };
             Some(format!("{mark}{}.{}{mark}", tenths / 10, tenths % 10))
         });
         figures.collect::<Vec<_>>().join(" / ")
     }
+}
+
+/// The median of each action. Of an even number of rounds it is the higher one.
+fn medians<'a>(rounds: impl IntoIterator<Item = &'a Latencies>) -> Latencies {
+    let mut all = BTreeMap::<Action, Vec<u64>>::new();
+    for (action, us) in rounds.into_iter().flatten() {
+        all.entry(*action).or_default().push(*us);
+    }
+    let median = |(action, mut all): (Action, Vec<u64>)| {
+        all.sort_unstable();
+        (action, all[all.len() / 2])
+    };
+    all.into_iter().map(median).collect()
 }
 
 impl fmt::Display for Table {
@@ -158,13 +184,14 @@ mod tests {
     fn a_latency_may_double_or_grow_by_five_milliseconds() {
         let of = |ping, store| Latencies::from([(Action::Ping, ping), (Action::Store, store)]);
         let mut table = Table::default();
-        let column = table.add_column(TESSERA, Some(&"free".to_owned()), of(200, 8_000));
+        let column = table.column(TESSERA, Some(&"free".to_owned()));
+        column.add_alone(of(200, 8_000));
         for (shape, latencies) in [
             (Shape::Connects, of(5_200, 16_000)),
             (Shape::Pings, of(5_201, 16_000)),
             (Shape::Wills, of(200, 16_001)),
         ] {
-            column.add(Cell {
+            column.add(Measurement {
                 shape,
                 noise_rounds: 1,
                 latencies,
@@ -176,5 +203,24 @@ mod tests {
         ];
         assert_eq!(table.felt_in_tessera(), felt);
         assert!(table.to_string().contains("| `pings` | **5.2** / 16.0 |"));
+    }
+
+    #[test]
+    fn the_median_of_the_rounds_counts() {
+        let of = |ping| Latencies::from([(Action::Ping, ping)]);
+        let mut table = Table::default();
+        for (alone, pings, wills) in [(90_000, 300, 6_000), (200, 90_000, 300), (100, 400, 7_000)] {
+            let column = table.column(TESSERA, None);
+            column.add_alone(of(alone));
+            for (shape, ping) in [(Shape::Pings, pings), (Shape::Wills, wills)] {
+                column.add(Measurement {
+                    shape,
+                    noise_rounds: 1,
+                    latencies: of(ping),
+                });
+            }
+        }
+        assert_eq!(table.felt_in_tessera(), ["Tessera, Wills: Ping"]);
+        assert!(table.to_string().contains("| `pings` | 0.4 |"));
     }
 }
