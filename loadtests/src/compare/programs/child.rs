@@ -63,6 +63,10 @@ impl Child {
 
     /// Stops the process, and waits until it has ended.
     pub(crate) async fn stop(mut self) -> anyhow::Result<()> {
+        // Another process may have the id of one that has ended.
+        if self.process.try_wait()?.is_some() {
+            return Ok(());
+        }
         signal(self.pid, Signal::TERM)?;
         if timeout(STOP_MAX, self.process.wait()).await.is_err() {
             self.process.kill().await?;
