@@ -198,8 +198,8 @@ mod tests {
             });
         }
         let felt = [
-            "Tessera, plan free, Pings: Ping",
             "Tessera, plan free, Wills: Store",
+            "Tessera, plan free, Pings: Ping",
         ];
         assert_eq!(table.felt_in_tessera(), felt);
         assert!(table.to_string().contains("| `pings` | **5.2** / 16.0 |"));
