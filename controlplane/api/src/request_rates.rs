@@ -71,7 +71,7 @@ impl RequestRates {
         };
         rate.paced_until = rate.paced_until.max(now) + self.pace;
         if !has_neighbour {
-            // It need not wait, but it spends its burst: else the first requests of a neighbour would meet the whole flood.
+            // The tenant does not wait, but it spends its burst. So a flood is slowed as soon as another tenant begins.
             rate.paced_until = rate.paced_until.min(now + PACE_BURST);
         }
         rate.paced_until.saturating_duration_since(now + PACE_BURST)

@@ -35,7 +35,7 @@ impl Outbox {
         now: Duration,
     ) -> Result<AckOutcome, Violation> {
         let mut state = self.state.lock();
-        // Then nothing is written, and borrowing a buffer would cost more than all the rest.
+        // A PUBACK writes nothing if no message waits, so it needs no buffer.
         if ack.kind == AckKind::PubAck && state.outbound.queued_messages() == 0 {
             let State {
                 outbound, buffer, ..
