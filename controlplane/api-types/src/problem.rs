@@ -133,6 +133,8 @@ error_codes! {
         "The cluster cannot carry out this order as it is now; the detail says why.";
     RestoreInProgress = "restore_in_progress", 409, "Restore in progress",
         "The tenant is being restored from a backup. If `tessera restore` was interrupted, run it again.";
+    UpgradeNeeded = "upgrade_needed", 409, "Upgrade needed",
+        "A node runs a version that could not read this. Repeat it when the operator has upgraded all nodes.";
     StaleRevision = "stale_revision", 412, "Stale revision",
         "It changed since you read it. Read it again and repeat with the `ETag` that is current.";
     BodyTooLarge = "body_too_large", 413, "Body too large",

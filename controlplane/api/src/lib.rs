@@ -65,6 +65,7 @@ mod routes;
 mod serve;
 mod shape;
 mod slot;
+mod upgrade;
 mod write;
 
 pub use certificates::CertificateFiles;

@@ -243,6 +243,7 @@ mod tests {
             revision: applied.revision,
             change: applied.change,
             problem: None,
+            level_max: None,
         }
     }
 

@@ -170,6 +170,7 @@ mod tests {
             revision: Revision(revision),
             change: point(revision).change,
             problem: None,
+            level_max: None,
         }
     }
 

@@ -338,7 +338,7 @@ impl ServingMember {
 /// What a node says about itself when it starts.
 fn first_facts(folder: &MemberFolder, options: &ClusterOptions) -> Result<Facts, ClusterError> {
     let (stored, level_max) = (folder.stored_members()?, options.level_max);
-    let level = ClusterLevel::of(stored.iter().map(|(_, member)| member)).unwrap_or(level_max);
+    let level = facts::highest_level(stored.iter().map(|(_, member)| member)).unwrap_or(level_max);
     if level > level_max {
         return Err(ClusterError::LevelTooHigh { level, level_max });
     }

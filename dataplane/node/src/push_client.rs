@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use reqwest::StatusCode;
 use tessera_config::{Config, Progress, PushRefused, PushStream};
-use tessera_tenancy::{ConfigReport, Frame, FrameKey, Incarnation, NodeId};
+use tessera_tenancy::{ClusterLevel, ConfigReport, Frame, FrameKey, Incarnation, NodeId};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
@@ -57,6 +57,7 @@ pub(crate) struct PushClient {
     key: FrameKey,
     node: NodeId,
     incarnation: Incarnation,
+    level_max: ClusterLevel,
     config: Config,
     /// Acknowledgements sent so far.
     reports: u64,
@@ -82,6 +83,7 @@ impl PushClient {
         key: FrameKey,
         node: NodeId,
         incarnation: Incarnation,
+        level_max: ClusterLevel,
         config: Config,
     ) -> Result<Self, reqwest::Error> {
         let http = control_plane.http().connect_timeout(CONNECT_TIMEOUT);
@@ -92,6 +94,7 @@ impl PushClient {
             key,
             node,
             incarnation,
+            level_max,
             config,
             reports: 0,
             problem: PushProblem::default(),
@@ -235,7 +238,7 @@ impl PushClient {
         self.reports += 1;
         let (timeline, revision) = self.config.position();
         let current = version == PushVersion::ChangeIds;
-        let body = ConfigReport {
+        let mut report = ConfigReport {
             node: self.node,
             incarnation: self.incarnation,
             number: current.then_some(self.reports),
@@ -243,10 +246,18 @@ impl PushClient {
             revision,
             change: self.config.history_point().change.filter(|_| current),
             problem: self.problem.get().filter(|_| current),
+            level_max: current.then_some(self.level_max),
         };
-        let Ok(body) = serde_json::to_vec(&body) else {
-            return;
-        };
+        // A control plane below level 4 refuses the member `level_max`.
+        if self.post(&report).await == Some(StatusCode::UNPROCESSABLE_ENTITY) {
+            report.level_max = None;
+            self.post(&report).await;
+        }
+    }
+
+    /// Returns the status of the answer, if there is one.
+    async fn post(&self, report: &ConfigReport) -> Option<StatusCode> {
+        let body = serde_json::to_vec(report).ok()?;
         let sent = self
             .http
             .post(self.control_plane.at("/internal/v1/push/applied"))
@@ -256,9 +267,10 @@ impl PushClient {
             .body(body)
             .send()
             .await;
-        if let Err(error) = sent {
-            debug!(node = %self.node, %revision, %error, "acknowledgement not delivered");
+        if let Err(error) = &sent {
+            debug!(node = %self.node, revision = %report.revision, %error, "acknowledgement not delivered");
         }
+        sent.ok().map(|response| response.status())
     }
 
     fn nonce(&self) -> Result<String, PushStreamError> {

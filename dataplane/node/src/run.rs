@@ -19,7 +19,7 @@ use tracing::info;
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock::StoreClock;
-use crate::cluster::{ClusterMember, ServingMember};
+use crate::cluster::{ClusterLevel, ClusterMember, ServingMember};
 use crate::control_plane::ControlPlane;
 use crate::disk::ConfigDisk;
 use crate::eraser::Eraser;
@@ -279,11 +279,13 @@ impl Node {
         options: &NodeOptions,
         control_plane: ControlPlane,
     ) -> Result<PushClient, NodeError> {
+        let cluster = options.cluster.as_ref();
         PushClient::new(
             control_plane,
             options.push_key.clone(),
             self.identity.node,
             self.identity.incarnation,
+            cluster.map_or(ClusterLevel::LATEST, |cluster| cluster.level_max),
             self.config.clone(),
         )
         .map_err(|error| NodeError::Setup(error.to_string()))

@@ -7,6 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster_level::ClusterLevel;
 use crate::hex::{decode_hex, encode_hex};
 use crate::ids::{Incarnation, NodeId};
 
@@ -134,6 +135,9 @@ pub struct ConfigReport {
     /// Why the node refuses what the control plane sends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
+    /// The highest level at which the node can work. Versions below level 4 do not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level_max: Option<ClusterLevel>,
 }
 
 impl ConfigReport {

@@ -36,6 +36,7 @@ pub mod secret;
 pub mod settings;
 
 mod base32;
+mod cluster_level;
 mod cluster_order;
 mod hex;
 mod key_file;
@@ -44,6 +45,7 @@ pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
 };
+pub use cluster_level::ClusterLevel;
 pub use cluster_order::ClusterOrder;
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};

@@ -93,9 +93,9 @@ impl LimitValues {
         }
     }
 
-    /// The same where there is always a bound: unlimited is the largest value that this version takes.
+    /// The same where there is always a bound: see [`LimitRow::if_unlimited`](crate::LimitRow::if_unlimited).
     pub fn at_most(&self, code: LimitCode) -> u64 {
-        self.get(code).unwrap_or_else(|| code.row().value_max)
+        self.get(code).unwrap_or_else(|| code.row().if_unlimited())
     }
 
     /// The value that is only observed: what exceeds it is counted, and passes.

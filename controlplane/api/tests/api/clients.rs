@@ -2,8 +2,8 @@
 
 use reqwest::{Client, Method};
 use tessera_tenancy::{
-    Answer, Ask, ClientAct, ClientPage, ClientState, ConfigReport, Incarnation, NodeAnswer, NodeId,
-    Presence, Question, QuestionBatch, QuestionCall, Revision, client_order,
+    Answer, Ask, ClientAct, ClientPage, ClientState, ClusterLevel, ConfigReport, Incarnation,
+    NodeAnswer, NodeId, Presence, Question, QuestionBatch, QuestionCall, Revision, client_order,
 };
 use tokio::task::JoinHandle;
 
@@ -59,6 +59,7 @@ async fn be_live(rig: &Rig, node: u64) {
         revision: Revision(0),
         change: None,
         problem: None,
+        level_max: Some(ClusterLevel::LATEST),
     };
     let url = format!("{}/internal/v1/push/applied", rig.url);
     let body = serde_json::to_string(&report).unwrap();

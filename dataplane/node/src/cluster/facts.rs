@@ -6,33 +6,18 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
 use tessera_shard::{Replication, Role, Slots};
+pub use tessera_tenancy::ClusterLevel;
 
-/// What all members of a cluster must be able to do. It only grows, when an operator says so. A version does nothing
-/// that needs a higher level, so the version before can be started again until then.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct ClusterLevel(pub u16);
+/// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
+pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Option<ClusterLevel> {
+    members.map(|member| Facts::of(member).level).max()
+}
 
-impl ClusterLevel {
-    /// Every node has all data.
-    pub const FIRST: Self = Self(1);
-    /// A node has only the data of its tenants, and passes other connections on.
-    const SLICES: Self = Self(2);
-    /// Sessions can be loaded from a backup.
-    pub(crate) const RESTORE: Self = Self(3);
-    /// The highest level that this version knows.
-    pub const LATEST: Self = Self::RESTORE;
-
-    /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
-    pub(super) fn of<'m>(members: impl Iterator<Item = &'m Member>) -> Option<Self> {
-        members.map(|member| Facts::of(member).level).max()
-    }
-
-    pub(super) fn replication(self) -> Replication {
-        if self >= Self::SLICES {
-            Replication::BySlice
-        } else {
-            Replication::Everywhere
-        }
+pub(super) fn replication_at(level: ClusterLevel) -> Replication {
+    if level >= ClusterLevel::SLICES {
+        Replication::BySlice
+    } else {
+        Replication::Everywhere
     }
 }
 

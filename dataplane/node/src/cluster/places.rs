@@ -10,7 +10,7 @@ use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
 
-use super::facts::{ClusterLevel, Disk, Facts};
+use super::facts::{ClusterLevel, Disk, Facts, highest_level, replication_at};
 
 /// A member that is down for this time loses its votes to others. Most are back earlier.
 const REPLACED_AFTER: Duration = Duration::from_mins(15);
@@ -69,7 +69,7 @@ impl DownTimes {
 
 /// The level of the cluster with these members.
 pub(super) fn level_of(members: &[MemberStatus]) -> ClusterLevel {
-    ClusterLevel::of(members.iter().map(|status| &status.member)).unwrap_or_default()
+    highest_level(members.iter().map(|status| &status.member)).unwrap_or_default()
 }
 
 /// Keeps the layout up to date, for as long as anybody wants to know it.
@@ -82,7 +82,7 @@ pub(super) async fn announce(membership: Membership, layout: watch::Sender<Arc<L
         let places = down.places(&current, Instant::now());
         layout.send_replace(Arc::new(Layout::new(
             places,
-            level_of(&current).replication(),
+            replication_at(level_of(&current)),
         )));
         tokio::select! {
             changed = members.changed() => if changed.is_err() { return },

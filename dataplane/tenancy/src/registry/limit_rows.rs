@@ -89,6 +89,17 @@ pub struct LimitRow {
     pub doc: &'static str,
 }
 
+impl LimitRow {
+    /// What unlimited means for a limit that always has a bound. That is its largest value, except for the size of a
+    /// packet: large packets cost every node memory, so an operator allows them only by a number.
+    pub fn if_unlimited(&self) -> u64 {
+        match self.code == LimitCode::PacketBytesMax {
+            true => MIB,
+            false => self.value_max,
+        }
+    }
+}
+
 limits! {
     /// Devices connected at once, over all nodes.
     Connections {
@@ -268,12 +279,12 @@ limits! {
         defaults: all_plans(None),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Bytes of one packet after CONNECT.
+    /// Bytes of one packet after CONNECT. Unlimited means 1 MiB. In a cluster, more than 1 MiB needs level 4.
     PacketBytesMax {
         name: "packet_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::PACKET,
         defaults: plans(Some(256 * KIB), Some(MIB), Some(MIB)),
-        value_max: MIB, if_unset: Some(MIB),
+        value_max: 16 * MIB, if_unset: Some(MIB),
     }
     /// Messages of one client that wait for their acknowledgement.
     ReceiveMaximum {

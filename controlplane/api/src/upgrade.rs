@@ -1,0 +1,69 @@
+//! Refuses configuration that a node could not read.
+//!
+//! A node refuses a whole push if it does not know one value in it, and then gets no change of any tenant. So a
+//! request that would store such a value is refused until all nodes know it.
+
+use std::time::{Duration, Instant};
+
+use tessera_api_types::ErrorCode;
+use tessera_push::NodeView;
+use tessera_tenancy::ClusterLevel;
+
+use crate::app::App;
+use crate::error::ApiError;
+
+/// A node that has been silent for longer is not expected back.
+const EXPECTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+impl App {
+    /// Refuses with `upgrade_needed` while a node knows less than this version. `what` names what the request would
+    /// store: "a user name with a space".
+    pub(crate) fn require_upgraded_nodes(&self, what: &str) -> Result<(), ApiError> {
+        let (nodes, now) = (self.hub.nodes(), Instant::now());
+        let mut outdated = nodes.iter().filter(|view| is_outdated(view, now));
+        let Some(NodeView { node, .. }) = outdated.next() else {
+            return Ok(());
+        };
+        // Customers do not learn of nodes, so only the log names it.
+        tracing::info!(%node, what, "a request is refused until this node is upgraded");
+        let detail = format!(
+            "{what} needs nodes of level {}, and a node that was seen in the last 24 hours has a lower one",
+            ClusterLevel::LATEST.0
+        );
+        Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
+    }
+}
+
+/// A node without a report does not count: every version sends one as soon as it has opened its stream.
+fn is_outdated(view: &NodeView, now: Instant) -> bool {
+    let report = view.report.as_ref();
+    report.is_some_and(|report| report.level_max < Some(ClusterLevel::LATEST))
+        && now.saturating_duration_since(view.last_seen_at) < EXPECTED_FOR
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_push::KnownNodes;
+
+    use super::*;
+
+    #[test]
+    fn a_node_of_a_lower_level_holds_new_configuration_back_for_a_day_after_it_was_seen() {
+        let seen = Instant::now();
+        for (level, silent_for, expected) in [
+            ("", Duration::ZERO, true),
+            (r#","level_max":3"#, Duration::ZERO, true),
+            (r#","level_max":4"#, Duration::ZERO, false),
+            (r#","level_max":5"#, Duration::ZERO, false),
+            ("", EXPECTED_FOR - Duration::from_secs(1), true),
+            ("", EXPECTED_FOR, false),
+        ] {
+            let report =
+                format!(r#"{{"node":1,"incarnation":1,"timeline":null,"revision":0{level}}}"#);
+            let mut nodes = KnownNodes::default();
+            nodes.take_report(serde_json::from_str(&report).unwrap(), seen);
+            let found = is_outdated(&nodes.nodes()[0], seen + silent_for);
+            assert_eq!(found, expected, "{report} after {silent_for:?}");
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! The levels by which versions agree on what they may store and send.
+
+use serde::{Deserialize, Serialize};
+
+/// What all members of a cluster must be able to do. It only grows, when an operator says so. A version does nothing
+/// that needs a higher level, so the version before can be started again until then.
+///
+/// Each node also tells the control plane the highest level that it knows. The control plane accepts no configuration
+/// that a node could not read.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ClusterLevel(pub u16);
+
+impl ClusterLevel {
+    /// Every node has all data.
+    pub const FIRST: Self = Self(1);
+    /// A node has only the data of its tenants, and passes other connections on.
+    pub const SLICES: Self = Self(2);
+    /// Sessions can be loaded from a backup.
+    pub const RESTORE: Self = Self(3);
+    /// Messages can be larger than 1 MiB.
+    pub const LARGE_MESSAGES: Self = Self(4);
+    /// The highest level that this version knows.
+    pub const LATEST: Self = Self::LARGE_MESSAGES;
+}
