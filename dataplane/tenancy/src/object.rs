@@ -4,13 +4,15 @@
 //! To add a type of object: a variant of [`TenantObject`] with a golden test, and what uses it. Storing, pushing and
 //! removing it follow from that. A node that does not know the type refuses the push, so upgrade nodes first.
 
-use std::fmt;
+mod webhook;
 
 use serde::{Deserialize, Serialize};
 
 use crate::login::CertificateFingerprint;
 use crate::names::ObjectName;
 use crate::policy::{Policy, Statements};
+
+pub use self::webhook::{EVENT_TYPES, WebhookSecret};
 
 /// Something that a tenant has besides its credentials.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,12 +154,6 @@ pub struct EventWebhook {
     pub events: Vec<String>,
 }
 
-/// The key that requests to a webhook are signed with: `whsec_` and Base64 (standardwebhooks.com). Nodes need it in
-/// plain text. `Debug` does not show it.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct WebhookSecret(String);
-
 /// What an object is, without its content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ObjectType {
@@ -201,6 +197,15 @@ impl TenantObject {
         }
     }
 
+    /// What signs the requests to it, if it is a webhook.
+    pub const fn webhook_secret_mut(&mut self) -> Option<&mut WebhookSecret> {
+        match self {
+            Self::Policy(_) | Self::TokenIssuer(_) | Self::CertificateAuthority(_) => None,
+            Self::LoginWebhook(object) => Some(&mut object.secret),
+            Self::EventWebhook(object) => Some(&mut object.secret),
+        }
+    }
+
     /// What its devices may do, if devices log in with it.
     pub const fn policy_of_devices(&self) -> Option<&Policy> {
         match self {
@@ -222,24 +227,6 @@ impl ObjectType {
             Self::LoginWebhook => "login_webhook",
             Self::EventWebhook => "event_webhook",
         }
-    }
-}
-
-impl WebhookSecret {
-    /// The secret that this text is.
-    pub const fn new(text: String) -> Self {
-        Self(text)
-    }
-
-    /// The whole text. Shown to its owner once, never logged.
-    pub fn expose(&self) -> &str {
-        &self.0
-    }
-}
-
-impl fmt::Debug for WebhookSecret {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("WebhookSecret(…)")
     }
 }
 
@@ -318,11 +305,5 @@ mod tests {
             }),
             &json!({"type": "event_webhook", "name": "main", "url": url, "secret": "whsec_AA"}),
         );
-    }
-
-    #[test]
-    fn a_webhook_secret_is_not_shown() {
-        let shown = format!("{:?}", WebhookSecret::new("whsec_AA".into()));
-        assert!(!shown.contains("AA"), "{shown}");
     }
 }
