@@ -23,9 +23,10 @@ const FILE_LINES_MAX: usize = 800;
 const LONG_FILES: [(&str, &str); 0] = [];
 
 /// The row of each crate: it may use only rows below its own (ARCHITECTURE.md, "Crates and dependencies").
-const ROWS: [(&str, u8); 28] = [
+const ROWS: [(&str, u8); 29] = [
     ("tessera-tenancy", 0),
     ("tessera-egress", 0),
+    ("tessera-pem", 0),
     ("tessera-proofs", 1),
     ("tessera-mqtt", 1),
     ("tessera-shard", 1),

@@ -1,0 +1,29 @@
+//! Reads files with certificates, keys and revocation lists, and says what is wrong with them.
+//!
+//! Such files pass through editors, shells and web forms. All parts of the product read them here, so that a file that
+//! works in one place works in all.
+//!
+//! # Contents
+//! - [`certificates`], [`private_key`], [`revocation_lists`]: what a file holds. `sections` finds it.
+//! - [`certified_key`]: a certificate chain in any order, with its key. [`end_entity`]: the same without a key.
+//! - [`Validity`]: when a certificate is valid.
+//! - [`encode_certificates`], [`encode_private_key`], [`is_strict`]: for readers that follow RFC 7468 to the letter.
+//!
+//! # Invariants
+//! - No I/O and no clock. No input panics.
+//! - An error is the rest of a sentence that begins with the file's name. It shows nothing of a key.
+
+#![warn(missing_docs)]
+
+mod chain;
+mod error;
+mod sections;
+
+#[cfg(test)]
+mod tests;
+
+pub use chain::{CertifiedKeyError, Validity, certified_key, end_entity};
+pub use error::PemError;
+pub use sections::{
+    certificates, encode_certificates, encode_private_key, is_strict, private_key, revocation_lists,
+};
