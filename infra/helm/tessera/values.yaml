@@ -18,6 +18,9 @@ secrets:
 control:
   # Further options of `tessera control`, for example --log-format=json.
   options: []
+  # Further volumes of the pod and their mounts, for example for the certificate authority of PostgreSQL.
+  extraVolumes: []
+  extraVolumeMounts: []
   resources: {}
   nodeSelector: {}
   tolerations: []
@@ -33,6 +36,10 @@ node:
   drainSeconds: 10
   # Further keys of node.toml, for example device-domain.
   options: {}
+  # Further volumes of the pod and their mounts, for files that options name: certificates, authorities, revocation
+  # lists. Mount them without subPath, or Kubernetes does not update them.
+  extraVolumes: []
+  extraVolumeMounts: []
   podAnnotations: {}
   resources: {}
   nodeSelector: {}

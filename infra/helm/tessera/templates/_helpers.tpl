@@ -58,12 +58,26 @@ volumeClaimTemplates:
 {{/* A value as TOML. toToml would write whole numbers of a values file as 4.0. */}}
 {{- define "tessera.toml" -}}
 {{- if kindIs "map" . }}
-  {{- $pairs := list }}
-  {{- range $key, $value := . }}
-    {{- $pairs = append $pairs (printf "%s = %s" $key (include "tessera.toml" $value)) }}
+  {{- printf "{ %s }" (include "tessera.tomlPairs" . | replace "\n" ", ") }}
+{{- else if kindIs "slice" . }}
+  {{- $items := list }}
+  {{- range . }}
+    {{- $items = append $items (include "tessera.toml" .) }}
   {{- end }}
-  {{- printf "{ %s }" (join ", " $pairs) }}
+  {{- printf "[%s]" (join ", " $items) }}
 {{- else }}
   {{- toJson . }}
 {{- end }}
+{{- end }}
+
+{{/* A map as TOML, with one line for each key. TOML has no null, so such a key is left out. */}}
+{{- define "tessera.tomlPairs" -}}
+{{- $pairs := list }}
+{{- range $key, $value := . }}
+  {{- if not (kindIs "invalid" $value) }}
+    {{- $name := regexMatch "^[\\w-]+$" $key | ternary $key (toJson $key) }}
+    {{- $pairs = append $pairs (printf "%s = %s" $name (include "tessera.toml" $value)) }}
+  {{- end }}
+{{- end }}
+{{- join "\n" $pairs }}
 {{- end }}

@@ -38,8 +38,14 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/tessera }
             - { name: keys, mountPath: /etc/tessera/keys }
+            {{- with .Values.control.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
+        {{- with .Values.control.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   {{- include "tessera.dataVolume" (list . "1Gi") | nindent 2 }}
 ---
 apiVersion: v1

@@ -29,14 +29,14 @@ data:
     ]
     join-token-file = "/etc/tessera/join/token"
     {{- end }}
-    {{- range $key, $value := .Values.node.options }}
-    {{ $key }} = {{ include "tessera.toml" $value }}
+    {{- with .Values.node.options }}
+    {{- include "tessera.tomlPairs" . | nindent 4 }}
     {{- end }}
     {{- range .Values.listeners }}
 
     [[listener]]
     on = "{{ required "a listener needs scheme" .scheme }}://0.0.0.0:{{ required "a listener needs containerPort" .containerPort }}"
-    {{- range $key, $value := .options }}
-    {{ $key }} = {{ include "tessera.toml" $value }}
+    {{- with .options }}
+    {{- include "tessera.tomlPairs" . | nindent 4 }}
     {{- end }}
     {{- end }}

@@ -59,12 +59,18 @@ spec:
             {{- if .Values.secrets.tls }}
             - { name: tls, mountPath: /etc/tessera/tls }
             {{- end }}
+            {{- with .Values.node.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ .Release.Name }}-node } }
         - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
         - { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
         {{- with .Values.secrets.tls }}
         - { name: tls, secret: { secretName: {{ quote . }} } }
+        {{- end }}
+        {{- with .Values.node.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   {{- include "tessera.dataVolume" (list . .Values.node.storage) | nindent 2 }}
 ---

@@ -29,6 +29,20 @@ run "ipv6_without_tls" {
   }
 }
 
+run "maps_are_written_as_toml" {
+  module {
+    source = "../../modules/node-config"
+  }
+  variables {
+    options = { tenant-settings = { from = "file", file = "a\":b" } }
+  }
+
+  assert {
+    condition     = strcontains(output.node_toml, "tenant-settings = {\"file\" = \"a\\\":b\",\"from\" = \"file\"}\n")
+    error_message = "The map is not an inline table of TOML."
+  }
+}
+
 run "an_image_without_the_package_gets_the_unit_and_its_user" {
   module {
     source = "../../modules/node-config"
@@ -40,6 +54,11 @@ run "an_image_without_the_package_gets_the_unit_and_its_user" {
   assert {
     condition     = strcontains(output.node_unit, "\nExecStart=/opt/bin/tessera node ") && strcontains(output.node_unit, "\nType=notify\n")
     error_message = "The unit does not start the program as the package does."
+  }
+
+  assert {
+    condition     = strcontains(output.node_unit, "\nRestartForceExitStatus=SIGHUP\n")
+    error_message = "systemd does not restart a node that SIGHUP has ended."
   }
 
   assert {

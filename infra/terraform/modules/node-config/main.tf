@@ -19,9 +19,15 @@ locals {
     cluster-listen       = "${local.host}:7882"
   }, var.options)
 
-  # JSON and TOML write strings, numbers, booleans and lists in the same way.
+  # JSON on one line is TOML, once each colon outside of a string is an equals sign. A token is a string or one character.
+  json_token = "\"(?:[^\"\\\\]|\\\\.)*\"|."
+  toml_options = {
+    for name, value in local.options :
+    name => join("", [for token in regexall(local.json_token, jsonencode(value)) : token == ":" ? " = " : token]) if value != null
+  }
+
   node_toml = templatefile("${path.module}/node.toml.tftpl", {
-    options   = { for name, value in local.options : name => jsonencode(value) if value != null }
+    options   = local.toml_options
     listeners = var.listeners
   })
 

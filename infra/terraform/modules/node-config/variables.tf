@@ -25,7 +25,7 @@ variable "listeners" {
 }
 
 variable "options" {
-  description = "Further keys of node.toml: strings, numbers, booleans or lists. They replace those that the module sets."
+  description = "Further keys of node.toml: strings, numbers, booleans, lists or maps. They replace those that the module sets."
   type        = any
   default     = {}
 
