@@ -128,7 +128,7 @@ impl CreatedCredential {
 #[schema(as = CredentialCreate, examples(json!({"username": "sensor-7"})))]
 #[non_exhaustive]
 pub struct NewCredential {
-    /// 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`, unique in the tenant.
+    /// 1 to 256 characters, none of them invisible; unique in the tenant.
     #[schema(value_type = Username)]
     pub username: String,
     /// What its devices may do; everything in their tenant if it is null or absent.

@@ -1,5 +1,6 @@
 //! Texts that callers choose: labels, names for people, slugs that are reserved.
 
+use tessera_tenancy::names::is_invisible;
 use tessera_tenancy::{
     CredentialId, DeviceUsername, NameError, OrganizationId, PlanSlug, TenantSlug,
 };
@@ -39,21 +40,6 @@ pub(crate) const RESERVED: &[&str] = &[
     "system",
     "tessera",
     "www",
-];
-
-/// Control characters, and those that reorder or hide the text around them: ranges, both ends taken in.
-pub(crate) const INVISIBLE: &[(char, char)] = &[
-    ('\0', '\u{1f}'),
-    ('\u{7f}', '\u{9f}'),
-    ('\u{ad}', '\u{ad}'),
-    ('\u{61c}', '\u{61c}'),
-    ('\u{180e}', '\u{180e}'),
-    ('\u{200b}', '\u{200f}'),
-    ('\u{2028}', '\u{202e}'),
-    ('\u{2060}', '\u{206f}'),
-    ('\u{feff}', '\u{feff}'),
-    ('\u{fff9}', '\u{fffb}'),
-    ('\u{e0000}', '\u{e007f}'),
 ];
 
 /// One member of a body that a rule refuses.
@@ -188,11 +174,6 @@ fn check_visible(pointer: &str, text: &str, len_max: usize) -> Result<(), Violat
             Err(Violation::new(pointer, "invisible_character", detail))
         }
     }
-}
-
-fn is_invisible(c: char) -> bool {
-    let mut ranges = INVISIBLE.iter();
-    ranges.any(|(first, last)| (*first..=*last).contains(&c))
 }
 
 fn name(pointer: &str, error: &NameError) -> Violation {

@@ -1,20 +1,18 @@
 //! The texts that requests hold: for each, what the API document says of it beside what is enforced.
 
-use tessera_tenancy::names::{LABEL_LEN_MAX, USERNAME_LEN_MAX};
+use tessera_tenancy::names::{INVISIBLE, LABEL_LEN_MAX, USERNAME_LEN_MAX};
 use tessera_tenancy::{CredentialId, OrganizationId};
 
 use crate::object::TEXT_LEN_MAX;
 use crate::policy::check_topic;
 use crate::text::{
-    INVISIBLE, LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX, NAME_LEN_MAX, PASSWORD_LEN_MAX,
-    PASSWORD_LEN_MIN, REASON_LEN_MAX, RESERVED, Violation, check_display, check_label_key,
-    check_label_value, check_organization, check_password, check_plan, check_slug, check_username,
+    LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX, NAME_LEN_MAX, PASSWORD_LEN_MAX, PASSWORD_LEN_MIN,
+    REASON_LEN_MAX, RESERVED, Violation, check_display, check_label_key, check_label_value,
+    check_organization, check_password, check_plan, check_slug, check_username,
 };
 
 /// What a slug matches: a DNS label.
 pub const SLUG: &str = "[a-z]([a-z0-9-]*[a-z0-9])?";
-/// What a user name matches.
-pub const USERNAME: &str = "[A-Za-z0-9._~:@-]+";
 
 /// One kind of text. The lengths, `pattern` and `except` say what `check` enforces: a test compares
 /// them. Regular expressions are ECMA 262 with the flag `u`, as JSON Schema has them.
@@ -145,6 +143,11 @@ pub fn id_pattern(prefix: &str) -> String {
     format!("{prefix}[0-7][0-9a-hjkmnp-tv-z]{{25}}")
 }
 
+/// What a user name matches.
+pub fn username_pattern() -> String {
+    format!("[^{}]+", invisible())
+}
+
 fn organization_name() -> TextRule {
     let pattern = format!("{}|{SLUG}", id_pattern(OrganizationId::PREFIX));
     TextRule {
@@ -161,12 +164,15 @@ fn organization_name() -> TextRule {
 
 fn username() -> TextRule {
     TextRule {
-        description: "A user name that does not look like an id nor like a step in a path.",
+        description: "A user name without invisible characters, which does not look like an id nor like a step in a path.",
         example: "sensor-7",
         except: Some(format!(r"^(\.|\.\.|{})$", id_pattern(CredentialId::PREFIX))),
-        ..rule("Username", USERNAME_LEN_MAX, USERNAME, |at, text| {
-            check_username(at, text).map(drop)
-        })
+        ..rule(
+            "Username",
+            USERNAME_LEN_MAX,
+            &username_pattern(),
+            |at, text| check_username(at, text).map(drop),
+        )
     }
 }
 

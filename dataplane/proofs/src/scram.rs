@@ -23,8 +23,8 @@ use sha2::{Digest as _, Sha256};
 use subtle::{Choice, ConditionallySelectable as _, ConstantTimeEq as _};
 use tessera_tenancy::{CredentialId, ScramKeys};
 
-/// Bytes of a message of a device.
-pub const MESSAGE_LEN_MAX: usize = 1_024;
+/// Bytes of a message of a device. Its user name alone may have 1,024.
+pub const MESSAGE_LEN_MAX: usize = 2_048;
 
 /// Why a login ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

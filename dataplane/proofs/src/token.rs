@@ -16,8 +16,8 @@ use tessera_tenancy::{DeviceUsername, Statements};
 use claims::{Claims, Parts};
 use keys::KeySet;
 
-/// Characters of a token.
-pub const TOKEN_LEN_MAX: usize = 8_192;
+/// Characters of a token: as many as a password of MQTT can have.
+pub const TOKEN_LEN_MAX: usize = 65_535;
 /// Bytes of a set of keys.
 pub const KEY_SET_BYTES_MAX: usize = 65_536;
 /// Keys of an issuer that are used. Without `kid`, a signature is compared with all that fit.

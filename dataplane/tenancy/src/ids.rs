@@ -6,6 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::base32;
+use crate::names::DeviceUsername;
 
 /// The text is not an id of the kind that was asked for.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -126,6 +127,50 @@ impl From<CredentialId> for PrincipalId {
     }
 }
 
+// A stored session has only the id of its principal. To say whose it was also after that login was deleted, the id ends
+// with a part of the user name's digest:
+//
+//   credential:       random (6)          · digest[2..12]
+//   no credential:    object's id (4)     · digest[0..12]
+
+/// Bytes of a principal that say which object names it.
+const OBJECT_LEN: usize = 4;
+/// Bytes of a credential's id that are random.
+const RANDOM_LEN: usize = 6;
+
+impl CredentialId {
+    /// The id of a new credential with this user name.
+    pub fn new(random: [u8; RANDOM_LEN], username: &DeviceUsername) -> Self {
+        Self(ending_with(&random, username))
+    }
+}
+
+impl PrincipalId {
+    /// The principal of a device without a credential, which a token issuer, an authority or a login webhook names.
+    pub fn of_object(object: ObjectId, username: &DeviceUsername) -> Self {
+        Self(ending_with(&object.0[..OBJECT_LEN], username))
+    }
+
+    /// Whether this object names the principal.
+    pub fn is_of_object(self, object: ObjectId) -> bool {
+        self.0[..OBJECT_LEN] == object.0[..OBJECT_LEN]
+    }
+
+    /// Whether the id was made for this user name. Credentials that older versions created have ids that are all
+    /// random.
+    pub fn has_username(self, username: &DeviceUsername) -> bool {
+        self.0 == ending_with(&self.0[..RANDOM_LEN], username)
+    }
+}
+
+/// An id that begins with `head`, which has at least [`OBJECT_LEN`] bytes.
+fn ending_with(head: &[u8], username: &DeviceUsername) -> [u8; 16] {
+    let mut id = [0; 16];
+    id[OBJECT_LEN..].copy_from_slice(&username.digest()[..16 - OBJECT_LEN]);
+    id[..head.len()].copy_from_slice(head);
+    id
+}
+
 macro_rules! number_id {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -166,6 +211,21 @@ mod tests {
         fn ids_sort_as_their_texts(a: [u8; 16], b: [u8; 16]) {
             let (x, y) = (TenantId::from_bytes(a), TenantId::from_bytes(b));
             prop_assert_eq!(x.cmp(&y), x.to_string().cmp(&y.to_string()));
+        }
+    }
+
+    #[test]
+    fn a_principal_says_which_user_name_it_was_made_for() {
+        let (name, other) = ("abc".parse().unwrap(), "abd".parse().unwrap());
+        let object = ObjectId::from_bytes([7; 16]);
+        let issued = PrincipalId::of_object(object, &name);
+        // Stored sessions have this form. The digest of `abc` is in FIPS 180-2, B.1.
+        let stored = "07070707ba7816bf8f01cfea414140de";
+        assert_eq!(crate::encode_hex(issued.as_bytes()), stored);
+        assert!(issued.is_of_object(object));
+        for principal in [issued, CredentialId::new([9; 6], &name).into()] {
+            assert!(principal.has_username(&name) && !principal.has_username(&other));
+            assert!(!principal.is_of_object(ObjectId::from_bytes([8; 16])));
         }
     }
 

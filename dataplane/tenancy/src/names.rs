@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
 /// Why a name was refused. The text names the bound.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -11,7 +12,7 @@ pub enum NameError {
     /// Empty or longer than the bound.
     #[error("must have 1 to {max} characters, has {len}")]
     Length {
-        /// What was given, in bytes.
+        /// What was given, in characters.
         len: usize,
         /// The bound.
         max: usize,
@@ -90,15 +91,53 @@ name_type! {
     ObjectName, check_label
 }
 name_type! {
-    /// A device's user name inside its tenant: 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`. It holds none
-    /// of `+ # /`, so that no policy variable can widen a topic filter.
+    /// A device's user name inside its tenant: 1 to 256 characters, none of them [`INVISIBLE`].
+    ///
+    /// Identity providers, certificates and other brokers choose these names, so they are compared byte by byte, and
+    /// may hold anything that can be seen. Quote one before it goes into a path or a command.
     DeviceUsername, check_username
 }
 
 /// Longest DNS label (RFC 1035, 2.3.4).
 pub const LABEL_LEN_MAX: usize = 63;
-/// Longest user name of a device inside its tenant.
-pub const USERNAME_LEN_MAX: usize = 128;
+/// Longest user name of a device inside its tenant, in characters. The subject of a token may have 255.
+pub const USERNAME_LEN_MAX: usize = 256;
+/// Longest user name that nodes below level 4 can read.
+const NARROW_USERNAME_LEN_MAX: usize = 128;
+
+/// Control characters, and those that reorder or hide the text around them: ranges, both ends taken in.
+pub const INVISIBLE: &[(char, char)] = &[
+    ('\0', '\u{1f}'),
+    ('\u{7f}', '\u{9f}'),
+    ('\u{ad}', '\u{ad}'),
+    ('\u{61c}', '\u{61c}'),
+    ('\u{180e}', '\u{180e}'),
+    ('\u{200b}', '\u{200f}'),
+    ('\u{2028}', '\u{202e}'),
+    ('\u{2060}', '\u{206f}'),
+    ('\u{feff}', '\u{feff}'),
+    ('\u{fff9}', '\u{fffb}'),
+    ('\u{e0000}', '\u{e007f}'),
+];
+
+/// Whether a character is [`INVISIBLE`].
+pub fn is_invisible(c: char) -> bool {
+    let mut ranges = INVISIBLE.iter();
+    ranges.any(|(first, last)| (*first..=*last).contains(&c))
+}
+
+impl DeviceUsername {
+    /// Whether nodes below level 4 refuse a push with this name. They read 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`.
+    pub fn needs_upgraded_nodes(&self) -> bool {
+        let is_narrow = |c: char| c.is_ascii_alphanumeric() || "._~:@-".contains(c);
+        self.0.len() > NARROW_USERNAME_LEN_MAX || !self.0.chars().all(is_narrow)
+    }
+
+    /// Its SHA-256.
+    pub(crate) fn digest(&self) -> [u8; 32] {
+        Sha256::digest(&self.0).into()
+    }
+}
 
 fn check_label(text: &str) -> Result<(), NameError> {
     check_length(text, LABEL_LEN_MAX)?;
@@ -119,23 +158,20 @@ fn check_label(text: &str) -> Result<(), NameError> {
 
 fn check_username(text: &str) -> Result<(), NameError> {
     check_length(text, USERNAME_LEN_MAX)?;
-    let allowed = |c: char| c.is_ascii_alphanumeric() || "._~:@-".contains(c);
-    match text.chars().enumerate().find(|(_, c)| !allowed(*c)) {
+    match text.chars().enumerate().find(|(_, c)| is_invisible(*c)) {
         None => Ok(()),
         Some((at, found)) => Err(NameError::Character {
             found,
             at,
-            allowed: "A-Z a-z 0-9 . _ ~ : @ -",
+            allowed: "all but control characters and invisible ones",
         }),
     }
 }
 
 fn check_length(text: &str, max: usize) -> Result<(), NameError> {
-    if text.is_empty() || text.len() > max {
-        return Err(NameError::Length {
-            len: text.len(),
-            max,
-        });
+    let len = text.chars().count();
+    if len == 0 || len > max {
+        return Err(NameError::Length { len, max });
     }
     Ok(())
 }
@@ -166,12 +202,35 @@ mod tests {
     }
 
     #[test]
-    fn usernames_hold_no_topic_characters() {
-        for good in ["sensor-7", "a.b.c", "x@y", "A_~:"] {
-            assert!(good.parse::<DeviceUsername>().is_ok(), "{good}");
+    fn a_username_is_any_visible_text_and_knows_whether_released_nodes_read_it() {
+        let needs_upgrade = |text: &str| {
+            let name = text.parse::<DeviceUsername>();
+            name.map(|name| name.needs_upgraded_nodes()).ok()
+        };
+        for narrow in ["sensor-7", "a.b.c", "x@y", "A_~:", &"a".repeat(128)] {
+            assert_eq!(needs_upgrade(narrow), Some(false), "{narrow}");
         }
-        for bad in ["", "a/b", "#", "+", "a b", "a\0b", "ü", &"a".repeat(129)] {
-            assert!(bad.parse::<DeviceUsername>().is_err(), "{bad}");
+        for wide in [
+            "auth0|5f7c",
+            "jane+iot@example.com",
+            "q1w2+E3r4/U7i8=",
+            "Pump Station 4",
+            "küche",
+            "#",
+            &"a".repeat(129),
+            &"ü".repeat(256),
+        ] {
+            assert_eq!(needs_upgrade(wide), Some(true), "{wide}");
+        }
+        for bad in [
+            "",
+            "a\0b",
+            "a\n",
+            "\u{1b}[2J",
+            "a\u{202e}b",
+            &"a".repeat(257),
+        ] {
+            assert_eq!(needs_upgrade(bad), None, "{bad:?}");
         }
     }
 }

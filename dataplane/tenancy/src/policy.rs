@@ -8,9 +8,9 @@
 //! order means nothing. To be allowed, a subscription must lie within one allowed topic filter and
 //! share no topic with a denied one; a topic name is judged as the filter that matches it alone.
 //!
-//! `{username}` and `{client_id}` stand for a whole level. A client chooses its identifier: one that
-//! holds `+ # /` or NUL is no level. No `allow` matches with it, and a `deny` takes in everything from
-//! that level on.
+//! `{username}` and `{client_id}` stand for a whole level. A user name or identifier that holds `+ # /` or NUL is no
+//! level. No `allow` matches with it, and a `deny` takes in everything from that level on. Nor does an `allow` match
+//! whose first level would be a user name that begins with `$`.
 //!
 //! `connect` is the one action without topics. It is allowed unless a statement denies it.
 //!

@@ -120,6 +120,15 @@ settings! {
         /// It goes on waiting. For devices that do not look at reason codes.
         Wait = "wait",
     }
+    /// Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02).
+    session_handover: SessionHandover, if_unset: CredentialsAndAuthorities, values: {
+        /// None: only the credential, issuer, authority or login webhook that began a session.
+        SameLogin = "same_login",
+        /// Credentials and certificate authorities.
+        CredentialsAndAuthorities = "credentials_and_authorities",
+        /// Also token issuers and login webhooks. Choose it only if their users cannot pick the names of others.
+        AllLogins = "all_logins",
+    }
 }
 
 impl SettingRow {

@@ -1,6 +1,7 @@
 //! `/v1/tenants/{tenant}/credentials/import`
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use axum::response::Response;
 use tessera_api_types::{CredentialImport, ImportResult, ImportedCredential, ImportedCredentials};
@@ -19,10 +20,11 @@ use crate::outcome::Outcome;
 use crate::random::random_bytes;
 use crate::resource::Resource;
 use crate::routes::collect;
+use crate::routes::credentials::check_nodes_read;
 use crate::write::{Write, WriteParams};
 
 /// Longest body, in bytes: the longest user name, hash and policy for each credential.
-const BODY_LEN_MAX: usize = IMPORT_MAX * 2_048;
+const BODY_LEN_MAX: usize = IMPORT_MAX * 3_072;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(import_credentials)))
@@ -45,6 +47,7 @@ async fn import_credentials(
     check_import_count("/credentials", body.value.credentials.len())?;
     let read = body.value.credentials.into_iter().map(read_one);
     let read: Vec<Import<(CredentialNew, PolicyChoice)>> = read.collect::<Result<_, _>>()?;
+    let app = Arc::clone(&write.app);
     write
         .in_tenant(
             &[Scope::CredentialsWrite],
@@ -57,6 +60,9 @@ async fn import_credentials(
                     let imports: Vec<Import<CredentialNew>> = imports.collect();
                     let new = imports.iter().filter_map(|one| one.as_ref().ok());
                     let new: Vec<CredentialNew> = new.cloned().collect();
+                    for one in &new {
+                        check_nodes_read(&app, &one.username)?;
+                    }
                     let created = tx.create_credentials(tenant.id, &new).await?;
                     let config = match created.last() {
                         Some(newest) => newest.config_revision,
@@ -84,7 +90,7 @@ fn read_one(given: ImportedCredential) -> Result<Import<(CredentialNew, PolicyCh
         return Ok(Err(violations));
     };
     let new = CredentialNew {
-        id: CredentialId::from_bytes(random_bytes()?),
+        id: CredentialId::new(random_bytes()?, &username),
         username,
         policy: Policy::AllowAll,
         secret: None,

@@ -11,7 +11,7 @@ use tessera_api_types::{
     SecretForm, WriteAccepted,
 };
 use tessera_domain::text::check_username;
-use tessera_domain::text_rule::USERNAME;
+use tessera_domain::text_rule::username_pattern;
 use tessera_domain::{Scope, Violation};
 use tessera_store::{
     CredentialNew, CredentialRef, CredentialRow, CredentialUpdate, PasswordUpdate, StoredMessages,
@@ -19,7 +19,8 @@ use tessera_store::{
 };
 use tessera_tenancy::names::USERNAME_LEN_MAX;
 use tessera_tenancy::{
-    CertificateFingerprint, CredentialId, GeneratedSecret, PasswordHash, Policy, TenantId,
+    CertificateFingerprint, CredentialId, DeviceUsername, GeneratedSecret, PasswordHash, Policy,
+    TenantId,
 };
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -44,7 +45,7 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(create_credential, list_credentials))
         .routes(routes!(get_credential, patch_credential, delete_credential))
         .routes(routes!(rotate_credential));
-    let name = text_schema(USERNAME, USERNAME_LEN_MAX, "sensor-7");
+    let name = text_schema(&username_pattern(), USERNAME_LEN_MAX, "sensor-7");
     Resource::new(operations).with_path_part("credential", name)
 }
 
@@ -60,6 +61,7 @@ async fn create_credential(
     body: Body<NewCredential>,
 ) -> Result<Response, ApiError> {
     let (policy, secret, mut new) = read_new(&write.app, body.value).await?;
+    let app = Arc::clone(&write.app);
     write
         .in_tenant(
             &[Scope::CredentialsWrite],
@@ -67,6 +69,7 @@ async fn create_credential(
             &body.bytes,
             |tx, tenant| {
                 Box::pin(async move {
+                    check_nodes_read(&app, &new.username)?;
                     new.policy = policy.find(tx, tenant.id).await?;
                     let row = tx.create_credential(tenant.id, &new).await?;
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
@@ -100,7 +103,7 @@ async fn read_new(
     } else {
         None
     };
-    let id = CredentialId::from_bytes(random_bytes()?);
+    let id = CredentialId::new(random_bytes()?, &username);
     let stored = CredentialNew {
         id,
         username,
@@ -113,6 +116,16 @@ async fn read_new(
         certificates,
     };
     Ok((choice, secret, stored))
+}
+
+/// Refuses a user name while a node could not read it.
+pub(crate) fn check_nodes_read(app: &App, username: &DeviceUsername) -> Result<(), ApiError> {
+    if username.needs_upgraded_nodes() {
+        app.require_upgraded_nodes(
+            "a user name that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`",
+        )?;
+    }
+    Ok(())
 }
 
 /// Lists the credentials of a tenant, by user name.

@@ -97,7 +97,7 @@ async fn names_that_are_none() {
         assert!(refused.text.len() < 2_000, "what was sent is not sent back");
     }
     rig.tenant("acme").await;
-    for username in ["", ".", "..", "a/b", "#", "+", "a b", "a\0", "ü", &long] {
+    for username in ["", ".", "..", "a\0", "a\n", "\u{202e}a", &long] {
         let body = json!({"username": username});
         let path = "/v1/tenants/acme/credentials";
         rig.post(path, &body)

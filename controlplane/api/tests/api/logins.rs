@@ -202,7 +202,7 @@ async fn an_import_tells_what_became_of_each() {
         one
     };
     let credentials = json!({"credentials": [
-        one("first"), one("known"), one("a b"), with("x", "password_hash", json!("plain")),
+        one("first"), one("known"), one("a\nb"), with("x", "password_hash", json!("plain")),
         with("y", "policy_name", json!("none")), with("z", "policy_name", json!("device")), one("first"),
     ]});
     let path = format!("{PATH}/import");

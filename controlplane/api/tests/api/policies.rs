@@ -178,7 +178,7 @@ async fn policies_are_refused_by_their_place_and_with_their_bound() {
             );
         }
     }
-    let both = json!({"username": "a b", "policy": with("actions", json!([]))});
+    let both = json!({"username": "a\nb", "policy": with("actions", json!([]))});
     let refused = rig
         .post(PATH, &both)
         .refused(422, "validation_failed")

@@ -343,9 +343,8 @@ fn the_user_name_must_be_a_valid_text() {
         json!(7),
         json!(null),
         json!(""),
-        json!("a/b"),
-        json!("+"),
-        json!("a".repeat(129)),
+        json!("a\nb"),
+        json!("a".repeat(257)),
     ] {
         let refusal = verifier.verify(&signer.sign(&claims_with("sub", wrong)), NOW);
         let refusal = refusal.unwrap_err().to_string();

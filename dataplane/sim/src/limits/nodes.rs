@@ -5,7 +5,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use tessera_mqtt::{ClientId, ConnAck, Connect, MqttString, Password, ProtocolVersion, Qos};
-use tessera_tenancy::{ChangeBody, LimitCode, LimitValues, TenantId, TenantRecord, TenantUsage};
+use tessera_tenancy::{
+    ChangeBody, CredentialId, CredentialRecord, LimitCode, LimitValues, TenantId, TenantRecord,
+    TenantUsage,
+};
 use tokio::time::{sleep, timeout};
 
 use super::device::{Device, Failure, Outcome, Stop, prepared, retained};
@@ -144,6 +147,24 @@ impl Tenant<'_> {
             record.limits = LimitValues::UNSET.with(code, Some(value));
             Ok(())
         })
+    }
+
+    /// Deletes its credential, and creates another with the same user name and secret.
+    pub(super) fn create_credential_again(self) -> Outcome {
+        let first = tenants::credential(self.number).map_err(|Refused(why)| why)?;
+        let ChangeBody::Credential { record, .. } = first else {
+            return Err("the tenant has no credential".into());
+        };
+        let config = self.nodes.process(0)?.config;
+        let present = config.credential(self.id(), &record.username);
+        let (id, _) = present.ok_or("the tenant has no credential")?;
+        let former = Some(CredentialRecord::new(
+            record.username.clone(),
+            record.policy.clone(),
+        ));
+        self.push(&ChangeBody::CredentialRemoved { id, former })?;
+        let id = CredentialId::new([id.as_bytes()[0].wrapping_add(1); 6], &record.username);
+        self.push(&ChangeBody::Credential { id, record })
     }
 
     pub(super) fn push(self, body: &ChangeBody) -> Outcome {

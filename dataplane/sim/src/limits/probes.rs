@@ -118,6 +118,7 @@ pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> 
         "shared_subscription_strategy" => (Feature::MembersTakeTurns, "sticky", [Less; 2]),
         "queue_overflow" => (Feature::FullQueueDrops, "refuse_publisher", STORE),
         "over_rate" => (Feature::OverRateDrops, "wait", SLOW),
+        "session_handover" => (Feature::Handover, "same_login", [Code(0x85); 2]),
         _ => return None,
     };
     Some(probe(Use::Feature(feature, off), sees))

@@ -22,6 +22,7 @@ pub(super) enum Feature {
     MembersTakeTurns,
     FullQueueDrops,
     OverRateDrops,
+    Handover,
 }
 
 impl Feature {
@@ -36,6 +37,7 @@ impl Feature {
             | Self::Wildcard
             | Self::Share
             | Self::SubscriptionId
+            | Self::Handover
             | Self::MembersTakeTurns => None,
         }
     }
@@ -87,6 +89,12 @@ impl Feature {
                 )?;
                 prepared(device.publish(message(name, 1)?).await)?;
                 device.publish(message(name, 1)?).await
+            }
+            Self::Handover => {
+                let client = format!("h{name}");
+                prepared(tenant.store_subscription(0, &client, &client).await)?;
+                tenant.create_credential_again()?;
+                tenant.stored(node, &client).await.map(drop)
             }
             Self::OverRateDrops => {
                 prepared(device.subscribe(name, Qos::AtMostOnce).await)?;

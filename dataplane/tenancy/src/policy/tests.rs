@@ -166,6 +166,46 @@ fn a_variable_is_one_level_or_lets_nothing_pass() {
     }
 }
 
+#[test]
+fn a_user_name_that_is_no_level_lets_nothing_pass() {
+    let own = policy(vec![statement(
+        Effect::Allow,
+        &["v1/{username}/#", "{username}/#"],
+    )]);
+    let not_own = policy(vec![
+        statement(Effect::Allow, &["#"]),
+        statement(Effect::Deny, &["v1/{username}/secret"]),
+    ]);
+    let may = |policy: &Policy, name: &str, topic: &str| {
+        let (name, topic) = (name.parse().unwrap(), topic.as_bytes());
+        let is_allowed = policy.allows(Action::Publish, &name, b"c-1", topic);
+        let is_delivered = policy.allows_publisher(Action::Publish, Some(&name), topic);
+        assert_eq!(is_allowed, is_delivered, "{name}");
+        is_allowed
+    };
+    for name in [
+        "auth0|5f7c",
+        "Pump Station 4",
+        "küche",
+        "{client_id}",
+        "$SYS",
+    ] {
+        assert!(may(&own, name, &format!("v1/{name}/up")), "{name}");
+        assert!(!may(&own, name, "v1/c-1/up"), "{name}");
+        assert!(may(&not_own, name, "v1/other/secret"), "{name}");
+    }
+    for name in ["#", "+", "site/1", "jane+iot@example.com"] {
+        for topic in [&format!("v1/{name}/up"), "v1/other/up"] {
+            assert!(
+                !may(&own, name, topic) && !may(&not_own, name, topic),
+                "{name}"
+            );
+        }
+        assert!(may(&not_own, name, "v2/other"), "{name}");
+    }
+    assert!(may(&own, "SYS", "SYS/load") && !may(&own, "$SYS", "$SYS/load"));
+}
+
 proptest! {
     /// What is kept is judged as if the likeliest of the credential's devices had published it.
     #[test]

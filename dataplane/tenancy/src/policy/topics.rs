@@ -146,7 +146,10 @@ fn resolved<'a>(
     let value = move |given: Option<&'a [u8]>| {
         given.map_or(Level::Exact(NO_LEVEL), |value| named(value, effect))
     };
-    split(filter).map(move |text| match text {
+    // Names can come from an identity provider whose users choose them: `$SYS` must not open the server's topics.
+    let is_reserved = username.is_some_and(|name| name.starts_with(b"$"));
+    split(filter).enumerate().map(move |(at, text)| match text {
+        USERNAME if at == 0 && is_reserved && effect == Effect::Allow => value(None),
         USERNAME => value(username),
         CLIENT_ID => value(client_id),
         _ => level(text),

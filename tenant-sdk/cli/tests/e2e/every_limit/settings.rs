@@ -28,11 +28,12 @@ pub(super) async fn check(product: &Product, name: &'static str, version: Protoc
         ("wildcard_subscriptions_available", _) => ("no", 0xA2, filter("t/+")),
         ("shared_subscriptions_available", _) => ("no", 0x9E, filter("$share/g/t")),
         ("subscription_ids_available", true) => ("no", 0xA1, Attempt::Ask(with_identifier())),
-        // MQTT 3 has no identifiers. The cases of limits use the next two; the front end's tests have the last.
+        // MQTT 3 has no identifiers. The cases of limits use the next two; the front end's tests have the others.
         (
             "subscription_ids_available"
             | "over_rate"
             | "queue_overflow"
+            | "session_handover"
             | "shared_subscription_strategy",
             _,
         ) => return,
