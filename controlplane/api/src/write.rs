@@ -294,6 +294,10 @@ impl Write {
         let text = serde_json::to_vec(&answer).unwrap_or_default();
         let (server, salt) = (&self.app.server_key, random_bytes()?);
         let sealed = repeat.key.seal(server, self.caller.key, salt, &text);
+        let sealed = sealed.ok_or_else(|| {
+            tracing::error!("an answer cannot be encrypted");
+            ApiError::internal()
+        })?;
         let stored = StoredAnswer {
             fingerprint: repeat.fingerprint,
             sealed,

@@ -3,7 +3,10 @@
 //! The answer may hold a secret that is shown once, and the database holds no readable secret. So the answer is
 //! encrypted with the server key *and* the caller's idempotency key, of which only a digest is stored. A copy of the
 //! database alone does not reveal it.
+//!
+//! The cipher is AES-256-GCM, with a key of its own for each answer.
 
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use tessera_tenancy::{ApiKeyId, SecretDigest, ServerKey};
 
 /// Longest key, in bytes.
@@ -13,7 +16,8 @@ pub const IDEMPOTENCY_SECONDS: u64 = 24 * 60 * 60;
 /// Random bytes that one sealed answer takes.
 pub const SALT_LEN: usize = 16;
 
-const BLOCK_LEN: usize = 32;
+/// A key encrypts one answer only, because it is derived from a random salt. So the nonce can be the same for all.
+const NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
 
 /// A caller's key for one request.
 #[derive(Clone, PartialEq, Eq)]
@@ -31,7 +35,7 @@ pub struct IdempotencyKeyError;
 pub struct SealedAnswer {
     /// Random, so that equal answers look different.
     pub salt: [u8; SALT_LEN],
-    /// The tag, then the text under the key stream.
+    /// The ciphertext, then the tag.
     pub bytes: Vec<u8>,
 }
 
@@ -50,19 +54,20 @@ impl IdempotencyKey {
         self.derive(server, caller, b"idempotency lookup", &[])
     }
 
-    /// Seals an answer.
+    /// Seals an answer. `salt` must be new each time. `None` if the cryptographic library fails.
     pub fn seal(
         &self,
         server: &ServerKey,
         caller: ApiKeyId,
         salt: [u8; SALT_LEN],
         answer: &[u8],
-    ) -> SealedAnswer {
-        let key = self.answer_key(server, caller, salt);
-        let hidden = key_stream(&key, answer);
-        let mut bytes = tag(&key, &hidden).as_bytes().to_vec();
-        bytes.extend(hidden);
-        SealedAnswer { salt, bytes }
+    ) -> Option<SealedAnswer> {
+        let mut bytes = answer.to_vec();
+        let nonce = Nonce::assume_unique_for_key(NONCE);
+        let key = self.answer_key(server, caller, salt)?;
+        key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes)
+            .ok()?;
+        Some(SealedAnswer { salt, bytes })
     }
 
     /// Opens an answer; `None` if it was sealed under other keys or altered.
@@ -72,16 +77,27 @@ impl IdempotencyKey {
         caller: ApiKeyId,
         sealed: &SealedAnswer,
     ) -> Option<Vec<u8>> {
-        let key = self.answer_key(server, caller, sealed.salt);
-        let (given, hidden) = sealed.bytes.split_first_chunk::<BLOCK_LEN>()?;
-        tag(&key, hidden)
-            .matches(&SecretDigest::from_bytes(*given))
-            .then(|| key_stream(&key, hidden))
+        let mut bytes = sealed.bytes.clone();
+        let nonce = Nonce::assume_unique_for_key(NONCE);
+        let key = self.answer_key(server, caller, sealed.salt)?;
+        match key.open_in_place(nonce, Aad::empty(), &mut bytes) {
+            Ok(answer) => Some(answer.to_vec()),
+            Err(_) => {
+                let key = self.derive(server, caller, b"idempotency answer", &sealed.salt);
+                open_legacy(&ServerKey::from_bytes(*key.as_bytes()), &sealed.bytes)
+            }
+        }
     }
 
-    fn answer_key(&self, server: &ServerKey, caller: ApiKeyId, salt: [u8; SALT_LEN]) -> ServerKey {
-        let derived = self.derive(server, caller, b"idempotency answer", &salt);
-        ServerKey::from_bytes(*derived.as_bytes())
+    fn answer_key(
+        &self,
+        server: &ServerKey,
+        caller: ApiKeyId,
+        salt: [u8; SALT_LEN],
+    ) -> Option<LessSafeKey> {
+        let derived = self.derive(server, caller, b"idempotency AES-256-GCM", &salt);
+        let key = UnboundKey::new(&AES_256_GCM, derived.as_bytes());
+        key.ok().map(LessSafeKey::new)
     }
 
     /// For each label, the parts before the key have fixed lengths, so two different inputs never give the same bytes.
@@ -109,29 +125,33 @@ pub fn fingerprint(server: &ServerKey, method: &str, target: &str, body: &[u8]) 
     server.digest(&[head.as_bytes(), body.as_bytes()].concat())
 }
 
-/// HMAC-SHA256 in counter mode: its own inverse.
-fn key_stream(key: &ServerKey, text: &[u8]) -> Vec<u8> {
-    let mut out = Vec::with_capacity(text.len());
-    for (counter, block) in (0u64..).zip(text.chunks(BLOCK_LEN)) {
-        let stream = key.digest(&[b"block".as_slice(), &counter.to_be_bytes()].concat());
-        out.extend(
-            block
-                .iter()
-                .zip(stream.as_bytes())
-                .map(|(text, key)| text ^ key),
-        );
+/// Opens an answer that an earlier release stored, so that a request can be repeated across an upgrade. Nothing is
+/// written in this form: a tag, then the text under HMAC-SHA256 in counter mode.
+fn open_legacy(key: &ServerKey, bytes: &[u8]) -> Option<Vec<u8>> {
+    let (tag, ciphertext) = bytes.split_first_chunk()?;
+    let expected = key.digest(&[b"tag".as_slice(), ciphertext].concat());
+    if !expected.matches(&SecretDigest::from_bytes(*tag)) {
+        return None;
     }
-    out
-}
-
-fn tag(key: &ServerKey, hidden: &[u8]) -> SecretDigest {
-    key.digest(&[b"tag".as_slice(), hidden].concat())
+    let block = |counter: u64| {
+        *key.digest(&[b"block".as_slice(), &counter.to_be_bytes()].concat())
+            .as_bytes()
+    };
+    let key_stream = (0..).flat_map(block);
+    Some(
+        ciphertext
+            .iter()
+            .zip(key_stream)
+            .map(|(byte, key)| byte ^ key)
+            .collect(),
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use tessera_tenancy::{decode_hex, encode_hex};
 
     fn server() -> ServerKey {
         ServerKey::from_bytes([9; 32])
@@ -146,27 +166,45 @@ mod tests {
         fn an_answer_opens_for_its_caller_and_key_only(answer: Vec<u8>, salt: [u8; SALT_LEN]) {
             let key = IdempotencyKey::parse("a").unwrap();
             let other = IdempotencyKey::parse("b").unwrap();
-            let sealed = key.seal(&server(), caller(1), salt, &answer);
+            let sealed = key.seal(&server(), caller(1), salt, &answer).unwrap();
             prop_assert_eq!(key.open(&server(), caller(1), &sealed), Some(answer));
             prop_assert_eq!(other.open(&server(), caller(1), &sealed), None);
             prop_assert_eq!(key.open(&server(), caller(2), &sealed), None);
         }
 
         #[test]
-        fn an_altered_answer_does_not_open(at in 0usize..40, bit in 0u32..8) {
+        fn an_altered_answer_does_not_open(at in 0usize..26, bit in 0u32..8) {
             let key = IdempotencyKey::parse("a").unwrap();
-            let mut sealed = key.seal(&server(), caller(1), [0; SALT_LEN], b"tsd_secret");
-            prop_assume!(at < sealed.bytes.len());
+            let mut sealed = key.seal(&server(), caller(1), [0; SALT_LEN], b"tsd_secret").unwrap();
             sealed.bytes[at] ^= 1 << bit;
             prop_assert_eq!(key.open(&server(), caller(1), &sealed), None);
         }
     }
 
     #[test]
+    fn the_stored_form_is_golden_and_that_of_earlier_releases_opens() {
+        let legacy = "bf75f3ca483a7c75907cfce4275d65a4baddaa17eedb3c5235b419191ef58696\
+            4f9f4f60e001fafa2629cff689b49723869104dc400a108f202fe7df34089473c2fbbacca1f0f0";
+        let current = "a8575436c2b3447f99755eddd0bd0a3447c0b75bd4746bceda6293016fae37ee\
+            98f0805c949d677175eecabd10911c38b88483d215e4ec";
+        let (key, salt) = (IdempotencyKey::parse("a").unwrap(), [7; SALT_LEN]);
+        let answer = b"an answer that is longer than one block";
+        let sealed = key.seal(&server(), caller(1), salt, answer).unwrap();
+        assert_eq!(encode_hex(&sealed.bytes), current);
+        let bytes = decode_hex(legacy).unwrap();
+        let mut sealed = SealedAnswer { salt, bytes };
+        assert_eq!(key.open(&server(), caller(1), &sealed).unwrap(), answer);
+        sealed.bytes[40] ^= 1;
+        assert_eq!(key.open(&server(), caller(1), &sealed), None);
+    }
+
+    #[test]
     fn nothing_of_the_answer_shows() {
         let key = IdempotencyKey::parse("a").unwrap();
         let answer = b"tsd_secret".repeat(20);
-        let sealed = key.seal(&server(), caller(1), [7; SALT_LEN], &answer);
+        let sealed = key
+            .seal(&server(), caller(1), [7; SALT_LEN], &answer)
+            .unwrap();
         assert!(!sealed.bytes.windows(4).any(|part| part == b"tsd_"));
     }
 
