@@ -3,9 +3,11 @@
 use std::net::IpAddr;
 
 use serde::Serialize;
+use tessera_tenancy::CLIENT_ID_LEN_MAX;
 
-/// Characters of a text that a device chose. The rest is cut off.
-pub const SHORT_TEXT_MAX: usize = 128;
+/// Characters of a text that a device chose. The rest is cut off. Every client identifier fits: receivers tell devices
+/// apart by it.
+pub const SHORT_TEXT_MAX: usize = CLIENT_ID_LEN_MAX;
 
 /// Something that happened to a tenant's devices.
 ///
@@ -161,7 +163,7 @@ pub struct RefusedConnection {
 }
 
 impl Event {
-    /// Its type in `CloudEvents`. Webhooks can choose the types that they want.
+    /// Its type in `CloudEvents`. Webhooks choose among the types in [`tessera_tenancy::object::EVENT_TYPES`].
     #[must_use]
     pub const fn type_name(&self) -> &'static str {
         match self {
@@ -224,6 +226,21 @@ pub fn short_text(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_longest_client_identifier_stays_whole() {
+        let longest = "c".repeat(CLIENT_ID_LEN_MAX);
+        assert_eq!(short_text(&longest), longest);
+    }
+
+    /// Reads the source, so that a new type cannot be left out here.
+    #[test]
+    fn webhooks_can_choose_exactly_the_types_that_are_sent() {
+        let lines = include_str!("event.rs").lines();
+        let names = lines.filter_map(|line| line.split_once(" => \"")?.1.strip_suffix("\","));
+        let sent: Vec<_> = names.filter(|name| name.starts_with("tessera.")).collect();
+        assert_eq!(sent, tessera_tenancy::object::EVENT_TYPES);
+    }
 
     #[test]
     fn texts_of_devices_are_short_and_change_nothing_around_them() {
