@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use tessera_domain::CursorKey;
+use tessera_egress::AllowedNetworks;
 use tessera_push::{Hub, Questions};
 use tessera_store::Store;
 use tessera_tenancy::{FrameKey, ServerKey};
@@ -34,6 +35,7 @@ pub(crate) struct App {
     pub(crate) questions: Questions,
     pub(crate) server_key: ServerKey,
     pub(crate) push_key: FrameKey,
+    pub(crate) allowed_networks: AllowedNetworks,
     pub(crate) cursors: CursorKey,
     pub(crate) document: String,
     pub(crate) contract: Contract,
@@ -52,6 +54,7 @@ impl App {
         hub: Hub,
         server_key: ServerKey,
         push_key: FrameKey,
+        allowed_networks: AllowedNetworks,
         document: Value,
     ) -> Result<Self, prometheus::Error> {
         Ok(Self {
@@ -62,6 +65,7 @@ impl App {
             questions: Questions::default(),
             server_key,
             push_key,
+            allowed_networks,
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),

@@ -88,7 +88,10 @@ impl Control {
         }
         let hub = Hub::new(head_of(store.config_head().await?));
         let (router, document) = document::parts();
-        let app = Arc::new(App::new(store, hub, server_key, push_key, document)?);
+        let networks = options.allowed_networks;
+        let app = Arc::new(App::new(
+            store, hub, server_key, push_key, networks, document,
+        )?);
         jobs::expect_nodes(&app).await?;
         let router = wired(router, &app)
             .layer(Extension(RequestTimes::new()?))

@@ -201,8 +201,8 @@ pub(crate) fn webhook_secret() -> Result<WebhookSecret, ApiError> {
 }
 
 /// The address of a web service that nodes send requests to.
-pub(crate) fn check_url(pointer: &str, url: &str) -> Result<(), Violation> {
-    match tessera_egress::check_url(url) {
+pub(crate) fn check_url(app: &App, pointer: &str, url: &str) -> Result<(), Violation> {
+    match app.allowed_networks.check_url(url) {
         Ok(_) => Ok(()),
         Err(refused) => Err(Violation::new(
             pointer,

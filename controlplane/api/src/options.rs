@@ -10,6 +10,7 @@ use std::str::FromStr;
 
 use anyhow::Context as _;
 use tessera_api_types::Endpoint;
+use tessera_egress::AllowedNetworks;
 use tessera_tenancy::{FrameKey, GeneratedSecret, KeyFileError, SecretKind, ServerKey};
 
 use crate::certificates::CertificateFiles;
@@ -37,6 +38,8 @@ pub struct ControlOptions {
     pub bootstrap_platform_key_file: Option<PathBuf>,
     /// What tenants are told about where their devices connect. A host may contain [`TENANT_IN_HOST`].
     pub endpoints: Vec<Endpoint>,
+    /// Private networks in which webhooks and the key addresses of token issuers may be.
+    pub allowed_networks: AllowedNetworks,
 }
 
 /// A port for HTTPS.

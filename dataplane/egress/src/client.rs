@@ -11,8 +11,10 @@ use bytes::{Bytes, BytesMut};
 use reqwest::dns::Resolve;
 use reqwest::{Certificate, Client, ClientBuilder, Method, redirect, retry};
 
-use crate::lookup::{CheckedLookup, LeadsInside, Resolver};
-use crate::url::Destination;
+use crate::address::is_public;
+use crate::lookup::{CheckedLookup, RefusedAddress, Resolver};
+use crate::networks::AllowedNetworks;
+use crate::url::{AddressScope, Destination, UrlRefused};
 
 /// How long a request may take, from looking up the name to the last byte of the answer.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(5);
@@ -57,6 +59,16 @@ pub enum RequestError {
         /// Its first address that is not public.
         address: IpAddr,
     },
+    /// The name or the port is accepted only in an allowed network, and the name leads to the public internet.
+    #[error(
+        "{name} leads to {address}, but this name or port is accepted only in a network that the operator allows"
+    )]
+    LeadsOutside {
+        /// The name.
+        name: String,
+        /// Its first address that is in no allowed network.
+        address: IpAddr,
+    },
     /// The name has no address, or no name server answered.
     #[error("no address was found for {0}")]
     NoAddress(String),
@@ -92,11 +104,25 @@ pub enum RequestError {
     NoClient(String),
 }
 
+/// The operator's certificate authorities cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum AuthoritiesError {
+    /// The text has no certificate.
+    #[error("it has no certificate in PEM form")]
+    Empty,
+    /// A certificate cannot be read.
+    #[error("a certificate cannot be read: {0}")]
+    Unreadable(String),
+}
+
 /// Sends HTTPS requests to addresses that customers entered. Clones share their connections.
 #[derive(Clone)]
 pub struct HttpsClient {
-    /// The client, or why there is none.
+    networks: AllowedNetworks,
+    /// The client for [`AddressScope::PublicOrAllowed`], or why there is none.
     client: Result<Client, String>,
+    /// The same for [`AddressScope::AllowedOnly`]. A lookup is not told the port, so each scope needs a client.
+    private_client: Result<Client, String>,
     time: Duration,
 }
 
@@ -109,11 +135,29 @@ impl fmt::Debug for HttpsClient {
 }
 
 impl HttpsClient {
-    /// Finds names with `resolver`.
+    /// Reaches only the public internet, and finds names with `resolver`.
     #[must_use]
     pub fn new(resolver: Arc<dyn Resolver>) -> Self {
-        let lookup = CheckedLookup::new(resolver, HashMap::new());
-        Self::build(Client::builder(), lookup)
+        let lookup = CheckedLookup::new(resolver, AllowedNetworks::default());
+        Self::with_lookup(Client::builder, lookup)
+    }
+
+    /// Also reaches `networks`, and trusts `authorities` (PEM) besides those of the system.
+    ///
+    /// # Errors
+    /// `authorities` has no certificate, or one that cannot be read.
+    pub fn allowing(
+        resolver: Arc<dyn Resolver>,
+        networks: AllowedNetworks,
+        authorities: Option<&[u8]>,
+    ) -> Result<Self, AuthoritiesError> {
+        let authorities = authorities.map(read_authorities).transpose()?;
+        let authorities = authorities.unwrap_or_default();
+        let builder = || Client::builder().tls_certs_merge(authorities.clone());
+        Ok(Self::with_lookup(
+            builder,
+            CheckedLookup::new(resolver, networks),
+        ))
     }
 
     /// For tests: may reach `test_servers` though they are on loopback, and trusts only `authorities`.
@@ -124,36 +168,45 @@ impl HttpsClient {
     pub(crate) fn with_test_servers(
         resolver: Arc<dyn Resolver>,
         test_servers: HashMap<String, SocketAddr>,
-        authorities: Vec<Certificate>,
+        authorities: &[Certificate],
     ) -> Self {
-        let lookup = CheckedLookup::new(resolver, test_servers);
-        Self::build(Client::builder().tls_certs_only(authorities), lookup)
+        let lookup = CheckedLookup {
+            test_servers,
+            ..CheckedLookup::new(resolver, AllowedNetworks::default())
+        };
+        Self::with_lookup(
+            || Client::builder().tls_certs_only(authorities.to_vec()),
+            lookup,
+        )
     }
 
-    fn build(builder: ClientBuilder, lookup: impl Resolve + 'static) -> Self {
-        let client = builder
-            .https_only(true)
-            .no_proxy()
-            .redirect(redirect::Policy::none())
-            .retry(retry::never())
-            .dns_resolver(lookup)
-            .no_hickory_dns()
-            // A short body could become a very long one.
-            .no_gzip()
-            .no_brotli()
-            .no_deflate()
-            .no_zstd()
-            .http1_only()
-            .http1_max_headers(ANSWER_HEADERS_MAX)
-            .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
-            .pool_idle_timeout(IDLE_TIME_MAX)
-            .user_agent("Tessera")
-            .build()
-            .map_err(|error| last_reason(&error));
+    fn with_lookup(builder: impl Fn() -> ClientBuilder, lookup: CheckedLookup) -> Self {
+        let private_client = if lookup.networks.is_empty() {
+            Err("no private network is allowed".to_owned())
+        } else {
+            let scope = AddressScope::AllowedOnly;
+            build(
+                builder(),
+                CheckedLookup {
+                    scope,
+                    ..lookup.clone()
+                },
+            )
+        };
         Self {
-            client,
+            networks: lookup.networks.clone(),
+            client: build(builder().https_only(true), lookup),
+            private_client,
             time: REQUEST_TIME_MAX,
         }
+    }
+
+    /// Judges an address by the networks that this client may reach.
+    ///
+    /// # Errors
+    /// Says what is wrong with it.
+    pub fn check_url(&self, text: &str) -> Result<Destination, UrlRefused> {
+        self.networks.check_url(text)
     }
 
     /// The same client, which waits for answers for another time, at most [`REQUEST_TIME_MAX`].
@@ -191,8 +244,11 @@ impl HttpsClient {
         headers: &[(&str, &str)],
         body: Bytes,
     ) -> Result<Answer, RequestError> {
-        let client = self
-            .client
+        let client = match to.scope() {
+            AddressScope::PublicOrAllowed => &self.client,
+            AddressScope::AllowedOnly => &self.private_client,
+        };
+        let client = client
             .as_ref()
             .map_err(|reason| RequestError::NoClient(reason.clone()))?;
         let mut request = client
@@ -220,11 +276,15 @@ impl HttpsClient {
 
     fn explain(&self, to: &Destination, error: &reqwest::Error) -> RequestError {
         let host = to.host().to_owned();
-        if let Some(LeadsInside { name, address }) =
+        if let Some(RefusedAddress { name, address }) =
             causes(error).find_map(|cause| cause.downcast_ref())
         {
             let (name, address) = (name.clone(), *address);
-            return RequestError::LeadsInside { name, address };
+            return if is_public(address) {
+                RequestError::LeadsOutside { name, address }
+            } else {
+                RequestError::LeadsInside { name, address }
+            };
         }
         let reason = last_reason(error);
         if error.is_timeout() {
@@ -238,6 +298,42 @@ impl HttpsClient {
             RequestError::Answer { host, reason }
         }
     }
+}
+
+/// A client, or why there is none.
+fn build(builder: ClientBuilder, lookup: impl Resolve + 'static) -> Result<Client, String> {
+    builder
+        .no_proxy()
+        .redirect(redirect::Policy::none())
+        .retry(retry::never())
+        .dns_resolver(lookup)
+        .no_hickory_dns()
+        // A short body could become a very long one.
+        .no_gzip()
+        .no_brotli()
+        .no_deflate()
+        .no_zstd()
+        .http1_only()
+        .http1_max_headers(ANSWER_HEADERS_MAX)
+        .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
+        .pool_idle_timeout(IDLE_TIME_MAX)
+        .user_agent("Tessera")
+        .build()
+        .map_err(|error| last_reason(&error))
+}
+
+fn read_authorities(pem: &[u8]) -> Result<Vec<Certificate>, AuthoritiesError> {
+    let unreadable = |error| AuthoritiesError::Unreadable(last_reason(&error));
+    // Editors on Windows begin a file with a byte-order mark, and `cat` glues files that lack a last line end.
+    let text = String::from_utf8_lossy(pem).replace("-----BEGIN ", "\n-----BEGIN ");
+    let authorities = Certificate::from_pem_bundle(text.as_bytes()).map_err(unreadable)?;
+    if authorities.is_empty() {
+        return Err(AuthoritiesError::Empty);
+    }
+    // Certificates are parsed only when a client is built.
+    let trial = Client::builder().tls_certs_only(authorities.clone());
+    trial.build().map_err(unreadable)?;
+    Ok(authorities)
 }
 
 fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
@@ -257,6 +353,7 @@ mod tests {
     use reqwest::dns::{Name, Resolving};
 
     use super::*;
+    use crate::testing::{MadeUpNames, client_for};
     use crate::url::check_url;
 
     /// Refuses every name. So nothing is ever sent.
@@ -264,7 +361,7 @@ mod tests {
 
     impl Resolve for RefusesAll {
         fn resolve(&self, name: Name) -> Resolving {
-            let refused = LeadsInside {
+            let refused = RefusedAddress {
                 name: name.as_str().into(),
                 address: [10, 0, 0, 1].into(),
             };
@@ -274,7 +371,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_refused_name_is_explained_to_who_entered_it() {
-        let client = HttpsClient::build(Client::builder(), RefusesAll);
+        let client = HttpsClient {
+            client: build(Client::builder(), RefusesAll),
+            ..client_for(&[], Arc::new(MadeUpNames::default()))
+        };
         let to = check_url("https://hooks.example.com/secret").unwrap();
         let error = client.get(&to).await.unwrap_err().to_string();
         let text =

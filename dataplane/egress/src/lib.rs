@@ -1,9 +1,12 @@
-//! Sends HTTPS requests to addresses that customers entered, never into a private network.
+//! Sends HTTPS requests to addresses that customers entered, into a private network only if the operator allows it.
 //!
 //! [`check_url`] judges an address when a customer enters it, and again before each request. [`HttpsClient`] sends the
 //! request. Between the two stands the name: who owns it may let it point to `127.0.0.1` at any time. So the client
 //! looks the name up once for each connection, refuses the request if one of the answers is not public
 //! ([`is_public`]), and connects to exactly these answers.
+//!
+//! The operator may open [`AllowedNetworks`]. There, any port and any name is accepted, and on loopback also plain HTTP.
+//! An address that needs one of these exceptions is never connected to the public internet.
 //!
 //! Nothing else leads away from the checked address: redirects are not followed, and proxies from the environment are
 //! not used. Time, headers and answer are bounded.
@@ -17,6 +20,7 @@ mod address;
 mod breaker;
 mod client;
 mod lookup;
+mod networks;
 mod signing;
 #[cfg(feature = "testing")]
 pub mod testing;
@@ -24,7 +28,11 @@ mod url;
 
 pub use address::is_public;
 pub use breaker::{CircuitBreaker, FAILURES_MAX, REST_MAX, REST_MIN};
-pub use client::{ANSWER_BYTES_MAX, Answer, HttpsClient, REQUEST_TIME_MAX, RequestError};
+pub use client::{
+    ANSWER_BYTES_MAX, Answer, AuthoritiesError, HttpsClient, REQUEST_TIME_MAX, RequestError,
+};
+pub use ipnet::IpNet;
 pub use lookup::{Answers, Resolver, SystemResolver};
+pub use networks::AllowedNetworks;
 pub use signing::{SecretRefused, SigningKey};
 pub use url::{Destination, PORTS, URL_BYTES_MAX, UrlRefused, check_url};

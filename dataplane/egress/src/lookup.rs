@@ -1,4 +1,4 @@
-//! Looks names up, and lets only public addresses through.
+//! Looks names up, and lets only public and allowed addresses through.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -12,6 +12,8 @@ use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use tokio::sync::Semaphore;
 
 use crate::address::is_public;
+use crate::networks::AllowedNetworks;
+use crate::url::{AddressScope, is_localhost};
 
 /// Lookups of one name at once. Each takes a thread until the name server answers, and who owns a name decides how long
 /// that is.
@@ -61,28 +63,35 @@ impl Resolver for SystemResolver {
 
 /// A name has an address that requests must not go to.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{name} leads to {address}, which is not an address of the public internet")]
-pub(crate) struct LeadsInside {
+#[error("{name} leads to {address}, which requests must not go to")]
+pub(crate) struct RefusedAddress {
     pub(crate) name: String,
     pub(crate) address: IpAddr,
 }
 
 /// The only way from a name to a connection.
+#[derive(Clone)]
 pub(crate) struct CheckedLookup {
-    resolver: Arc<dyn Resolver>,
+    pub(crate) resolver: Arc<dyn Resolver>,
+    pub(crate) networks: AllowedNetworks,
+    pub(crate) scope: AddressScope,
     /// Names of test servers. Empty outside tests: see [`crate::testing`].
-    test_servers: HashMap<String, SocketAddr>,
+    pub(crate) test_servers: HashMap<String, SocketAddr>,
 }
 
 impl CheckedLookup {
-    pub(crate) fn new(
-        resolver: Arc<dyn Resolver>,
-        test_servers: HashMap<String, SocketAddr>,
-    ) -> Self {
+    pub(crate) fn new(resolver: Arc<dyn Resolver>, networks: AllowedNetworks) -> Self {
         Self {
             resolver,
-            test_servers,
+            networks,
+            scope: AddressScope::PublicOrAllowed,
+            test_servers: HashMap::new(),
         }
+    }
+
+    fn permits(&self, address: IpAddr) -> bool {
+        self.networks.contains(address)
+            || (self.scope == AddressScope::PublicOrAllowed && is_public(address))
     }
 }
 
@@ -92,13 +101,18 @@ impl Resolve for CheckedLookup {
             let server: Addrs = Box::new([*server].into_iter());
             return Box::pin(std::future::ready(Ok(server)));
         }
-        let resolver = Arc::clone(&self.resolver);
+        let lookup = self.clone();
         Box::pin(async move {
-            let answers = resolver.resolve(name.as_str()).await?;
+            // These names may be used with plain HTTP, so no name server may lead them to another machine.
+            let answers = if is_localhost(name.as_str()) {
+                lookup.networks.localhost()
+            } else {
+                lookup.resolver.resolve(name.as_str()).await?
+            };
             // One bad answer is enough: which of them is used is decided by who owns the name.
-            if let Some(address) = answers.iter().copied().find(|address| !is_public(*address)) {
+            if let Some(&address) = answers.iter().find(|address| !lookup.permits(**address)) {
                 let name = name.as_str().to_owned();
-                return Err(LeadsInside { name, address }.into());
+                return Err(RefusedAddress { name, address }.into());
             }
             // Port 0 stands for the port of the request.
             let answers: Addrs = Box::new(
@@ -114,6 +128,7 @@ impl Resolve for CheckedLookup {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::networks::allowing;
 
     /// Always gives these answers.
     struct MadeUp(Vec<IpAddr>);
@@ -125,10 +140,23 @@ mod tests {
     }
 
     async fn look_up(answers: &[&str]) -> Result<Vec<SocketAddr>, String> {
+        let scope = AddressScope::PublicOrAllowed;
+        look_up_in(&[], scope, "hooks.example.com", answers).await
+    }
+
+    async fn look_up_in(
+        networks: &[&str],
+        scope: AddressScope,
+        name: &str,
+        answers: &[&str],
+    ) -> Result<Vec<SocketAddr>, String> {
         let answers = answers.iter().map(|answer| answer.parse().unwrap());
         let resolver = Arc::new(MadeUp(answers.collect()));
-        let lookup = CheckedLookup::new(resolver, HashMap::new());
-        let found = lookup.resolve("hooks.example.com".parse().unwrap()).await;
+        let lookup = CheckedLookup {
+            scope,
+            ..CheckedLookup::new(resolver, allowing(networks))
+        };
+        let found = lookup.resolve(name.parse().unwrap()).await;
         found
             .map(Iterator::collect)
             .map_err(|error| error.to_string())
@@ -139,6 +167,29 @@ mod tests {
         let found = look_up(&["1.1.1.1", "2606:4700::1111"]).await.unwrap();
         let expected = ["1.1.1.1:0", "[2606:4700::1111]:0"];
         assert_eq!(found, expected.map(|address| address.parse().unwrap()));
+    }
+
+    #[tokio::test]
+    async fn an_allowed_network_passes_and_its_exceptions_do_not_reach_the_internet() {
+        use AddressScope::{AllowedOnly, PublicOrAllowed};
+        for (scope, answer, passes) in [
+            (PublicOrAllowed, "10.1.2.3", true),
+            (PublicOrAllowed, "1.1.1.1", true),
+            (PublicOrAllowed, "10.2.0.1", false),
+            (AllowedOnly, "10.1.2.3", true),
+            (AllowedOnly, "1.1.1.1", false),
+            (AllowedOnly, "169.254.169.254", false),
+        ] {
+            let found = look_up_in(&["10.1.0.0/16"], scope, "a.example.com", &[answer]).await;
+            assert_eq!(found.is_ok(), passes, "{scope:?} {answer}");
+        }
+    }
+
+    #[tokio::test]
+    async fn no_name_server_decides_where_localhost_is() {
+        let (networks, scope) = (["127.0.0.0/8", "10.0.0.0/8"], AddressScope::AllowedOnly);
+        let found = look_up_in(&networks, scope, "app.localhost", &["10.0.0.1"]).await;
+        assert_eq!(found.unwrap(), ["127.0.0.1:0".parse().unwrap()]);
     }
 
     #[tokio::test]

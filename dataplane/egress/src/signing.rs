@@ -45,7 +45,17 @@ impl SigningKey {
             .map_err(|_length| SecretRefused)
     }
 
-    /// The value of the header `webhook-signature`. `seconds` is the Unix time.
+    /// Reads several secrets.
+    ///
+    /// # Errors
+    /// One of them is no secret.
+    pub fn parse_all<'a>(
+        secrets: impl Iterator<Item = &'a str>,
+    ) -> Result<Vec<Self>, SecretRefused> {
+        secrets.map(Self::parse).collect()
+    }
+
+    /// One signature for the header `webhook-signature`. `seconds` is the Unix time.
     #[must_use]
     pub fn sign(&self, id: &str, seconds: u64, body: &[u8]) -> String {
         let mut mac = self.0.clone();
@@ -56,25 +66,27 @@ impl SigningKey {
 }
 
 impl HttpsClient {
-    /// Sends a signed request. `id` must be the same when the request is sent again; `seconds` is the Unix time.
+    /// Sends a request with a signature of each key. `id` must be the same when the request is sent again; `seconds` is
+    /// the Unix time.
     ///
     /// # Errors
     /// There was no answer, or one that is too long. The other side may have got the request all the same.
     pub async fn post_signed(
         &self,
         to: &Destination,
-        key: &SigningKey,
+        keys: &[SigningKey],
         (id, seconds): (&str, u64),
         content_type: &str,
         body: Bytes,
     ) -> Result<Answer, RequestError> {
-        let signature = key.sign(id, seconds, &body);
+        let signatures = keys.iter().map(|key| key.sign(id, seconds, &body));
+        let signatures = signatures.collect::<Vec<_>>().join(" ");
         let timestamp = seconds.to_string();
         let headers = [
             ("content-type", content_type),
             ("webhook-id", id),
             ("webhook-timestamp", &timestamp),
-            ("webhook-signature", &signature),
+            ("webhook-signature", &signatures),
         ];
         self.post(to, &headers, body).await
     }

@@ -59,6 +59,7 @@ pub struct TestServer {
     name: String,
     address: SocketAddr,
     certificate: Vec<u8>,
+    pem: String,
     requests: mpsc::Receiver<TestRequest>,
     task: JoinHandle<()>,
 }
@@ -92,9 +93,22 @@ impl TestServer {
             name: name.into(),
             address,
             certificate: cert.der().to_vec(),
+            pem: cert.pem(),
             requests,
             task: tokio::spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), service)),
         }
+    }
+
+    /// Its port on `127.0.0.1`.
+    #[must_use]
+    pub const fn port(&self) -> u16 {
+        self.address.port()
+    }
+
+    /// Its certificate, which is its own authority, in PEM form.
+    #[must_use]
+    pub fn certificate_pem(&self) -> &str {
+        &self.pem
     }
 
     /// The next request that the server got.
@@ -122,11 +136,11 @@ pub fn client_for(servers: &[&TestServer], resolver: Arc<dyn Resolver>) -> Https
         .iter()
         .map(|server| (server.name.clone(), server.address))
         .collect();
-    let trusted = servers
+    let trusted: Vec<_> = servers
         .iter()
         .map(|server| Certificate::from_der(&server.certificate).unwrap())
         .collect();
-    HttpsClient::with_test_servers(resolver, addresses, trusted)
+    HttpsClient::with_test_servers(resolver, addresses, &trusted)
 }
 
 /// A resolver with made-up answers. It sends nothing.

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use reqwest::Url;
 
 use crate::address::is_public;
+use crate::networks::AllowedNetworks;
 
 /// The longest address.
 pub const URL_BYTES_MAX: usize = 2_048;
@@ -23,12 +24,22 @@ const LOCAL_ENDINGS: [&str; 6] = [
     "home.arpa",
 ];
 
-/// An address that requests may be sent to, if its name leads to the public internet.
+/// An address that requests may be sent to, if its name leads to the public internet or to an allowed network.
 ///
 /// Addresses may hold secrets behind the host. So `Debug` and `Display` show only the host.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Destination {
     url: Url,
+    scope: AddressScope,
+}
+
+/// The IP addresses that a destination may be connected to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AddressScope {
+    /// Those of the public internet and of the allowed networks.
+    PublicOrAllowed,
+    /// Only those of the allowed networks: its name, port or scheme would be refused on the public internet.
+    AllowedOnly,
 }
 
 impl Destination {
@@ -40,6 +51,10 @@ impl Destination {
 
     pub(crate) fn url(&self) -> Url {
         self.url.clone()
+    }
+
+    pub(crate) const fn scope(&self) -> AddressScope {
+        self.scope
     }
 }
 
@@ -74,18 +89,80 @@ pub enum UrlRefused {
     #[error("port {0} is not allowed; allowed are 443, 8443 and 9443")]
     Port(u16),
     /// An IP address outside the public internet.
-    #[error("{0} is not an address of the public internet")]
+    #[error(
+        "{0} is not an address of the public internet, nor in a network that the operator allows"
+    )]
     NotPublic(IpAddr),
     /// A name that only means something inside a network.
     #[error("{0} is not a name of the public internet, such as hooks.example.com")]
     LocalName(String),
 }
 
-/// Judges an address without looking up its name.
+/// Judges an address without looking up its name, where the operator allows no private network.
 ///
 /// # Errors
 /// Says what is wrong with it.
 pub fn check_url(text: &str) -> Result<Destination, UrlRefused> {
+    AllowedNetworks::default().check_url(text)
+}
+
+impl AllowedNetworks {
+    /// Judges an address without looking up its name.
+    ///
+    /// # Errors
+    /// Says what is wrong with it.
+    pub fn check_url(&self, text: &str) -> Result<Destination, UrlRefused> {
+        let url = parse(text)?;
+        let host = Host::of(&url);
+        // Requests carry passwords and answers carry keys, so plain HTTP must not leave this machine.
+        let is_local_http = url.scheme() == "http" && host.is_loopback() && self.may_contain(host);
+        if url.scheme() != "https" && !is_local_http {
+            return Err(UrlRefused::Scheme(url.scheme().into()));
+        }
+        if !url.username().is_empty() || url.password().is_some() {
+            return Err(UrlRefused::UserInfo);
+        }
+        let scope = match check_public(&url, host) {
+            Ok(()) => AddressScope::PublicOrAllowed,
+            Err(_) if self.may_contain(host) => AddressScope::AllowedOnly,
+            Err(refused) => return Err(refused),
+        };
+        Ok(Destination { url, scope })
+    }
+
+    /// Whether the host may be in an allowed network. For most names, only the lookup can tell.
+    fn may_contain(&self, host: Host<'_>) -> bool {
+        match host {
+            Host::Address(address) => self.contains(address),
+            Host::Name(name) if is_localhost(name) => !self.localhost().is_empty(),
+            Host::Name(_) => self.has_remote_addresses(),
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Host<'a> {
+    Address(IpAddr),
+    Name(&'a str),
+}
+
+impl<'a> Host<'a> {
+    /// The parser has turned an IPv4 address in any spelling (`0x7f.1`, `2130706433`) into `127.0.0.1`.
+    fn of(url: &'a Url) -> Self {
+        let host = url.host_str().unwrap_or_default();
+        let address = host.trim_start_matches('[').trim_end_matches(']').parse();
+        address.map_or(Self::Name(host), Self::Address)
+    }
+
+    fn is_loopback(self) -> bool {
+        match self {
+            Self::Address(address) => address.is_loopback(),
+            Self::Name(name) => is_localhost(name),
+        }
+    }
+}
+
+fn parse(text: &str) -> Result<Url, UrlRefused> {
     if text.len() > URL_BYTES_MAX {
         return Err(UrlRefused::TooLong(text.len()));
     }
@@ -95,51 +172,50 @@ pub fn check_url(text: &str) -> Result<Destination, UrlRefused> {
             "it contains spaces or control characters".into(),
         ));
     }
-    let url = Url::parse(text).map_err(|error| UrlRefused::Form(error.to_string()))?;
-    if url.scheme() != "https" {
-        return Err(UrlRefused::Scheme(url.scheme().into()));
+    Url::parse(text).map_err(|error| UrlRefused::Form(error.to_string()))
+}
+
+/// Refuses all but web services of the public internet.
+fn check_public(url: &Url, host: Host<'_>) -> Result<(), UrlRefused> {
+    match host {
+        Host::Address(address) if !is_public(address) => {
+            return Err(UrlRefused::NotPublic(address));
+        }
+        Host::Name(name) if is_local_name(name) => return Err(UrlRefused::LocalName(name.into())),
+        Host::Address(_) | Host::Name(_) => {}
     }
-    if !url.username().is_empty() || url.password().is_some() {
-        return Err(UrlRefused::UserInfo);
-    }
-    check_host(url.host_str().unwrap_or_default())?;
     match url.port_or_known_default() {
-        Some(port) if PORTS.contains(&port) => Ok(Destination { url }),
+        Some(port) if PORTS.contains(&port) => Ok(()),
         port => Err(UrlRefused::Port(port.unwrap_or(0))),
     }
 }
 
-/// `host` is as the parser writes it: an IPv4 address in any spelling (`0x7f.1`, `2130706433`) has become `127.0.0.1`.
-fn check_host(host: &str) -> Result<(), UrlRefused> {
-    let literal = host
-        .trim_start_matches('[')
-        .trim_end_matches(']')
-        .parse::<IpAddr>();
-    if let Ok(address) = literal {
-        return if is_public(address) {
-            Ok(())
-        } else {
-            Err(UrlRefused::NotPublic(address))
-        };
-    }
-    let name = host.strip_suffix('.').unwrap_or(host);
-    let is_below = |ending: &str| {
-        name.strip_suffix(ending)
-            .is_some_and(|rest| rest.ends_with('.'))
-    };
-    if !name.contains('.')
+fn is_local_name(name: &str) -> bool {
+    let has_one_label = !without_root(name).contains('.');
+    has_one_label
         || LOCAL_ENDINGS
-            .into_iter()
-            .any(|ending| name == ending || is_below(ending))
-    {
-        return Err(UrlRefused::LocalName(host.into()));
-    }
-    Ok(())
+            .iter()
+            .any(|ending| is_in_domain(name, ending))
+}
+
+/// Whether the name always means this machine (RFC 6761, 6.3).
+pub(crate) fn is_localhost(name: &str) -> bool {
+    is_in_domain(name, "localhost")
+}
+
+fn is_in_domain(name: &str, domain: &str) -> bool {
+    let rest = without_root(name).strip_suffix(domain);
+    rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+}
+
+fn without_root(name: &str) -> &str {
+    name.strip_suffix('.').unwrap_or(name)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::networks::allowing;
 
     #[test]
     fn addresses_of_web_services_are_allowed() {
@@ -244,6 +320,60 @@ mod tests {
                 matches!(check_url(text), Err(UrlRefused::Form(_))),
                 "{text:?}"
             );
+        }
+    }
+
+    #[test]
+    fn allowing_loopback_opens_this_machine_and_nothing_else() {
+        let networks = allowing(&["127.0.0.0/8", "::1/128"]);
+        for text in [
+            "http://127.0.0.1:3000/hook",
+            "http://[::1]:3000/",
+            "http://localhost:3000/",
+            "https://app.localhost/",
+        ] {
+            let scope = networks.check_url(text).map(|to| to.scope());
+            assert_eq!(scope, Ok(AddressScope::AllowedOnly), "{text}");
+        }
+        for text in [
+            "http://example.com/",
+            "http://localhost.example.com/",
+            "https://example.com:5432/",
+            "https://10.0.0.1/",
+            "https://169.254.169.254/",
+            "https://[::ffff:127.0.0.1]/",
+            "https://metadata.google.internal/",
+            "https://postgres/",
+            "http://user@localhost/",
+            "ftp://localhost/",
+        ] {
+            assert!(networks.check_url(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_allowed_network_takes_any_name_and_port_but_only_https() {
+        let networks = allowing(&["10.1.0.0/16"]);
+        let scope = |text| networks.check_url(text).map(|to| to.scope());
+        for text in [
+            "https://10.1.2.3:8080/",
+            "https://login.corp.internal/keys",
+            "https://login/keys",
+            "https://login.example.com:5556/keys",
+        ] {
+            assert_eq!(scope(text), Ok(AddressScope::AllowedOnly), "{text}");
+        }
+        let ordinary = scope("https://login.example.com/keys");
+        assert_eq!(ordinary, Ok(AddressScope::PublicOrAllowed));
+        for text in [
+            "http://10.1.2.3/",
+            "http://login.corp.internal/",
+            "https://10.2.0.1/",
+            "https://1.1.1.1:5432/",
+            "https://localhost/",
+            "http://127.0.0.1/",
+        ] {
+            assert!(scope(text).is_err(), "{text}");
         }
     }
 

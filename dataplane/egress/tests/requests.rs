@@ -7,7 +7,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tessera_egress::testing::{MadeUpNames, TestAnswer, TestServer, client_for};
-use tessera_egress::{ANSWER_BYTES_MAX, Answers, HttpsClient, RequestError, Resolver, check_url};
+use tessera_egress::{
+    ANSWER_BYTES_MAX, AllowedNetworks, Answers, AuthoritiesError, HttpsClient, RequestError,
+    Resolver, check_url,
+};
 
 #[tokio::test]
 async fn a_request_reaches_the_server_and_brings_its_answer() {
@@ -76,6 +79,44 @@ async fn an_unknown_name_has_no_address() {
     let to = check_url("https://missing.example.com/").unwrap();
     let name = "missing.example.com".to_owned();
     assert_eq!(client.get(&to).await, Err(RequestError::NoAddress(name)));
+}
+
+#[tokio::test]
+async fn a_server_in_an_allowed_network_is_reached_if_its_authority_is_trusted() {
+    let name = "login.corp.internal";
+    let server = TestServer::start(name, |_| TestAnswer::Answer(200, Vec::new())).await;
+    let client = |authorities: Option<&str>| {
+        let answers = [(name.to_owned(), vec![[127, 0, 0, 1].into()])].into();
+        let networks = ["127.0.0.0/8", "10.0.0.0/8"].map(|network| network.parse().unwrap());
+        let (resolver, networks) = (
+            Arc::new(MadeUpNames { answers }),
+            networks.into_iter().collect(),
+        );
+        HttpsClient::allowing(resolver, networks, authorities.map(str::as_bytes)).unwrap()
+    };
+    let pem = server.certificate_pem().trim_end();
+    let trusting = client(Some(&format!("\u{feff}{pem}{pem}")));
+    let url = format!("https://{name}:{}/keys", server.port());
+    let to = trusting.check_url(&url).unwrap();
+    assert!(client(None).get(&to).await.is_err());
+    assert_eq!(server.waiting_requests(), 0);
+    assert_eq!(trusting.get(&to).await.unwrap().status, 200);
+    assert!(server.client().check_url(&url).is_err());
+}
+
+#[test]
+fn authorities_that_cannot_be_read_are_refused_at_once() {
+    let error = |pem: &str| {
+        let resolver = Arc::new(MadeUpNames::default());
+        HttpsClient::allowing(resolver, AllowedNetworks::default(), Some(pem.as_bytes()))
+            .unwrap_err()
+    };
+    assert_eq!(error("no certificate"), AuthoritiesError::Empty);
+    let broken = error("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+    assert!(
+        matches!(broken, AuthoritiesError::Unreadable(_)),
+        "{broken}"
+    );
 }
 
 struct Never;

@@ -22,6 +22,10 @@ const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 /// A configuration in which each tenant, from 1 on, has the webhook `https://HOST/hook` that stands there.
 fn config(hosts: &[&str]) -> Config {
+    config_with_secret(hosts, &WebhookSecret::new(SECRET.into()))
+}
+
+fn config_with_secret(hosts: &[&str], secret: &WebhookSecret) -> Config {
     let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
     let key = FrameKey::from_bytes([2; 32]);
     let mut stream = PushStream::new(&config, key.clone(), NONCE);
@@ -30,7 +34,7 @@ fn config(hosts: &[&str]) -> Config {
         let webhook = EventWebhook {
             name: "main".parse().unwrap(),
             url: format!("https://{host}/hook"),
-            secret: WebhookSecret::new(SECRET.into()),
+            secret: secret.clone(),
             events: Vec::new(),
         };
         let object = ChangeBody::Object {
@@ -171,4 +175,30 @@ async fn what_finds_no_room_is_dropped_and_counted() {
     }
     let dropped = webhooks.dropped();
     assert!((5_000..10_000).contains(&dropped), "{dropped}");
+}
+
+#[tokio::test]
+async fn after_a_rotation_both_secrets_sign_until_the_former_one_expires() {
+    const NEW: &str = "whsec_AAAA";
+    let former = WebhookSecret::new(SECRET.into());
+    for (expires_at, signing) in [(u64::MAX, &[NEW, SECRET][..]), (1, &[NEW][..])] {
+        let accept = |_: &TestRequest| TestAnswer::Answer(204, Vec::new());
+        let mut server = TestServer::start("one.example.com", accept).await;
+        let secret = WebhookSecret::new(NEW.into()).overlapping(&former, expires_at);
+        let config = config_with_secret(&["one.example.com"], &secret);
+        let webhooks = Webhooks::new(
+            config,
+            server.client(),
+            "p".into(),
+            CancellationToken::new(),
+        );
+        Events::new(vec![Arc::new(webhooks)]).report(tenant(1), 0, dropped(1));
+        let request = server.next_request().await;
+        let seconds = request.headers["webhook-timestamp"].parse().unwrap();
+        let keys = SigningKey::parse_all(signing.iter().copied()).unwrap();
+        let sign =
+            |key: &SigningKey| key.sign(&request.headers["webhook-id"], seconds, &request.body);
+        let expected: Vec<_> = keys.iter().map(sign).collect();
+        assert_eq!(request.headers["webhook-signature"], expected.join(" "));
+    }
 }

@@ -1,6 +1,6 @@
-//! Reads the keys of token issuers over HTTPS, never from a private network.
+//! Reads the keys of token issuers over HTTPS, from a private network only if the operator allows it.
 
-use tessera_egress::{HttpsClient, check_url};
+use tessera_egress::HttpsClient;
 
 use crate::keys::{KeySource, KeysFuture};
 
@@ -8,7 +8,7 @@ impl KeySource for HttpsClient {
     fn read(&self, url: &str) -> KeysFuture {
         let (client, url) = (self.clone(), url.to_owned());
         Box::pin(async move {
-            let to = check_url(&url).map_err(|error| error.to_string())?;
+            let to = client.check_url(&url).map_err(|error| error.to_string())?;
             let answer = client.get(&to).await.map_err(|error| error.to_string())?;
             if !answer.is_success() {
                 return Err(format!(

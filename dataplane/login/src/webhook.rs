@@ -10,7 +10,7 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_config::Config;
-use tessera_egress::{CircuitBreaker, HttpsClient, SigningKey, check_url};
+use tessera_egress::{CircuitBreaker, HttpsClient, SigningKey};
 use tessera_tenancy::object::LoginWebhook;
 use tessera_tenancy::{DeviceUsername, ObjectId, ServerKey, TenantId, TenantObject};
 use tokio::sync::Semaphore;
@@ -175,19 +175,23 @@ impl Webhooks {
     }
 
     async fn send(&self, webhook: &LoginWebhook, body: &str) -> Result<Answer, String> {
-        let to = check_url(&webhook.url).map_err(|error| error.to_string())?;
-        let key = SigningKey::parse(webhook.secret.expose()).map_err(|error| error.to_string())?;
+        let to = self
+            .client
+            .check_url(&webhook.url)
+            .map_err(|error| error.to_string())?;
         let mut id = [0; 16];
         getrandom::fill(&mut id).map_err(|error| error.to_string())?;
         let id = format!("login-{:032x}", u128::from_ne_bytes(id));
         let now = std::time::SystemTime::now()
             .duration_since(std::time::UNIX_EPOCH)
             .unwrap_or_default();
+        let keys = SigningKey::parse_all(webhook.secret.signing_keys(now.as_secs()))
+            .map_err(|error| error.to_string())?;
         let named = (&*id, now.as_secs());
         let body = body.to_owned().into();
         let answer = self
             .client
-            .post_signed(&to, &key, named, "application/json", body)
+            .post_signed(&to, &keys, named, "application/json", body)
             .await;
         let answer = answer.map_err(|error| error.to_string())?;
         if !answer.is_success() {

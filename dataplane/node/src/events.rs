@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_config::Config;
-use tessera_egress::{HttpsClient, SystemResolver};
+use tessera_egress::HttpsClient;
 use tessera_events::{LogCollector, RefusedConnections, Webhooks};
 use tessera_frontend::Events;
 use tessera_shard::{Clock, NodeIdentity};
@@ -30,10 +30,10 @@ impl Collectors {
     pub(crate) fn start(
         config: &Config,
         identity: &NodeIdentity,
+        client: HttpsClient,
         stop: &CancellationToken,
     ) -> Self {
         let process = format!("{}-{}", identity.node, identity.incarnation);
-        let client = HttpsClient::new(Arc::new(SystemResolver::default()));
         Self {
             webhooks: Webhooks::new(config.clone(), client, process.clone(), stop.clone()),
             refused: Arc::new(RefusedConnections::new(process)),

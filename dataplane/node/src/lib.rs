@@ -8,6 +8,7 @@
 //! - `push_client`: receives the configuration from the control plane. `reports`: sends reports to it.
 //!   `questions`: answers its questions about devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
+//!   [`EgressOptions`]: what the webhooks of tenants may reach.
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
 //!   routes without a session.
 //! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
@@ -26,6 +27,7 @@ mod clock;
 mod cluster;
 mod control_plane;
 mod disk;
+mod egress;
 mod eraser;
 mod error;
 mod events;
@@ -49,6 +51,7 @@ pub use cluster::{
     order_cluster,
 };
 pub use control_plane::ControlPlaneError;
+pub use egress::EgressOptions;
 pub use error::NodeError;
 pub use options::NodeOptions;
 pub use recover::{NotAlone, recover_alone};

@@ -7,6 +7,7 @@ use tessera_listeners::ListenerOptions;
 use tessera_tenancy::{FrameKey, ServerKey};
 
 use crate::cluster::ClusterOptions;
+use crate::egress::EgressOptions;
 use crate::tenant_settings::SettingsSource;
 
 /// Options of one node process.
@@ -18,6 +19,8 @@ pub struct NodeOptions {
     pub listeners: Vec<ListenerOptions>,
     /// Each tenant has a server name in this domain: `acme.mqtt.example.com` in `mqtt.example.com`.
     pub device_domain: Option<String>,
+    /// What webhooks and the key addresses of token issuers may reach.
+    pub egress: EgressOptions,
     /// Who gives tenants limits and settings.
     pub tenant_settings: SettingsSource,
     /// Where `/healthz`, `/readyz` and `/metrics` answer.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_config::Config;
+use tessera_egress::HttpsClient;
 use tessera_frontend::{Frontend, LoginOptions, Seams, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
 use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Role, Transport, release_reserve};
@@ -160,10 +161,12 @@ impl Node {
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<Ending, NodeError> {
         let tasks = Tasks::default();
-        let collectors = Collectors::start(&self.config, &self.identity, &tasks.stop);
+        let egress = options.egress.client()?;
+        let collectors =
+            Collectors::start(&self.config, &self.identity, egress.clone(), &tasks.stop);
         let tenant_settings = tenant_settings::open(&self.config, &options.tenant_settings)
             .map_err(NodeError::Setup)?;
-        let frontend = self.start_frontend(options, &collectors);
+        let frontend = self.start_frontend(options, &collectors, egress);
         let member = self.serve_cluster(&frontend, &tasks);
         let ca_file = options.control_ca_file.as_deref();
         let control_plane = ControlPlane::new(&options.control_url, ca_file)?;
@@ -234,12 +237,21 @@ impl Node {
         Some(member)
     }
 
-    fn start_frontend(&self, options: &NodeOptions, collectors: &Collectors) -> Frontend {
+    fn start_frontend(
+        &self,
+        options: &NodeOptions,
+        collectors: &Collectors,
+        egress: HttpsClient,
+    ) -> Frontend {
         let services = Services {
             config: self.config.clone(),
             stores: self.stores.clone(),
             server_key: options.server_key.clone(),
-            login: LoginOptions::new(options.device_domain.clone()),
+            login: LoginOptions {
+                key_source: Arc::new(egress.clone()),
+                webhooks: Some(egress),
+                ..LoginOptions::new(options.device_domain.clone())
+            },
             events: collectors.events(),
         };
         let seams = Seams {

@@ -6,6 +6,7 @@ use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
 use tessera_api::{Control, ControlOptions};
 use tessera_api_types::Endpoint;
+use tessera_egress::AllowedNetworks;
 use tessera_tenancy::FrameKey;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -164,6 +165,7 @@ pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
         server_key_file: folder.join("server.key"),
         bootstrap_platform_key_file: Some(folder.join("platform.key")),
         endpoints: vec![endpoint],
+        allowed_networks: AllowedNetworks::default(),
     }
 }
 

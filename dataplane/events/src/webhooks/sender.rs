@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use tessera_egress::{CircuitBreaker, SigningKey, check_url};
+use tessera_egress::{CircuitBreaker, SigningKey};
 use tessera_tenancy::object::EventWebhook;
 use tessera_tenancy::{ObjectId, TenantId};
 
@@ -141,12 +141,14 @@ impl Sender {
     }
 
     async fn try_send(&self, webhook: &EventWebhook, id: &str, body: Bytes) -> Result<(), String> {
-        let to = check_url(&webhook.url).map_err(|error| error.to_string())?;
-        let key = SigningKey::parse(webhook.secret.expose()).map_err(|error| error.to_string())?;
-        let named = (id, since_1970().as_secs());
-        let client = &self.shared.client;
+        let (client, now) = (&self.shared.client, since_1970().as_secs());
+        let to = client
+            .check_url(&webhook.url)
+            .map_err(|error| error.to_string())?;
+        let keys = SigningKey::parse_all(webhook.secret.signing_keys(now))
+            .map_err(|error| error.to_string())?;
         let answer = client
-            .post_signed(&to, &key, named, CONTENT_TYPE, body)
+            .post_signed(&to, &keys, (id, now), CONTENT_TYPE, body)
             .await;
         let answer = answer.map_err(|error| error.to_string())?;
         if answer.is_success() {

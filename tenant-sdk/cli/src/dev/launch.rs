@@ -149,6 +149,10 @@ impl Launch<'_> {
         };
         own.option("--data-dir", data_dir);
         own.flag("--exit-with-parent");
+        // A developer's webhooks and identity provider run on this machine.
+        for loopback in ["127.0.0.0/8", "::1/128"] {
+            own.option("--egress-allow", loopback);
+        }
         own
     }
 }

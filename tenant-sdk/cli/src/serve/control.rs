@@ -6,8 +6,10 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use tessera_api::{CertificateFiles, ControlOptions, TENANT_IN_HOST, TlsOptions};
 use tessera_api_types::Endpoint;
+use tessera_node::IpNet;
 use tessera_sdk::mqtt::ServerUrl;
 
+use super::node_file::network;
 use super::process::{ProcessArgs, notify_ready};
 
 /// Runs a control plane.
@@ -46,6 +48,10 @@ pub(crate) struct ControlArgs {
     /// stands for the tenant's slug. May be given several times. It opens no port.
     #[arg(long, value_name = "URL", value_parser = endpoint)]
     device_url: Vec<Endpoint>,
+    /// A private network, such as 10.1.0.0/16, in which webhooks and the key addresses of token issuers may be, on any port.
+    /// Every tenant can then have requests sent there. May be given several times. The nodes need the same list.
+    #[arg(long, value_name = "NETWORK", value_parser = network)]
+    egress_allow: Vec<IpNet>,
     #[command(flatten)]
     process: ProcessArgs,
 }
@@ -68,6 +74,7 @@ impl ControlArgs {
             server_key_file: key_file(self.server_key_file, "server.key"),
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
             endpoints: self.device_url,
+            allowed_networks: self.egress_allow.into_iter().collect(),
         };
         tessera_api::run(options, notify_ready, Box::pin(shutdown)).await
     }

@@ -9,11 +9,11 @@ use anyhow::{Context as _, bail, ensure};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 use tessera_node::{
-    Carrier, CertificateFiles, ClusterLevel, ClusterOptions, JoinOptions, ListenOn, NodeOptions,
-    Role,
+    Carrier, CertificateFiles, ClusterLevel, ClusterOptions, EgressOptions, IpNet, JoinOptions,
+    ListenOn, NodeOptions, Role,
 };
 
-use super::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text};
+use super::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text, network};
 use super::process::{ProcessArgs, notify_ready, read_key};
 
 /// Stands below the options in the help.
@@ -67,6 +67,14 @@ struct Flags {
     /// connect to acme.mqtt.example.com and leave the tenant out of their user names.
     #[arg(long, value_name = "DOMAIN")]
     device_domain: Option<String>,
+    /// A private network, such as 10.1.0.0/16, in which webhooks and the key addresses of token issuers may be, on any port.
+    /// Every tenant can then have requests sent there. May be given several times. The control plane needs the same list.
+    #[arg(long, value_name = "NETWORK", value_parser = network)]
+    egress_allow: Vec<IpNet>,
+    /// Further authorities that the certificates of webhooks and key addresses may come from (PEM). Those of the system
+    /// stay trusted.
+    #[arg(long, value_name = "FILE")]
+    egress_ca_file: Option<PathBuf>,
     /// The address for /healthz, /readyz and /metrics.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7881")]
     admin_listen: SocketAddr,
@@ -217,6 +225,10 @@ impl NodeArgs {
         held.tls_certificate_file = flags.tls_certificate_file.or(held.tls_certificate_file);
         held.tls_key_file = flags.tls_key_file.or(held.tls_key_file);
         held.device_domain = flags.device_domain.or(held.device_domain);
+        if !flags.egress_allow.is_empty() {
+            held.egress_allow = flags.egress_allow.into_iter().map(Text).collect();
+        }
+        held.egress_ca_file = flags.egress_ca_file.or(held.egress_ca_file);
         held.control_ca_file = flags.control_ca_file.or(held.control_ca_file);
         held.push_key_file = flags.push_key_file.or(held.push_key_file);
         held.server_key_file = flags.server_key_file.or(held.server_key_file);
@@ -263,6 +275,14 @@ fn node_options(holding: NodeFile) -> anyhow::Result<NodeOptions> {
         data_dir,
         listeners: tables.map(|table| table.options(&certificates)).collect(),
         device_domain: holding.device_domain,
+        egress: EgressOptions {
+            networks: holding
+                .egress_allow
+                .iter()
+                .map(|network| network.0)
+                .collect(),
+            ca_file: holding.egress_ca_file,
+        },
         tenant_settings: holding.tenant_settings.unwrap_or_default().source(),
         admin_listen: required(holding.admin_listen, "admin-listen")?.0,
         control_url: required(holding.control_url, "control-url")?,

@@ -27,6 +27,9 @@ pub(super) struct NodeFile {
     pub(super) tls_key_file: Option<PathBuf>,
     pub(super) ask_client_certificates: Option<bool>,
     pub(super) device_domain: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) egress_allow: Vec<Text<IpNet>>,
+    pub(super) egress_ca_file: Option<PathBuf>,
     pub(super) admin_listen: Option<Text<SocketAddr>>,
     pub(super) control_url: Option<String>,
     pub(super) control_ca_file: Option<PathBuf>,
@@ -190,6 +193,12 @@ impl Allowed for ListenOn {
 
 impl Allowed for IpNet {
     const ALLOWED: &'static str = "a range of IP addresses, for example 10.0.0.0/8";
+}
+
+/// Reads a network on the command line.
+pub(super) fn network(text: &str) -> Result<IpNet, String> {
+    text.parse()
+        .map_err(|_invalid| format!("expected {}", IpNet::ALLOWED))
 }
 
 impl<'de, T: Allowed> Deserialize<'de> for Text<T> {

@@ -41,7 +41,7 @@ impl ObjectResource for EventWebhook {
     const WRITE: Scope = Scope::TenantsWrite;
 
     fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
-        check_url("/url", &put.url)?;
+        check_url(at.app, "/url", &put.url)?;
         object::check_events("/events", &put.events)?;
         Ok(TenantObject::EventWebhook(stored::EventWebhook {
             name,

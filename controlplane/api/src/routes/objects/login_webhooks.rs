@@ -39,7 +39,7 @@ impl ObjectResource for LoginWebhook {
     const WORD: &'static str = "login webhook";
 
     fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
-        check_url("/url", &put.url)?;
+        check_url(at.app, "/url", &put.url)?;
         let cache_seconds = object::check_cache_seconds("/cache_seconds", put.cache_seconds)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         Ok(TenantObject::LoginWebhook(stored::LoginWebhook {

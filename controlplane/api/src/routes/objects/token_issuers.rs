@@ -10,6 +10,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::{ObjectResource, Place, Shown, name_schema, object_operations};
+use crate::app::App;
 use crate::error::ApiError;
 use crate::logins::{PolicyChoice, check_url};
 use crate::resource::Resource;
@@ -38,7 +39,7 @@ impl ObjectResource for TokenIssuer {
     const WORD: &'static str = "token issuer";
 
     fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
-        let keys = keys_of(put.keys.as_ref(), put.keys_url)?;
+        let keys = keys_of(at.app, put.keys.as_ref(), put.keys_url)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         let issuer = stored::TokenIssuer {
             name,
@@ -80,11 +81,11 @@ impl ObjectResource for TokenIssuer {
 }
 
 /// Where the keys of an issuer are: in the request, or at an address.
-fn keys_of(keys: Option<&Value>, url: Option<String>) -> Result<TokenKeys, Violation> {
+fn keys_of(app: &App, keys: Option<&Value>, url: Option<String>) -> Result<TokenKeys, Violation> {
     match (keys, url) {
         (Some(keys), None) => Ok(TokenKeys::Inline(keys.to_string())),
         (None, Some(url)) => {
-            check_url("/keys_url", &url)?;
+            check_url(app, "/keys_url", &url)?;
             Ok(TokenKeys::Url(url))
         }
         (None, None) => {
