@@ -100,7 +100,9 @@ impl Overrides {
     /// What nodes enforce.
     pub fn effective(&self, plan: &LimitValues) -> LimitValues {
         self.iter().fold(plan.clone(), |values, (name, to)| {
-            match (to.observe, LimitCode::named(name).zip(to.limit)) {
+            let code = LimitCode::named(name);
+            let values = code.into_iter().fold(values, LimitValues::overriding);
+            match (to.observe, code.zip(to.limit)) {
                 (true, Some((code, value))) => values.observing(code, value),
                 (true, None) => values.with_named(name, None),
                 (false, _) => values.with_named(name, to.limit),
@@ -205,6 +207,8 @@ mod tests {
         assert_eq!(names, ["connections", "rooms"]);
         let told = overrides.effective(&plan);
         assert_eq!(told.unknown().collect::<Vec<_>>(), ["rooms"]);
+        assert!(told.is_overridden(LimitCode::Connections));
+        assert!(!told.is_overridden(LimitCode::Sessions));
     }
 
     #[test]

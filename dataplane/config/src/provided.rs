@@ -90,7 +90,7 @@ impl ProvidedValues {
     pub(crate) fn instead_of(&self, pushed: &TenantRecord) -> TenantRecord {
         let mut record = pushed.clone();
         for (code, value) in &self.limits {
-            record.limits = record.limits.with(*code, *value);
+            record.limits = record.limits.with(*code, *value).overriding(*code);
         }
         for (name, word) in &self.settings {
             // The registry had both when they were read.

@@ -24,8 +24,8 @@ pub struct Refusal {
     pub limit: LimitCode,
     /// Its value now; 0 if the tenant is suspended or removed.
     pub value: u64,
-    /// The plan that the tenant is on.
-    pub plan: PlanSlug,
+    /// The plan that grants the value. `None`: an override has set it for this tenant.
+    pub plan: Option<PlanSlug>,
     /// Why it was refused.
     pub cause: RefusalCause,
     /// The same request passes after this time if there is no other meanwhile. `None`: waiting does not help.
@@ -50,7 +50,10 @@ impl Refusal {
 
     fn text(&self) -> String {
         match self.cause {
-            RefusalCause::LimitReached => self.limit.row().reason(self.value, self.plan.as_str()),
+            RefusalCause::LimitReached => {
+                let plan = self.plan.as_ref().map(PlanSlug::as_str);
+                self.limit.row().reason(self.value, plan)
+            }
             RefusalCause::TenantSuspended => "tenant is suspended".to_owned(),
             RefusalCause::TenantRemoved => "tenant is removed".to_owned(),
         }
@@ -65,7 +68,7 @@ mod tests {
         Refusal {
             limit: LimitCode::PublishesPerSecond,
             value: 100,
-            plan: "free".parse().unwrap(),
+            plan: Some("free".parse().unwrap()),
             cause,
             retry_after,
         }

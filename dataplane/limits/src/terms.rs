@@ -96,7 +96,7 @@ impl Terms {
         Refusal {
             limit,
             value: self.limits.at_most(limit),
-            plan: self.plan.clone(),
+            plan: (!self.limits.is_overridden(limit)).then(|| self.plan.clone()),
             cause: RefusalCause::LimitReached,
             retry_after,
         }

@@ -1,6 +1,6 @@
 //! The limits of one plan or tenant by name, as they are stored and as nodes receive them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::de::Error as _;
@@ -12,6 +12,10 @@ use crate::registry::{LIMIT_COUNT, LIMITS, LimitCode, PlanDefaults};
 
 /// The member that holds the observed values. A version that does not know it keeps it, and enforces nothing of it.
 const OBSERVED: &str = "observed";
+/// The member that lists the limits whose values are not the plan's. A version that does not know it keeps it.
+const OVERRIDDEN: &str = "overridden";
+/// The limits that version 0.1.0 knows. Its nodes refuse values with any other member.
+const OF_FIRST_RELEASE: [LimitCode; 2] = [LimitCode::Connections, LimitCode::PublishesPerSecond];
 
 /// The value of every limit.
 ///
@@ -21,6 +25,7 @@ const OBSERVED: &str = "observed";
 pub struct LimitValues {
     known: Known,
     observed: BTreeMap<LimitCode, u64>,
+    overridden: BTreeSet<LimitCode>,
     unknown: BTreeMap<String, Value>,
 }
 
@@ -73,6 +78,7 @@ impl LimitValues {
         Self {
             known: Known::Constant(values),
             observed: BTreeMap::new(),
+            overridden: BTreeSet::new(),
             unknown: BTreeMap::new(),
         }
     }
@@ -132,6 +138,26 @@ impl LimitValues {
         }
     }
 
+    /// The same values, of which this one was set for the tenant and is not its plan's.
+    #[must_use]
+    pub fn overriding(mut self, code: LimitCode) -> Self {
+        self.overridden.insert(code);
+        self
+    }
+
+    /// Whether a value was set for the tenant and is not its plan's.
+    pub fn is_overridden(&self, code: LimitCode) -> bool {
+        self.overridden.contains(&code)
+    }
+
+    /// Whether a node of version 0.1.0 may have to read these values, because they hold no limit of a later version.
+    fn are_of_first_release(&self) -> bool {
+        let mut set = LIMITS.iter().map(|row| row.code);
+        set.all(|code| {
+            OF_FIRST_RELEASE.contains(&code) || self.known.all()[code.index()] == Stored::Unset
+        })
+    }
+
     /// The names that this version does not know.
     pub fn unknown(&self) -> impl Iterator<Item = &str> {
         self.unknown.keys().map(String::as_str)
@@ -155,6 +181,10 @@ impl Serialize for LimitValues {
                 .map(|(code, value)| (code.name(), value));
             map.serialize_entry(OBSERVED, &named.collect::<BTreeMap<_, _>>())?;
         }
+        if !self.overridden.is_empty() && !self.are_of_first_release() {
+            let names: Vec<_> = self.overridden.iter().map(|code| code.name()).collect();
+            map.serialize_entry(OVERRIDDEN, &names)?;
+        }
         for (name, value) in &self.unknown {
             map.serialize_entry(name, value)?;
         }
@@ -167,6 +197,11 @@ impl<'de> Deserialize<'de> for LimitValues {
         let mut values = Self::UNSET;
         let mut members = BTreeMap::<String, Value>::deserialize(deserializer)?;
         let observed = members.remove(OBSERVED).unwrap_or_default();
+        let overridden = members.remove(OVERRIDDEN).unwrap_or_default();
+        let overridden = overridden.as_array().into_iter().flatten();
+        values.overridden = overridden
+            .filter_map(|name| LimitCode::named(name.as_str()?))
+            .collect();
         for (name, value) in members {
             let Some(code) = LimitCode::named(&name) else {
                 values.unknown.insert(name, value);
@@ -251,6 +286,22 @@ mod tests {
         assert_eq!(read(&text), values);
         let enforced = values.with(LimitCode::Connections, Some(5));
         assert_eq!(enforced.observed(LimitCode::Connections), None);
+    }
+
+    #[test]
+    fn overrides_are_named_unless_a_node_of_the_first_release_could_read_the_values() {
+        let of_first_release = read(r#"{"connections":5}"#).overriding(LimitCode::Connections);
+        let text = serde_json::to_string(&of_first_release).unwrap();
+        assert_eq!(text, r#"{"connections":5}"#);
+        let values = of_first_release.with(LimitCode::Sessions, Some(9));
+        let text = serde_json::to_string(&values).unwrap();
+        assert_eq!(
+            text,
+            r#"{"connections":5,"sessions":9,"overridden":["connections"]}"#
+        );
+        assert_eq!(read(&text), values);
+        assert!(values.is_overridden(LimitCode::Connections));
+        assert!(!values.is_overridden(LimitCode::Sessions));
     }
 
     #[test]

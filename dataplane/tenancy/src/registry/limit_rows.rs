@@ -402,8 +402,11 @@ impl std::fmt::Display for LimitCode {
 }
 
 impl LimitRow {
-    /// The sentence that a refused device or caller reads.
-    pub fn reason(&self, value: u64, plan: &str) -> String {
-        format!("{} {value} reached on plan {plan}", self.name)
+    /// The sentence that a refused device or caller reads. `plan` is `None` if an override has set the value.
+    pub fn reason(&self, value: u64, plan: Option<&str>) -> String {
+        match plan {
+            Some(plan) => format!("{} {value} reached on plan {plan}", self.name),
+            None => format!("{} {value} reached, set by an override", self.name),
+        }
     }
 }
