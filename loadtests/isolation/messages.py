@@ -37,8 +37,9 @@ def system_topics(attacker: Tenant, victim: Tenant) -> None:
 
     def figures(client_id: str) -> dict[str, int]:
         spy = attacker.connect(client_id)
-        for name in ("$SYS/#", "$SYS/brokers/+/clients/#"):
-            spy.subscribe(name, retained=True)
+        spy.subscribe("$SYS/#", retained=True)
+        reason = spy.try_subscribe("$SYS/brokers/+/clients/#", retained=True)
+        require(reason >= 0x80, "a subscription to the list of clients of another broker is granted")
         spy.heard()
         return {name: int(spy.system_values[f"$SYS/broker/{name}"]) for name in names}
 
@@ -86,8 +87,8 @@ def forms_of_shared_filters(attacker: Tenant, victim: Tenant) -> None:
             for speaker in speakers:
                 speaker.publish_all(["x", f"{slug}/x"], ["one", "two"])
             heard += len(spy.heard())
-    # Two filters match one of the two messages, and two filters both. `$queue` is no shared subscription here.
-    require(heard == 6, f"the attacker's shared subscriptions get {heard} messages of its own tenant")
+    # Four filters match one of the two messages, and three filters both.
+    require(heard == 10, f"the attacker's shared subscriptions get {heard} messages of its own tenant")
 
 
 @attempt("X-09", "a flood of topics shows and delays nothing of another tenant")

@@ -1,6 +1,8 @@
 //! Explains what a policy decides, for people who write one.
 
-use tessera_tenancy::{Action, DeviceUsername, Effect, Policy, Statement, Verdict};
+use tessera_tenancy::{
+    Action, DeviceUsername, Effect, Policy, Statement, Verdict, WideSubscriptions,
+};
 
 /// What a device wants to do.
 #[derive(Debug, Clone, Copy)]
@@ -13,6 +15,27 @@ pub struct Question<'a> {
     pub client_id: &'a str,
     /// The topic or topic filter; empty to connect.
     pub topic: &'a str,
+    /// The tenant's setting.
+    pub wide_subscriptions: WideSubscriptions,
+}
+
+impl Question<'_> {
+    /// A subscription to `$share/GROUP/FILTER`, `$oshare/GROUP/FILTER` or `$queue/FILTER` is a shared one to its filter.
+    fn without_share(&self) -> Self {
+        let filter = match self.topic.split_once('/') {
+            Some(("$share" | "$oshare", rest)) => {
+                rest.split_once('/').map(|(_group, filter)| filter)
+            }
+            Some(("$queue", filter)) => Some(filter),
+            Some(_) | None => None,
+        };
+        let subscribes = matches!(self.action, Action::Subscribe | Action::SubscribeShared);
+        filter.filter(|_| subscribes).map_or(*self, |topic| Self {
+            action: Action::SubscribeShared,
+            topic,
+            ..*self
+        })
+    }
 }
 
 /// What the policy says.
@@ -34,17 +57,25 @@ pub fn explain(policy: &Policy, question: &Question<'_>) -> Explanation {
         Policy::Statements(statements) => statements.as_slice(),
         Policy::AllowAll | Policy::Shared(_) => &[],
     };
-    let verdict = policy.judge(
-        question.action,
-        question.username,
-        question.client_id.as_bytes(),
-        question.topic.as_bytes(),
-    );
+    let question = &question.without_share();
+    let (client_id, topic) = (question.client_id.as_bytes(), question.topic.as_bytes());
+    let strict = policy.judge(question.action, question.username, client_id, topic);
+    let is_filtered = !strict.is_allowed()
+        && question.action == Action::Subscribe
+        && question.wide_subscriptions == WideSubscriptions::Filter;
+    let verdict = match is_filtered {
+        true => policy.judge_filtered(question.username, client_id, topic),
+        false => strict,
+    };
     let (reason, by) = match verdict {
         Verdict::Allowed if question.action == Action::Connect => {
             ("no statement denies the connection", None)
         }
         Verdict::Allowed => ("everything is allowed", None),
+        Verdict::AllowedBy(at) if is_filtered => (
+            "this statement allows a part of it, and the setting wide_subscriptions filters out the rest",
+            Some(at),
+        ),
         Verdict::AllowedBy(at) => ("this statement allows it, and none denies it", Some(at)),
         Verdict::DeniedBy(at) => ("this statement denies it, whatever others allow", Some(at)),
         Verdict::NotAllowed => ("no statement allows it", None),
@@ -123,6 +154,7 @@ mod tests {
                     username: &username,
                     client_id: "c",
                     topic,
+                    wide_subscriptions: WideSubscriptions::Refuse,
                 },
             )
         };
@@ -144,7 +176,39 @@ mod tests {
             username: &username,
             client_id: "",
             topic: "a",
+            wide_subscriptions: WideSubscriptions::Refuse,
         };
         assert!(explain(&Policy::AllowAll, &everything).allowed);
+    }
+
+    #[test]
+    fn a_wide_subscription_is_allowed_as_nodes_allow_it() {
+        use WideSubscriptions::{Filter, Refuse};
+        let all = vec![
+            statement(Effect::Allow, Action::Subscribe, &["a/#"]),
+            statement(Effect::Deny, Action::Subscribe, &["a/secret/#"]),
+        ];
+        let policy = Policy::Statements(all.try_into().unwrap());
+        let username: DeviceUsername = "sensor-7".parse().unwrap();
+        for (topic, wide_subscriptions, allowed, reason) in [
+            ("#", Refuse, false, "no statement allows it"),
+            ("#", Filter, true, "filters out the rest"),
+            ("a/open/#", Filter, true, "none denies it"),
+            ("+/secret/x", Filter, false, "denies it"),
+            ("b/#", Filter, false, "no statement allows it"),
+            ("$share/g/a/#", Filter, false, "denies it"),
+            ("$queue/a/open", Refuse, true, "none denies it"),
+        ] {
+            let question = Question {
+                action: Action::Subscribe,
+                username: &username,
+                client_id: "c",
+                topic,
+                wide_subscriptions,
+            };
+            let explained = explain(&policy, &question);
+            assert_eq!(explained.allowed, allowed, "{topic}");
+            assert!(explained.reason.contains(reason), "{topic}: {explained:?}");
+        }
     }
 }

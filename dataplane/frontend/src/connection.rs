@@ -23,6 +23,7 @@ mod pass_on;
 mod publish;
 mod rate;
 mod read;
+mod reading;
 mod replay;
 mod retained;
 mod rights;

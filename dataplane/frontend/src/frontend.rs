@@ -235,7 +235,11 @@ fn assemble(services: Services, seams: Seams) -> Shared {
     let clock = Clock::start();
     Shared {
         writers: Writers::new(services.config.clone()),
-        login: Login::new(services.config.clone(), services.server_key, services.login),
+        login: Arc::new(Login::new(
+            services.config.clone(),
+            services.server_key,
+            services.login,
+        )),
         config: services.config,
         limits,
         dist,
@@ -307,7 +311,13 @@ impl Listener for ConfigListener {
         shared.writers.forget();
         match change {
             ConfigChange::TenantSet { tenant, record } => {
+                let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);
+                let before = wide();
                 limits.set(tenant, record);
+                if wide() != before {
+                    // Each connection checks its subscriptions again.
+                    registry.objects_changed(tenant);
+                }
                 match record.status {
                     TenantStatus::Active => {}
                     TenantStatus::Suspended => registry.end_tenant(tenant, EndReason::TenantClosed),

@@ -8,11 +8,14 @@
 
 mod burst;
 mod end_reason;
+mod filter;
 mod held;
+mod live_topics;
 mod memory;
 mod own_task;
 mod owner;
 mod pace;
+mod replay;
 mod take;
 mod wake;
 
@@ -32,7 +35,9 @@ use tessera_session::{Delivery, Grant, Loan, LoanTerms, Outbound};
 use tessera_tenancy::PrincipalId;
 use tokio::sync::Notify;
 
+use self::filter::PolicyFilter;
 use self::held::HeldPublishers;
+use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
 use self::wake::Wake;
@@ -44,6 +49,7 @@ use crate::metrics::DropReason;
 pub(crate) use burst::Unwoken;
 pub(crate) use end_reason::EndReason;
 pub(crate) use held::{HeldMessage, HeldOutcome, STALL_MAX};
+pub(crate) use live_topics::Position;
 pub(crate) use wake::Woken;
 
 /// The number of a connection. A process uses each number once. Its first half is the time of CONNECT, so that this takes
@@ -148,11 +154,19 @@ struct Extras {
     pace: Option<Pace>,
     /// Told when the connection's task handles no more packets. Set while somebody waits for that.
     closed: Option<Arc<Notify>>,
+    /// Set while subscriptions may match more than the policy allows.
+    filter: Option<Box<PolicyFilter>>,
+    /// Set while retained messages are still to be sent.
+    live_topics: Option<Box<LiveTopics>>,
 }
 
 impl Extras {
     const fn are_unused(&self) -> bool {
-        self.memory.is_empty() && self.pace.is_none() && self.closed.is_none()
+        self.memory.is_empty()
+            && self.pace.is_none()
+            && self.closed.is_none()
+            && self.filter.is_none()
+            && self.live_topics.is_none()
     }
 }
 
@@ -271,9 +285,35 @@ impl Outbox {
         now: Duration,
     ) -> Delivery {
         let mut state = self.state.lock();
-        let delivery = self.encode(&mut state, (message, grant), loan, now);
+        let delivery = self.encode_live(&mut state, (message, grant), loan, now);
         if delivery == Delivery::Written {
             self.wake_once(state);
+        }
+        delivery
+    }
+
+    #[inline]
+    fn encode_live(
+        &self,
+        state: &mut State,
+        (message, grant): (&Message, &Grant<'_>),
+        loan: Option<&Arc<LoanTerms>>,
+        now: Duration,
+    ) -> Delivery {
+        // A loan belongs to a shared subscription, which is never filtered and gets no retained messages.
+        let is_checked = state.extras.is_some() && loan.is_none();
+        if is_checked && !self.passes_filter(state, &message.topic) {
+            // The publisher has nothing to do about it.
+            return Delivery::Known;
+        }
+        let delivery = self.encode(state, (message, grant), loan, now);
+        if is_checked
+            && matches!(
+                delivery,
+                Delivery::Written | Delivery::Queued | Delivery::WouldOverflow
+            )
+        {
+            self.record(state, message, None);
         }
         delivery
     }
@@ -438,6 +478,7 @@ impl Outbox {
         let mut state = self.state.lock();
         if !state.ended {
             state.signals.credential_changed = true;
+            state.invalidate_filter();
             self.wake_once(state);
         }
     }

@@ -292,6 +292,9 @@ impl Walk<'_> {
                 LiveOutcome::NoSubscription => false,
             };
         }
+        if share.is_none() && self.is_filtered_out(target) {
+            return true;
+        }
         self.fan_out.inboxes.push(Target {
             client: target.client.clone(),
             incarnation: target.incarnation,
@@ -301,6 +304,19 @@ impl Walk<'_> {
             share,
         });
         true
+    }
+
+    /// Whether a subscription that is wider than its client's policy has matched a message that the client may not get.
+    /// Such a message must not take the room of others in the queue. In doubt it is queued, and checked when it is delivered.
+    fn is_filtered_out(&self, target: &InboxTarget) -> bool {
+        if !self.tenant.filters_messages() {
+            return false;
+        }
+        let (tenant, topic) = (self.tenant.id, &self.publication.message.topic);
+        let Shared { inbox, writers, .. } = &**self.shared;
+        let principal = inbox.principal_of(tenant, &target.client, target.incarnation);
+        let is_denied = |reader| writers.is_denied_reading(tenant, reader, &target.client, topic);
+        principal.ok().flatten().is_some_and(is_denied)
     }
 
     /// Whether a persistent session may have this publish already. A subscription may have changed to QoS 0 since

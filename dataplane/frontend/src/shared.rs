@@ -44,7 +44,7 @@ pub(crate) struct Shared {
     pub(crate) peers: Option<Peers>,
     /// Not set: this node serves every tenant.
     pub(crate) other_servers: OnceLock<Arc<dyn OtherServers>>,
-    pub(crate) login: Login,
+    pub(crate) login: Arc<Login>,
     pub(crate) writers: Writers,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,

@@ -6,7 +6,7 @@
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionId, TopicName};
+use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionId, TopicFilter, TopicName};
 use tessera_session::Grant;
 use tessera_tenancy::PrincipalId;
 
@@ -113,6 +113,16 @@ impl Figures {
     }
 }
 
+/// Whether a filter is below `$SYS` and matches none of these topics. Nobody else can publish there, so a subscription
+/// to it would never get a message.
+pub(crate) fn is_unknown_system_filter(filter: &TopicFilter) -> bool {
+    is_system_filter(filter) && !TOPICS.iter().any(|(topic, _)| filter.matches(topic))
+}
+
+fn is_system_filter(filter: &TopicFilter) -> bool {
+    filter.as_bytes().split(|byte| *byte == b'/').next() == Some(FIRST_LEVEL)
+}
+
 /// A new subscription to some of these topics.
 #[derive(Debug)]
 pub(crate) struct SystemSubscription {
@@ -123,8 +133,7 @@ pub(crate) struct SystemSubscription {
 impl SystemSubscription {
     /// `None`: the filter matches none of these topics. A wildcard does not match `$SYS` (MQTT-4.7.2-1).
     pub(crate) fn of(filter: &FilterSpec, subscription_id: Option<SubscriptionId>) -> Option<Self> {
-        let first = filter.filter.as_bytes().split(|byte| *byte == b'/').next();
-        (first == Some(FIRST_LEVEL)).then(|| Self {
+        is_system_filter(&filter.filter).then(|| Self {
             filter: filter.clone(),
             subscription_id,
         })

@@ -11,7 +11,7 @@ use tessera_inbox::InsertRequest;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::Walks;
-use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId};
+use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions};
 
 use crate::connection_limits::ConnectionLimits;
 use crate::counts::{AllCounts, TenantCounts};
@@ -84,6 +84,11 @@ impl Tenant {
     /// The tenant's current setting for shared subscriptions.
     pub(crate) fn strategy(&self) -> SharedSubscriptionStrategy {
         self.limits.settings().shared_subscription_strategy
+    }
+
+    /// Whether subscriptions may be wider than the policy, so that each message has to be checked.
+    pub(crate) fn filters_messages(&self) -> bool {
+        self.limits.settings().wide_subscriptions == WideSubscriptions::Filter
     }
 
     /// Whether a node session is this front end's own.

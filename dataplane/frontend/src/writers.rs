@@ -53,6 +53,16 @@ struct Named {
     username: Option<DeviceUsername>,
 }
 
+impl Named {
+    fn allows(&self, action: Action, client: &ClientId, topic: &TopicName) -> bool {
+        let (client, topic) = (client.as_bytes(), topic.as_bytes());
+        match &self.username {
+            Some(username) => self.policy.allows(action, username, client, topic),
+            None => self.policy.allows_publisher(action, None, topic),
+        }
+    }
+}
+
 impl Writers {
     pub(crate) fn new(config: Config) -> Self {
         Self {
@@ -122,15 +132,26 @@ impl Writers {
             && match writer.rights {
                 Rights::None => false,
                 Rights::All => true,
-                Rights::Policy(named) => {
-                    let Named { policy, username } = &*named;
-                    let (client, topic) = (client.as_bytes(), topic.as_bytes());
-                    match username {
-                        Some(username) => policy.allows(Action::Will, username, client, topic),
-                        None => policy.allows_publisher(Action::Will, None, topic),
-                    }
-                }
+                Rights::Policy(named) => named.allows(Action::Will, client, topic),
             }
+    }
+
+    /// Whether the policy of a stored session's owner surely denies it a topic. If the owner cannot log in any more, the
+    /// session may pass to another login, so nothing is denied.
+    pub(crate) fn is_denied_reading(
+        &self,
+        tenant: TenantId,
+        owner: PrincipalId,
+        client: &ClientId,
+        topic: &TopicName,
+    ) -> bool {
+        let owner = self.known(tenant, owner);
+        match owner.rights {
+            Rights::None | Rights::All => false,
+            Rights::Policy(named) => {
+                owner.is_present && !named.allows(Action::Subscribe, client, topic)
+            }
+        }
     }
 
     /// Reads each writer once after a change of the configuration.

@@ -329,6 +329,7 @@ impl Fetch<'_> {
             qos: reference.delivery.qos,
             retain: reference.delivery.retain,
             subscription_ids: reference.delivery.subscription_ids.clone(),
+            is_shared: reference.delivery.share.is_some(),
             stored_at_ms: batch.stored_at_ms,
             left,
         });

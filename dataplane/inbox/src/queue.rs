@@ -176,6 +176,8 @@ pub struct Queued {
     pub retain: bool,
     /// The identifiers of the matching subscriptions.
     pub subscription_ids: SubscriptionIds,
+    /// Whether the client has it through a shared subscription.
+    pub is_shared: bool,
     /// When it was stored, in Unix milliseconds of the group's time.
     pub stored_at_ms: u64,
     /// How much of its Message Expiry Interval is left at the time of the fetch. `None`: it never

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::packet_type::PacketType;
-use crate::values::{ProtocolVersion, Qos};
+use crate::values::Qos;
 
 /// There is no reason code with this number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -57,7 +57,7 @@ reason_codes! {
     NoSubscriptionExisted = 0x11, "no subscription existed";
     ContinueAuthentication = 0x18, "continue authentication";
     ReAuthenticate = 0x19, "re-authenticate";
-    /// In SUBACK of 3.1.1 it means failure.
+    /// In SUBACK of 3.x it means failure.
     UnspecifiedError = 0x80, "unspecified error";
     MalformedPacket = 0x81, "malformed packet";
     ProtocolError = 0x82, "protocol error";
@@ -238,11 +238,11 @@ impl ConnectReturnCode {
     }
 }
 
-/// The byte in a SUBACK of 3.x: the granted QoS, or failure. `None` if 3.1 has no code for it.
-pub(crate) const fn v3_suback_code(reason: ReasonCode, version: ProtocolVersion) -> Option<u8> {
-    match (reason.as_u8(), version) {
-        (code @ 0..=2, _) => Some(code),
-        (_, ProtocolVersion::V31) => None,
-        (_, ProtocolVersion::V311 | ProtocolVersion::V5) => Some(0x80),
+/// The byte in a SUBACK of 3.x: the granted QoS, or failure. In 3.1 the bit for a failure is reserved: a client that
+/// also speaks 3.1.1 understands it, and another one reads QoS 0.
+pub(crate) const fn v3_suback_code(reason: ReasonCode) -> u8 {
+    match reason.as_u8() {
+        code @ 0..=2 => code,
+        _ => 0x80,
     }
 }

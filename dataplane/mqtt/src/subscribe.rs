@@ -72,7 +72,7 @@ impl SubscribeFilter {
     ///
     /// # Errors
     /// The text is not a valid filter. If the filter was decoded, it has too many levels: answer
-    /// 0x8F (MQTT 5) or 0x80 (3.1.1), or close the connection (3.1).
+    /// 0x8F (MQTT 5) or 0x80 (MQTT 3).
     pub const fn spec(&self) -> Result<&FilterSpec, FilterError> {
         self.sent.spec()
     }
@@ -164,7 +164,7 @@ pub struct SubAck {
     /// The packet identifier of the SUBSCRIBE.
     pub packet_id: PacketId,
     /// One code for each filter, in their order: the granted QoS or a failure. In 3.1.1 every
-    /// failure is 0x80. 3.1 has no failure codes.
+    /// failure is 0x80, also in 3.1.
     pub codes: Vec<ReasonCode>,
     /// A text for people.
     pub reason_string: Option<MqttString>,
@@ -320,8 +320,7 @@ pub(crate) fn decode_suback(frame: Bytes, context: Context<'_>) -> Result<SubAck
         let code = body.reason(PacketType::SubAck)?;
         let listed = match context.version {
             ProtocolVersion::V5 => true,
-            ProtocolVersion::V311 => code.as_u8() <= 2 || code.as_u8() == 0x80,
-            ProtocolVersion::V31 => code.as_u8() <= 2,
+            ProtocolVersion::V31 | ProtocolVersion::V311 => matches!(code.as_u8(), 0..=2 | 0x80),
         };
         if !listed {
             return Err(Fault::protocol("a return code that does not exist"));
@@ -351,12 +350,10 @@ pub(crate) fn encode_suback(
             if !reason.is_listed_for(packet) {
                 return Err(EncodeError::Reason { packet, reason });
             }
-            let code = match version {
-                ProtocolVersion::V5 => Some(reason.as_u8()),
-                ProtocolVersion::V31 | ProtocolVersion::V311 => v3_suback_code(reason, version),
-            };
-            let what = "failure code in SUBACK";
-            out.put_u8(code.ok_or(EncodeError::Version { version, what })?);
+            out.put_u8(match version {
+                ProtocolVersion::V5 => reason.as_u8(),
+                ProtocolVersion::V31 | ProtocolVersion::V311 => v3_suback_code(reason),
+            });
         }
         Ok(())
     })

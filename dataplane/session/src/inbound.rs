@@ -33,7 +33,7 @@ use connect::Client;
 use order::Order;
 use receipt::Receipts;
 
-pub use connect::assign_client_id;
+pub use connect::{assign_client_id, is_dot_segment};
 pub use event::{
     Accepted, ClientDisconnect, ConnectRequest, Event, InboundPublish, RequestToken,
     SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,

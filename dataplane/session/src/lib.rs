@@ -45,8 +45,10 @@
 //! - **MQTT 3 has no way to refuse a message.** A PUBLISH that can never be accepted is
 //!   acknowledged, dropped and counted (MQTT 3.1.1, 3.3.5-2 allows this). If the connection were
 //!   closed instead, the client would send the message again for ever, and nothing after it would
-//!   arrive. If a message could not be stored, the connection ends. It also ends if a subscription
-//!   is refused in MQTT 3.1, whose SUBACK has no failure code.
+//!   arrive. If a message could not be stored, the connection ends. For the same reason a refused
+//!   subscription gets 0x80 also in MQTT 3.1, which does not define this code.
+//! - **`$queue/FILTER` is the shared subscription `$share/$queue/FILTER`**, as in EMQX. It is
+//!   rewritten here, so stores and other nodes see only the second form.
 //! - **If a client sends more messages than the receive maximum, the server stops reading.** It
 //!   does not answer with 0x93, in MQTT 5 either, because clients that come back after an outage
 //!   send everything they have.
@@ -76,7 +78,7 @@ pub use client_ack::{AckKind, ClientAck};
 pub use inbound::{
     Accepted, ClientDisconnect, ConnectRequest, Event, Inbound, InboundPublish, RequestToken,
     SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
-    assign_client_id,
+    assign_client_id, is_dot_segment,
 };
 pub use limits::ServerLimits;
 pub use outbound::{
@@ -84,4 +86,4 @@ pub use outbound::{
     OutboundConfig, Place, Sequence,
 };
 pub use refusal::{Detail, Refusal, Violation};
-pub use subscription::{delivered_qos, delivered_retain, sends_retained};
+pub use subscription::{QUEUE_PREFIX, delivered_qos, delivered_retain, sends_retained};

@@ -1,6 +1,28 @@
-//! How a subscription changes the messages that it gets.
+//! What a filter subscribes to, and how a subscription changes the messages that it gets.
 
-use tessera_mqtt::{Qos, RetainHandling};
+use tessera_mqtt::{FilterSpec, Qos, RetainHandling};
+
+/// How EMQX begins a shared subscription without the name of a group.
+pub const QUEUE_PREFIX: &[u8] = b"$queue/";
+
+/// The subscription that a filter stands for: `$queue/FILTER` is `$share/$queue/FILTER`.
+pub(crate) fn resolve_queue(spec: &FilterSpec) -> FilterSpec {
+    let is_queue = !spec.is_shared() && spec.filter.as_bytes().starts_with(QUEUE_PREFIX);
+    let shared = is_queue.then(|| FilterSpec::try_from(format!("$share/{spec}").as_str()));
+    shared.and_then(Result::ok).unwrap_or_else(|| spec.clone())
+}
+
+/// Why a resolved subscription would never get the messages that its client expects.
+pub(crate) fn unsupported(spec: &FilterSpec) -> Option<&'static str> {
+    let mut levels = spec.filter.as_bytes().split(|byte| *byte == b'/');
+    match levels.next()? {
+        b"$queue" => {
+            Some("nobody can publish below $queue; $queue/FILTER is a shared subscription")
+        }
+        b"$exclusive" => Some("exclusive subscriptions are not supported"),
+        _ => None,
+    }
+}
 
 /// The lower one of the published and the granted QoS (MQTT-3.8.4-8). If subscriptions overlap, use
 /// the highest granted QoS (MQTT-3.3.4-2).

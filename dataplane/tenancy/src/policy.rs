@@ -7,6 +7,7 @@
 //! What no statement allows is denied. What one denies stays denied, whatever others allow: their
 //! order means nothing. To be allowed, a subscription must lie within one allowed topic filter and
 //! share no topic with a denied one; a topic name is judged as the filter that matches it alone.
+//! If each message is checked, one allowed topic is enough: see [`Policy::judge_filtered`].
 //!
 //! `{username}` and `{client_id}` stand for a whole level. A user name or identifier that holds `+ # /` or NUL is no
 //! level. No `allow` matches with it, and a `deny` takes in everything from that level on. Nor does an `allow` match
@@ -30,7 +31,7 @@ pub use topics::TopicFault;
 
 use crate::ids::ObjectId;
 use crate::names::DeviceUsername;
-use topics::{Asker, covers, overlaps};
+use topics::{Asker, Intersection, covers, overlaps};
 
 /// What a principal may do with topics.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -212,6 +213,44 @@ impl Policy {
         };
         let denied = statements.find(Effect::Deny, action, |one| any(one, overlaps));
         denied.map_or(Verdict::AllowedBy(allowed), Verdict::DeniedBy)
+    }
+
+    /// Judges a subscription whose messages are checked one by one, as the setting `wide_subscriptions` allows it. An
+    /// allowed filter must share topics with it, and no denied filter may take in all of those.
+    pub fn judge_filtered(
+        &self,
+        username: &DeviceUsername,
+        client_id: &[u8],
+        filter: &[u8],
+    ) -> Verdict {
+        let statements = match self {
+            Self::AllowAll => return Verdict::Allowed,
+            Self::Shared(_) => return Verdict::NotAllowed,
+            Self::Statements(statements) => statements,
+        };
+        let asker = Asker {
+            username: Some(username.as_str().as_bytes()),
+            client_id: Some(client_id),
+        };
+        let denies_all = |one: &Statement, topics: &Intersection<'_>| {
+            let mut denied = one.topics.iter();
+            denied.any(|denied| topics.is_denied_by(denied.as_bytes(), &asker))
+        };
+        let mut verdict = Verdict::NotAllowed;
+        for (at, one) in statements.0.iter().enumerate() {
+            if one.effect != Effect::Allow || !one.is_about(Action::Subscribe) {
+                continue;
+            }
+            let allowed = one.topics.iter().map(String::as_bytes);
+            for topics in allowed.filter_map(|allowed| Intersection::of(allowed, &asker, filter)) {
+                let fits = |one: &Statement| denies_all(one, &topics);
+                match statements.find(Effect::Deny, Action::Subscribe, fits) {
+                    None => return Verdict::AllowedBy(at),
+                    Some(denied) => verdict = Verdict::DeniedBy(denied),
+                }
+            }
+        }
+        verdict
     }
 
     /// Whether a device may connect.

@@ -129,6 +129,13 @@ settings! {
         /// Also token issuers and login webhooks. Choose it only if their users cannot pick the names of others.
         AllLogins = "all_logins",
     }
+    /// What happens to a subscription of which the policy allows only some topics. A shared one is always refused.
+    wide_subscriptions: WideSubscriptions, if_unset: Refuse, values: {
+        /// It gets SUBACK 0x87 (version 3: 0x80).
+        Refuse = "refuse",
+        /// It is granted, and gets only the messages that the policy allows, as in mosquitto.
+        Filter = "filter",
+    }
 }
 
 impl SettingRow {

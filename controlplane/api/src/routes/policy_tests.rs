@@ -49,6 +49,7 @@ async fn test_policy(
                         username: &username,
                         client_id: test.client_id.as_deref().unwrap_or(username.as_str()),
                         topic: &topic,
+                        wide_subscriptions: tenant.settings.effective().wide_subscriptions,
                     };
                     let explained = explain(&policy, &question);
                     let reason = explained.reason.to_owned();

@@ -98,16 +98,18 @@ impl Session {
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
         let denied = self.denied(shared, fetched);
+        let superseded = self.superseded(&fetched.messages, &denied);
         let (mut delivered, mut too_large, mut expired) = (0, 0, 0);
         let no_room_for = self.outbox.with(|outbound, out| {
             let skipped = fetched.skipped.iter().cloned().flatten();
-            let skipped = skipped.chain(denied.iter().copied());
+            let skipped = skipped.chain(denied.iter().chain(&superseded).copied());
             // A transient session does not use the queue's numbers, so it has none to skip.
             for sequence in skipped.filter(|_| !is_transient) {
                 outbound.skip(Sequence(sequence));
             }
             for queued in &fetched.messages {
-                if denied.binary_search(&queued.sequence).is_ok() {
+                let is_among = |skipped: &[u64]| skipped.binary_search(&queued.sequence).is_ok();
+                if is_among(&denied) || is_among(&superseded) {
                     continue;
                 }
                 let grant = grant_of(queued, resumed_below, now);
@@ -139,6 +141,9 @@ impl Session {
         self.outbox
             .note_dropped(DropReason::NotAuthorized, denied.len() as u64);
         self.inbox.next_fetch = no_room_for.unwrap_or(fetched.next);
+        if let Some(replays) = self.replay.open_mut() {
+            replays.note_fetched_below(self.inbox.next_fetch);
+        }
         if let Some(first) = fetched.messages.first().filter(|_| delivered > 0)
             && std::mem::take(&mut self.inbox.is_caught_up)
         {
@@ -146,14 +151,21 @@ impl Session {
             let times = &shared.metrics.stored_delivery_times;
             times.add(Duration::from_millis(waited_ms), delivered);
         }
-        self.mark_unsent(shared, fetched, &denied);
+        self.mark_unsent(shared, fetched, &denied, superseded);
         self.store_acknowledged(shared);
         no_room_for.is_none()
     }
 
     /// Has the inbox mark QoS 2 messages that were skipped while an earlier message is not acknowledged. Without the
-    /// mark, the session's next owner would think that they were sent, and would continue their handshake.
-    fn mark_unsent(&mut self, shared: &Arc<Shared>, fetched: &Fetched, denied: &[u64]) {
+    /// mark, the session's next owner would think that they were sent, and would continue their handshake. Superseded
+    /// retained messages are marked at every QoS, because the next owner would send them.
+    fn mark_unsent(
+        &mut self,
+        shared: &Arc<Shared>,
+        fetched: &Fetched,
+        denied: &[u64],
+        superseded: Vec<u64>,
+    ) {
         if self.inbox.has_shared_queue {
             return;
         }
@@ -165,7 +177,12 @@ impl Session {
             queued.qos == Qos::ExactlyOnce && denied.binary_search(&queued.sequence).is_ok()
         });
         let denied = denied.map(|queued| queued.sequence);
-        let unsent = fetched.unsent.iter().copied().chain(denied);
+        let unsent = fetched
+            .unsent
+            .iter()
+            .copied()
+            .chain(denied)
+            .chain(superseded);
         let unsent: Vec<u64> = unsent
             .filter(|sequence| *sequence >= acknowledged)
             .take(UNSENT_MAX)
@@ -198,10 +215,8 @@ impl Session {
                 queued.qos == Qos::ExactlyOnce && queued.sequence < self.inbox.resumed_below;
             let topic = &queued.message.topic;
             let writers = &shared.writers;
-            let is_allowed = || {
-                self.may_receive(&queued.message)
-                    && writers.may_deliver(tenant, queued.writer, topic)
-            };
+            let is_allowed =
+                || self.may_receive(queued) && writers.may_deliver(tenant, queued.writer, topic);
             !may_be_sent && !is_allowed()
         };
         let denied = fetched.messages.iter().filter(is_denied);

@@ -53,7 +53,7 @@ impl Connection {
     }
 
     async fn unsubscribe_for_client(&mut self, filter: FilterSpec) -> Result<ReasonCode, End> {
-        let request = self.inbound.unsubscribe_for_client(filter);
+        let request = self.inbound.unsubscribe_for_client(&filter);
         let codes = self.remove_subscriptions(&request).await?;
         Ok(codes
             .first()

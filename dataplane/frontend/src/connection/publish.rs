@@ -300,7 +300,7 @@ impl Session {
             waiting_bytes,
             since,
         } = unstored;
-        let stored = stored_or_refused(all(durable), shared, can_refuse);
+        let stored = stored_or_refused(all(durable, can_refuse), shared, can_refuse);
         let is_persistent = self.inbox.is_persistent();
         self.completions.push(async move {
             let outcome = match stored.await {
@@ -338,7 +338,7 @@ impl Session {
         let (task_shared, tenant) = (Arc::clone(shared), Arc::clone(&self.tenant));
         let (sender, outcome) = oneshot::channel();
         shared.detach(async move {
-            let outcome = match all(durable).await {
+            let outcome = match all(durable, on_refusal == OnRefusal::Tell).await {
                 // There will be room on the disk again, so the message is not dropped.
                 Err(DurableError::DiskFull) => Err(DurableError::DiskFull),
                 Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
@@ -398,10 +398,14 @@ fn stored_or_refused<F: Future<Output = Result<(), DurableError>>>(
 }
 
 /// Waits for all. If several fail, an error with an unknown outcome is returned rather than a refusal.
-async fn all(durable: Vec<Durable>) -> Result<(), DurableError> {
+///
+/// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
+/// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
+async fn all(durable: Vec<Durable>, can_refuse: bool) -> Result<(), DurableError> {
     let mut outcome = Ok(());
     for pending in durable {
         if let Err(error) = pending.await
+            && (can_refuse || !matches!(error, DurableError::RetainedFull(_)))
             && (outcome.is_ok() || !error.is_refusal())
         {
             outcome = Err(error);

@@ -9,6 +9,7 @@ use tessera_mqtt::{FilterSpec, SubscriptionId, SubscriptionOptions, TopicFilter,
 use tessera_retain::{MatchCursor, Matches, RetainedMessage};
 use tessera_shard::{ReadError, StepBudget};
 
+use crate::outbox::Position;
 use crate::retaining::Mark;
 use crate::system_topics::SystemSubscription;
 
@@ -31,8 +32,23 @@ pub(super) struct Replays {
     pub(super) at_once: Option<StepBudget>,
     /// Retained messages that were put into the session's queue since it was last empty.
     pub(super) queued: usize,
+    /// Those that were put into the session's queue and have not been fetched from it yet, in order.
+    pub(super) unfetched: VecDeque<Unfetched>,
+    /// The outbox records the topics of live messages.
+    is_recording: bool,
     /// Subscriptions to `$SYS` topics, which get the current values.
     system: Vec<SystemSubscription>,
+}
+
+/// A retained message on its way through the session's queue. A newer live message can still get ahead of it.
+#[derive(Debug)]
+pub(super) struct Unfetched {
+    pub(super) topic: TopicName,
+    /// See [`SubscriptionReplay::since`].
+    pub(super) since: Position,
+    pub(super) submitted_at: Duration,
+    /// Its number in the queue, once a fetch has shown it.
+    pub(super) sequence: Option<u64>,
 }
 
 /// The retained messages for one subscription.
@@ -44,6 +60,8 @@ pub(super) struct SubscriptionReplay {
     pub(super) filter: TopicFilter,
     pub(super) options: SubscriptionOptions,
     pub(super) subscription_id: Option<SubscriptionId>,
+    /// When the client subscribed. Live messages from then on are newer than what was retained before.
+    pub(super) since: Position,
     pub(super) after: Option<MatchCursor>,
     pub(super) page: VecDeque<RetainedMessage>,
     /// When the page was read.
@@ -77,13 +95,31 @@ impl Replay {
         filter: &FilterSpec,
         options: SubscriptionOptions,
         subscription_id: Option<SubscriptionId>,
+        since: Position,
     ) {
         let replays = self.0.get_or_insert_default();
         let system = SystemSubscription::of(filter, subscription_id);
         replays.system.extend(system);
         let number = replays.number();
-        let replay = SubscriptionReplay::new(number, filter.clone(), options, subscription_id);
+        let replay =
+            SubscriptionReplay::new(number, filter.clone(), options, subscription_id, since);
         replays.pending.push_back(replay);
+    }
+
+    /// The outbox has begun to record the topics of live messages.
+    pub(super) fn note_recording(&mut self) {
+        self.0.get_or_insert_default().is_recording = true;
+    }
+
+    /// `true`, once: all retained messages are sent, so the outbox can stop recording.
+    pub(super) fn end_recording(&mut self) -> bool {
+        let Some(replays) = &mut self.0 else {
+            return false;
+        };
+        let is_sent = replays.pending.is_empty() && replays.unfetched.is_empty();
+        let ends = is_sent && std::mem::take(&mut replays.is_recording);
+        self.free_if_done();
+        ends
     }
 
     /// `None`: there is nothing to send.
@@ -168,6 +204,7 @@ impl Replay {
                 first.subscription.clone(),
                 first.options,
                 first.subscription_id,
+                first.since,
             )
         };
         replays.pending.push_front(again);
@@ -194,10 +231,29 @@ impl Replays {
         self.next_number
     }
 
+    /// When the client subscribed to the retained message that a fetch shows. `None`: an earlier connection queued it.
+    pub(super) fn since_of(&mut self, topic: &TopicName, sequence: u64) -> Option<Position> {
+        let found = self.unfetched.iter_mut().find(|one| {
+            one.topic == *topic
+                && one.since.precedes(sequence)
+                && one.sequence.is_none_or(|known| known == sequence)
+        })?;
+        found.sequence = Some(sequence);
+        Some(found.since)
+    }
+
+    /// Messages below this number will not be fetched again. The queue has dropped those that never showed among them.
+    pub(super) fn note_fetched_below(&mut self, below: u64) {
+        let is_fetched = |one: &Unfetched| one.sequence.is_some_and(|known| known < below);
+        if let Some(last) = self.unfetched.iter().rposition(is_fetched) {
+            self.unfetched.drain(..=last);
+        }
+    }
+
     /// Whether nothing is left that has to be known.
     fn are_done(&self) -> bool {
         let is_sent = self.pending.is_empty() && self.system.is_empty() && self.queued == 0;
-        is_sent && !self.is_reading && self.at_once.is_none()
+        is_sent && !self.is_recording && !self.is_reading && self.at_once.is_none()
     }
 }
 
@@ -207,6 +263,7 @@ impl SubscriptionReplay {
         subscription: FilterSpec,
         options: SubscriptionOptions,
         subscription_id: Option<SubscriptionId>,
+        since: Position,
     ) -> Self {
         Self {
             number,
@@ -214,6 +271,7 @@ impl SubscriptionReplay {
             subscription,
             options,
             subscription_id,
+            since,
             after: None,
             page: VecDeque::new(),
             read_at: Duration::ZERO,

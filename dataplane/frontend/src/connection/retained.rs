@@ -5,24 +5,26 @@
 //! ```
 //! If few rows have to be searched, the first page is read before the SUBACK leaves. Otherwise another thread searches
 //! the store, and the page arrives as a [`Completion`]. Meanwhile the connection does other work.
+//!
+//! A retained message is left out if the client got a newer message of its topic first (PROTOCOLS.md, Retained messages).
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_inbox::{InsertRequest, OverflowPolicy, QueueBounds, Target};
-use tessera_mqtt::{ClientId, Qos, SubscriptionId};
+use tessera_inbox::{InsertRequest, OverflowPolicy, QueueBounds, Queued, Target};
+use tessera_mqtt::{ClientId, Message, Qos, SubscriptionId, TopicName};
 use tessera_retain::RetainedMessage;
 use tessera_session::{Delivery, Grant, delivered_qos};
-use tessera_shard::StepBudget;
+use tessera_shard::{ReadError, StepBudget};
 
 use super::completions::Completion;
-use super::replay::{Page, Replays};
+use super::replay::{Page, Replays, Unfetched};
 use super::session::Session;
 use super::{Connection, End};
 use crate::bounds::queue_bounds;
 use crate::clock::waited;
 use crate::metrics::DropReason;
-use crate::outbox::HeldMessage;
+use crate::outbox::{HeldMessage, Position};
 use crate::retaining::Mark;
 use crate::shared::Shared;
 
@@ -32,6 +34,10 @@ const ROWS_AT_ONCE: u32 = 256;
 const PAGE_MESSAGES_MAX: usize = 256;
 /// Retained messages that a persistent session may have in its queue at the same time.
 const QUEUED_MAX: usize = 64;
+/// Retained messages that may be on their way into that queue and out of it.
+const UNFETCHED_MAX: usize = 256;
+/// One that has not shown in the queue after this time was not stored, or was dropped there.
+const UNFETCHED_WAIT_MAX: Duration = Duration::from_secs(30);
 /// How long the client's packet after a SUBSCRIBE waits for the first retained messages.
 const FIRST_WAIT_MAX: Duration = Duration::from_millis(500);
 
@@ -40,14 +46,68 @@ struct Sending {
     expires_at: Option<Duration>,
     qos: Qos,
     subscription_id: Option<SubscriptionId>,
+    since: Position,
 }
 
 impl Session {
+    /// Has the outbox record the topics of live messages, before new subscriptions take effect.
+    pub(super) fn start_recording(&mut self, shared: &Shared) -> Result<Position, ReadError> {
+        let queue_end = match self.inbox.is_persistent() {
+            true => shared.inbox.queue_end(&self.inbox.session)?,
+            false => 0,
+        };
+        self.replay.note_recording();
+        Ok(self.outbox.start_recording(queue_end))
+    }
+
     /// Sends retained messages while the client takes them, and requests the next page. `true`: some were sent.
     pub(super) fn send_retained_messages(&mut self, shared: &Arc<Shared>) -> bool {
+        if self.replay.open().is_none() {
+            return false;
+        }
         if self.inbox.is_drained() {
             self.replay.note_drained();
         }
+        self.forget_lost_retained(shared.clock.now());
+        let moved = self.send_pages(shared);
+        if self.replay.end_recording() {
+            self.outbox.stop_recording();
+        }
+        moved
+    }
+
+    /// Of fetched messages, the sequence numbers of the retained ones that follow a newer message of their topic.
+    pub(super) fn superseded(&mut self, messages: &[Queued], denied: &[u64]) -> Vec<u64> {
+        let Some(replays) = self.replay.open_mut() else {
+            return Vec::new();
+        };
+        let mut superseded = Vec::new();
+        for queued in messages {
+            let (message, sequence) = (&queued.message, queued.sequence);
+            let is_denied = denied.binary_search(&sequence).is_ok();
+            if is_replayed(queued) {
+                let since = replays.since_of(&message.topic, sequence);
+                let is_superseded = |since| self.outbox.is_superseded(message, since);
+                if !is_denied && since.is_some_and(is_superseded) {
+                    superseded.push(sequence);
+                }
+            } else if !is_denied && !queued.is_shared {
+                // A message of a shared subscription may have waited since long before the SUBSCRIBE.
+                self.outbox.record_queued(message, sequence);
+            }
+        }
+        superseded
+    }
+
+    fn forget_lost_retained(&mut self, now: Duration) {
+        if let Some(replays) = self.replay.open_mut().filter(|_| !self.inbox.available) {
+            let is_lost = |one: &Unfetched| one.submitted_at + UNFETCHED_WAIT_MAX <= now;
+            let lost = replays.unfetched.partition_point(is_lost);
+            replays.unfetched.drain(..lost);
+        }
+    }
+
+    fn send_pages(&mut self, shared: &Arc<Shared>) -> bool {
         let mut moved = false;
         while self.has_room_for_retained() {
             let replays = self.replay.open_mut();
@@ -64,6 +124,7 @@ impl Session {
                     expires_at: retained.left.map(|left| replay.read_at + left),
                     qos: delivered_qos(retained.message.qos, replay.options.qos),
                     subscription_id: replay.subscription_id,
+                    since: replay.since,
                 };
                 if let Some(mark) = replay.mark.clone() {
                     self.send_retained(shared, retained, &sending, &mark);
@@ -81,7 +142,11 @@ impl Session {
 
     /// Whether the client takes another retained message, and the queue would not drop another message for it.
     fn has_room_for_retained(&self) -> bool {
-        let may_send = |replays: &Replays| !replays.is_reading && replays.queued < QUEUED_MAX;
+        let may_send = |replays: &Replays| {
+            !replays.is_reading
+                && replays.queued < QUEUED_MAX
+                && replays.unfetched.len() < UNFETCHED_MAX
+        };
         self.replay.open().is_some_and(may_send)
             && self.outbox.inspect(|outbound, bytes| {
                 outbound.window_room() > 0 && bytes < outbound.bounds().buffer_bytes_max / 2
@@ -160,6 +225,9 @@ impl Session {
         mark: &Mark,
     ) {
         let topic = retained.message.topic.clone();
+        if !self.may_receive_retained(&topic) {
+            return;
+        }
         let writers = &shared.writers;
         if !writers.may_deliver_retained(self.tenant.id, retained.writer, &topic) {
             self.outbox.note_dropped(DropReason::NotAuthorized, 1);
@@ -180,8 +248,17 @@ impl Session {
         sending: &Sending,
     ) {
         if self.inbox.is_persistent() && sending.qos > Qos::AtMostOnce {
+            if self.outbox.is_superseded(&retained.message, sending.since) {
+                return;
+            }
             if let Some(replays) = self.replay.open_mut() {
                 replays.queued += 1;
+                replays.unfetched.push_back(Unfetched {
+                    topic: detached(&retained.message.topic),
+                    since: sending.since,
+                    submitted_at: shared.clock.now(),
+                    sequence: None,
+                });
             }
             self.queue_retained(shared, retained, sending);
             return;
@@ -196,10 +273,9 @@ impl Session {
             expires_at: sending.expires_at,
         };
         let (message, loan) = (&retained.message, None);
-        let delivery = self
-            .outbox
-            .deliver(message, &grant, loan, shared.clock.now());
-        if delivery == Delivery::WouldOverflow {
+        let (since, now) = (sending.since, shared.clock.now());
+        let delivery = self.outbox.deliver_retained((message, &grant), since, now);
+        if delivery == Some(Delivery::WouldOverflow) {
             let copy = HeldMessage {
                 message,
                 grant,
@@ -215,7 +291,11 @@ impl Session {
 
     /// Puts the message into the session's queue, which gives it its packet identifier.
     fn queue_retained(&self, shared: &Arc<Shared>, retained: RetainedMessage, sending: &Sending) {
-        let message = retained.message;
+        // See `is_replayed`.
+        let message = Message {
+            retain: false,
+            ..retained.message
+        };
         let request = InsertRequest {
             waited: waited(&message, sending.expires_at, shared.clock.now()),
             now_ms: shared.seams.now_ms(),
@@ -244,6 +324,17 @@ impl Session {
             Err(error) => tracing::debug!(%error, "retained message not queued"),
         }
     }
+}
+
+/// Whether a queued message is a retained one for a new subscription. Only that is delivered with RETAIN and stored
+/// without: a live message that keeps the flag, by Retain As Published, has it in both places.
+const fn is_replayed(queued: &Queued) -> bool {
+    queued.retain && !queued.message.retain
+}
+
+/// A copy that does not keep the memory of its whole message alive.
+fn detached(topic: &TopicName) -> TopicName {
+    TopicName::try_from(topic.as_str()).unwrap_or_else(|_| topic.clone())
 }
 
 impl Connection {

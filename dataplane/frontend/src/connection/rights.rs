@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use tessera_login::{Login, RefusedCause};
-use tessera_mqtt::{FilterSpec, Message};
+use tessera_mqtt::Message;
 use tessera_tenancy::Action;
 
 use super::session::{CachedDecision, Session};
@@ -39,39 +39,12 @@ impl Session {
         is_allowed
     }
 
-    pub(super) fn may_subscribe(&self, filter: &FilterSpec) -> bool {
-        let action = match filter.share {
-            None => Action::Subscribe,
-            Some(_) => Action::SubscribeShared,
-        };
-        self.may(action, filter.filter.as_bytes())
-    }
-
-    /// Whether a message that was stored for the client may be sent to it now. A topic with disallowed characters can
-    /// only come from an older version. Many clients close the connection when they get one, so it goes only to
-    /// clients that subscribe to exactly this topic.
-    pub(super) fn may_receive(&self, message: &Message) -> bool {
-        let topic = message.topic.as_bytes();
-        let subscribes_exactly = || {
-            let mut filters = self.subscriptions.filters();
-            filters.any(|spec| spec.filter.as_bytes() == topic)
-        };
-        let may = |action| self.may(action, topic);
-        (may(Action::Subscribe) || may(Action::SubscribeShared))
-            && (!message.has_disallowed_characters() || subscribes_exactly())
-    }
-
     /// Takes over the credential's current policy. An error: the connection must end.
     pub(super) fn update_policy(&mut self, login: &Login) -> Result<(), EndReason> {
         let policy = login.current_policy(&self.device.identity);
         self.device.policy = policy.map_err(|cause| end_reason(&cause))?;
         self.publish_decision = None;
-        let mut filters = self.subscriptions.filters();
-        if filters.all(|filter| self.may_subscribe(&filter)) {
-            Ok(())
-        } else {
-            Err(EndReason::SubscriptionDenied)
-        }
+        Ok(())
     }
 
     /// The client has proved again who it is. From now on, the connection relies on this.

@@ -104,7 +104,10 @@ impl Session {
         self.shared_memberships.note(&signals);
         let denied = signals
             .credential_changed
-            .then(|| self.update_policy(&shared.login))
+            .then(|| {
+                self.update_policy(&shared.login)?;
+                self.check_subscriptions(shared)
+            })
             .and_then(Result::err);
         if let Some(reason) = denied {
             into.truncate(before);

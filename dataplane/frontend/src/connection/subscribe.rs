@@ -21,6 +21,7 @@ use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::shared::Shared;
+use crate::system_topics::is_unknown_system_filter;
 
 /// The answers to the filters of one SUBSCRIBE.
 #[derive(Debug, Default)]
@@ -28,6 +29,8 @@ pub(super) struct Answers {
     pub(super) outcomes: Vec<SubscribeOutcome>,
     /// The first limit that has refused one.
     refusal: Option<Refusal>,
+    /// Why the first one is refused that no limit has refused.
+    reason: Option<&'static str>,
 }
 
 impl Connection {
@@ -42,20 +45,22 @@ impl Connection {
                 .map(|session| display(session.tenant.id)),
         );
         self.pay_for_filters(request.entries.len()).await?;
-        let Answers { outcomes, refusal } = self.add_subscriptions(&request).await?;
+        let Answers {
+            outcomes,
+            refusal,
+            reason,
+        } = self.add_subscriptions(&request).await?;
         if let Some(refusal) = &refusal {
             self.report_limit(refusal);
         }
         self.report_refused_subscription(&request, &outcomes);
-        let text = "the credential's policy does not allow this subscription";
-        let denied = outcomes.contains(&Err(ReasonCode::NotAuthorized));
-        let detail = denied
-            .then(|| Detail::text(text))
+        let detail = reason
+            .map(Detail::text)
             .or_else(|| refusal.as_ref().map(detail_of))
             .or_else(|| request.refusal.map(|detail| *detail));
         let out = &mut self.unwritten;
         self.inbound
-            .write_suback(request.token, &outcomes, detail.as_ref(), out)?;
+            .write_suback(request.token, &outcomes, detail.as_ref(), out);
         self.send_first_retained().await
     }
 
@@ -152,6 +157,8 @@ impl Session {
     /// Tells others how many subscriptions the client has.
     pub(super) fn note_subscriptions(&self) {
         self.outbox.note_subscriptions(self.subscriptions.len());
+        self.outbox
+            .note_shared_subscription(self.subscriptions.has_shared());
     }
 
     /// Returns the answer to each subscription. All of them are stored with one command.
@@ -160,6 +167,8 @@ impl Session {
         shared: &Arc<Shared>,
         request: &SubscribeRequest,
     ) -> Result<Answers, UnknownOutcome> {
+        self.filter_if_set(shared);
+        let since = self.start_recording(shared)?;
         let (mut accepted, mut answers) = (Accepted::default(), Answers::default());
         for (at, entry) in request.entries.iter().enumerate() {
             let id = request.subscription_id;
@@ -178,7 +187,7 @@ impl Session {
                 // `remove`: if a packet names a filter twice, only the first one is new.
                 if sends_retained(handling, accepted.new.remove(filter), filter.is_shared()) {
                     let id = request.subscription_id;
-                    self.replay.begin(filter, entry.options, id);
+                    self.replay.begin(filter, entry.options, id, since);
                 }
             }
         }
@@ -199,8 +208,13 @@ impl Session {
             Ok(filter) => filter,
             Err(code) => return Ok(Err(*code)),
         };
-        if !self.may_subscribe(filter) {
-            return Ok(Err(ReasonCode::NotAuthorized));
+        if !self.may_subscribe(filter, self.wide_subscriptions()) {
+            let text = "the credential's policy does not allow this subscription";
+            return Ok(answers.refuse_with(ReasonCode::NotAuthorized, text));
+        }
+        if is_unknown_system_filter(&filter.filter) {
+            let text = "the server has no such topic below $SYS; $SYS/broker/# shows all";
+            return Ok(answers.refuse_with(ReasonCode::TopicFilterInvalid, text));
         }
         let known = &self.subscriptions;
         let is_known = known.contains(filter) || accepted.new.contains(filter);
@@ -282,6 +296,11 @@ impl Session {
 }
 
 impl Answers {
+    fn refuse_with(&mut self, code: ReasonCode, text: &'static str) -> SubscribeOutcome {
+        self.reason.get_or_insert(text);
+        Err(code)
+    }
+
     fn refuse(&mut self, limits: &TenantLimits, limit: LimitCode) -> SubscribeOutcome {
         let refusal = limits.refuse(limit);
         self.refusal.get_or_insert(refusal);

@@ -31,6 +31,15 @@ impl Subscriptions {
         self.0.len()
     }
 
+    /// Whether one of them is shared.
+    pub(super) fn has_shared(&self) -> bool {
+        ["$share/", "$oshare/"].into_iter().any(|prefix| {
+            let at = self.0.partition_point(|known| *known.text < *prefix);
+            let first = self.0.get(at);
+            first.is_some_and(|first| first.text.starts_with(prefix))
+        })
+    }
+
     pub(super) fn contains(&self, filter: &FilterSpec) -> bool {
         self.find(&text_of(filter)).is_ok()
     }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use tessera_dist::{OwnerEpoch, Receiver, RouteError, RouteOptions};
 use tessera_inbox::{Intent, NewSubscription, SessionError, StoredSubscription, SubscriptionState};
 use tessera_mqtt::{ClientId, FilterSpec};
+use tessera_session::QUEUE_PREFIX;
 use tessera_tenancy::LimitCode;
 
 use super::session::Session;
@@ -232,6 +233,7 @@ impl Session {
     /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began.
     async fn take_over_page(&mut self, shared: &Arc<Shared>, page: Vec<StoredSubscription>) {
         let (mut denied, mut leaving, mut intended) = (Vec::new(), Vec::new(), Vec::new());
+        let wide = self.wide_subscriptions();
         for stored in page {
             let StoredSubscription {
                 filter,
@@ -239,7 +241,9 @@ impl Session {
                 subscription_id,
                 state,
             } = stored;
-            if !self.may_subscribe(&filter) {
+            // An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
+            let is_dead = !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX);
+            if is_dead || !self.may_subscribe(&filter, wide) {
                 denied.push(filter);
                 continue;
             }
@@ -283,10 +287,23 @@ impl Session {
 impl Connection {
     /// Writes CONNACK, then loads the subscriptions of a resumed session. The client's next packets wait for that.
     pub(super) async fn load_subscriptions(&mut self) -> Result<(), End> {
+        if let Some(session) = &self.session {
+            session.filter_if_set(&self.shared);
+        }
         self.write()?;
-        let Some(mut session) = self.session.take_if(|session| session.inbox.is_resumed()) else {
+        if let Some(session) = self.session.take_if(|session| session.inbox.is_resumed()) {
+            self.load_subscriptions_of(session).await?;
+        }
+        let Some(session) = &self.session else {
             return Ok(());
         };
+        session.note_subscriptions();
+        session
+            .check_subscriptions(&self.shared)
+            .map_err(End::Server)
+    }
+
+    async fn load_subscriptions_of(&mut self, mut session: Box<Session>) -> Result<(), End> {
         let (shared, outbox) = (Arc::clone(&self.shared), Arc::clone(&session.outbox));
         let permit = WritePermit {
             tenant: session.tenant.id,
@@ -296,7 +313,6 @@ impl Connection {
             .writer_with(permit)
             .write_during(session.load_subscriptions(&shared))
             .await;
-        session.note_subscriptions();
         self.session = Some(session);
         loaded.map_err(|error| end_without_answer(&error))
     }

@@ -38,7 +38,7 @@ impl Outbox {
         unwoken: &mut Vec<Arc<Self>>,
     ) -> Delivery {
         let mut state = self.state.lock();
-        let delivery = self.encode(&mut state, (message, grant), None, now);
+        let delivery = self.encode_live(&mut state, (message, grant), None, now);
         if delivery == Delivery::Written {
             if state.buffer.len() >= ENOUGH_BYTES {
                 self.wake_once(state);

@@ -15,6 +15,8 @@ use crate::bounds::{BLOCKED_BOUNDS, MEMORY_STEP_BYTES, OUTBOX_BOUNDS, SCARCE_BOU
 pub(super) struct Memory {
     /// Bytes that the connection's task has taken, and the network has not.
     unwritten: usize,
+    /// Bytes of the topics that are recorded while retained messages are sent.
+    recorded: usize,
     /// Those and the bytes in the outbox, as the tenant has counted them.
     counted: usize,
     room: Room,
@@ -34,6 +36,10 @@ enum Room {
 impl Memory {
     pub(super) const fn is_empty(&self) -> bool {
         self.counted == 0
+    }
+
+    const fn outside_outbox(&self) -> usize {
+        self.unwritten + self.recorded
     }
 }
 
@@ -73,6 +79,15 @@ impl Outbox {
         }
     }
 
+    /// The recorded topics take so many bytes now.
+    pub(super) fn count_recorded(&self, state: &mut State, bytes: usize) {
+        if let Some(extras) = &mut state.extras {
+            extras.memory.recorded = whole_steps(bytes);
+            self.count_memory(state);
+            state.extras.take_if(|extras| extras.are_unused());
+        }
+    }
+
     /// Call it before a message is added. Other clients may have changed how much room this one has.
     #[inline]
     pub(super) fn check_memory(&self, state: &mut State) {
@@ -96,7 +111,7 @@ impl Outbox {
         let in_outbox = state.steps_in_outbox();
         let is_counted = state.extras.as_deref().map_or(in_outbox == 0, |extras| {
             let memory = &extras.memory;
-            memory.counted == in_outbox + memory.unwritten && memory.room == Room::Usual
+            memory.counted == in_outbox + memory.outside_outbox() && memory.room == Room::Usual
         });
         if !is_counted {
             self.count_anew(state);
@@ -115,7 +130,8 @@ impl Outbox {
     fn count_anew(&self, state: &mut State) {
         let (limits, in_outbox) = (&self.counts.limits, state.steps_in_outbox());
         let memory = &mut state.extras.get_or_insert_default().memory;
-        let before = std::mem::replace(&mut memory.counted, in_outbox + memory.unwritten);
+        let counted = in_outbox + memory.outside_outbox();
+        let before = std::mem::replace(&mut memory.counted, counted);
         limits.count_memory(before as u64, memory.counted as u64);
         let room = match (
             memory.is_empty() || !limits.is_memory_full(),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tessera_dist::Receiver;
+use tessera_events::{Event, Sampled};
 use tessera_inbox::{InsertOutcome, InsertRequest, SHARED_TARGETS_MAX, Target};
 use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
 use tessera_tenancy::LimitCode;
@@ -200,6 +201,15 @@ fn check_put(
             let bytes = request.message.body_bytes() as u64;
             let with_it = (has.messages + 1, has.bytes.saturating_add(bytes));
             let full = Full::retained(&tenant.limits, with_it, request.bounds);
+            // Only a publisher of MQTT 5 at QoS 1 or 2 can be told, so the tenant is.
+            let now = (shared.clock.now(), || shared.seams.now_ms());
+            let event = |count| Event::LimitReached {
+                limit: full.of.name(),
+                value: full.max,
+                count,
+            };
+            let events = &tenant.counts.events;
+            events.report_sample(Sampled::LimitReached, now, event);
             Err(DurableError::RetainedFull(full))
         }
         PutOutcome::Stored { .. }

@@ -1,9 +1,10 @@
 //! The limits of a tenant. They change while devices are connected, and devices are told the reason of a refusal.
 
-use tessera_mqtt::{ConnAck, Packet, ProtocolVersion, Qos, ReasonCode};
+use tessera_events::Event;
+use tessera_mqtt::{ConnAck, Message, Packet, ProtocolVersion, Qos, ReasonCode};
 use tessera_tenancy::LimitCode;
 
-use crate::client::{Device, Hello};
+use crate::client::{Device, Hello, message};
 use crate::harness::{ACME, BETA, Harness, free, free_but, set_tenant};
 
 async fn try_connect(harness: &Harness, hello: &Hello) -> (Device, ConnAck) {
@@ -128,4 +129,69 @@ async fn a_version_3_publisher_that_waits_for_the_rate_may_hang_up() {
     harness.frontend.shutdown().await;
     assert!(other.next_or_end().await.is_none());
     assert_eq!(watcher.ended_with().await, ReasonCode::ServerShuttingDown);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refusal_names_the_plan_only_for_a_limit_that_the_plan_has_set() {
+    let harness = Harness::start().await;
+    let limits = free_but(LimitCode::Connections, 1)
+        .with(LimitCode::ClientSubscriptionsMax, Some(1))
+        .overriding(LimitCode::Connections);
+    harness.change(set_tenant(ACME, limits));
+    let mut first = harness.connected(&Hello::new(ACME, "a")).await;
+    let (_, refused) = try_connect(&harness, &Hello::new(ACME, "b")).await;
+    let text = refused.reason_string.unwrap();
+    assert_eq!(text.as_str(), "connections 1 reached, set by an override");
+    first.subscribe("a", Qos::AtMostOnce).await;
+    let options = tessera_mqtt::SubscriptionOptions::default();
+    let second = crate::client::subscription("b", options, None);
+    first.send(&second).await;
+    let Packet::SubAck(refused) = first.next().await else {
+        panic!("SUBACK comes next")
+    };
+    let text = refused.reason_string.unwrap();
+    assert_eq!(
+        text.as_str(),
+        "client_subscriptions_max 1 reached on plan free"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_mqtt_3_cannot_retain_is_acknowledged_and_delivered_the_first_time() {
+    for (limit, value) in [
+        (LimitCode::RetainedMessages, 1),
+        (LimitCode::RetainedBytes, 100),
+    ] {
+        let harness = Harness::start().await;
+        harness.change(set_tenant(ACME, free_but(limit, value)));
+        let mut home = harness.connected(&Hello::new(ACME, "home")).await;
+        home.retain("kept", "x").await;
+        home.subscribe("entity", Qos::AtMostOnce).await;
+        let payload = "x".repeat(100);
+        let kinds = Hello::of_every_kind(ACME, "gateway");
+        for hello in kinds.iter().filter(|hello| !hello.version.is_v5()) {
+            let mut gateway = harness.connected(hello).await;
+            for qos in [Qos::AtLeastOnce, Qos::ExactlyOnce] {
+                let announcement = Message {
+                    retain: true,
+                    ..message("entity", &payload, qos)
+                };
+                gateway.publish_message(announcement).await;
+                assert_eq!(home.receive_payload().await, payload);
+            }
+            gateway.farewell().await;
+        }
+        home.subscribe("entity", Qos::AtMostOnce).await;
+        home.expect_nothing().await;
+        let expected = Event::LimitReached {
+            limit: limit.name(),
+            value,
+            count: 1,
+        };
+        assert_eq!(
+            harness.told.next("tessera.limit.reached.v1").await,
+            expected
+        );
+        harness.stop().await;
+    }
 }

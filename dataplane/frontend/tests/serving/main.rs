@@ -43,4 +43,5 @@ mod subscriptions;
 mod turns;
 mod usage;
 mod v311;
+mod wide;
 mod wills;

@@ -141,3 +141,38 @@ async fn an_older_message_with_a_control_character_comes_only_to_those_who_name_
     device.expect_nothing().await;
     watcher.expect_nothing().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscription_below_sys_is_granted_only_if_it_matches_a_topic_of_the_server() {
+    let harness = Harness::start().await;
+    let mut device = harness.connected(&Hello::new(ACME, "monitor")).await;
+    for filter in [
+        "$SYS/brokers/+/clients/#",
+        "$SYS/broker/log/#",
+        "$share/g/$SYS/brokers/#",
+    ] {
+        let codes = device.subscribe(filter, Qos::AtMostOnce).await;
+        assert_eq!(codes, [ReasonCode::TopicFilterInvalid], "{filter}");
+    }
+    let codes = device.subscribe("$SYS/+/uptime", Qos::AtMostOnce).await;
+    assert_eq!(codes, [ReasonCode::Success]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_identifier_that_is_a_dot_segment_is_refused_and_its_tenant_is_told() {
+    let harness = Harness::start().await;
+    for client in [".", ".."] {
+        for hello in Hello::of_every_kind(ACME, client) {
+            let answer = harness.device().await.hello(&hello).await;
+            assert_eq!(answer.reason, ReasonCode::ClientIdentifierNotValid);
+        }
+    }
+    let told = harness.told.next("tessera.connection.refused.v1").await;
+    let tessera_events::Event::ConnectionRefused(refused) = told else {
+        panic!("{told:?}")
+    };
+    assert!(refused.explanation.contains(". and .."), "{refused:?}");
+    for client in ["...", ".a", "a/.."] {
+        harness.connected(&Hello::new(ACME, client)).await;
+    }
+}

@@ -2,12 +2,175 @@
 
 use std::sync::Arc;
 
-use tessera_mqtt::{Ack, Packet, Qos};
-use tessera_tenancy::LimitCode;
+use tessera_frontend::Frontend;
+use tessera_mqtt::{Ack, Message, Packet, Qos, SubscriptionOptions};
+use tessera_tenancy::{Answer, Ask, ClientAct, LimitCode, Question, QuestionId};
 
-use crate::client::{Hello, id, message};
-use crate::harness::{ACME, Harness, free_but, set_tenant};
+use crate::client::{Device, Hello, id, message};
+use crate::harness::{ACME, Harness, free_but, set_tenant, tenant_id};
 use crate::held_disk::HeldDisk;
+
+/// Subscribes for a client, as the control plane asks for it.
+pub(crate) async fn subscribe_over_rest(
+    frontend: &Frontend,
+    client: &str,
+    filter: &str,
+    qos: Qos,
+) -> Answer {
+    let act = ClientAct::Subscribe {
+        filter: filter.to_owned(),
+        qos: qos.as_u8(),
+    };
+    let client_id = client.to_owned();
+    let question = Question {
+        id: QuestionId::from_bytes([1; 16]),
+        tenant: Some(tenant_id(ACME)),
+        ask: Ask::Client { client_id, act },
+    };
+    frontend.answer(question).await.unwrap()
+}
+
+/// Clients that take one message at a time, with both kinds of session, each with every QoS. Each has its own name.
+pub(crate) fn slow_clients() -> impl Iterator<Item = (Hello, Qos)> {
+    let levels = [Qos::AtMostOnce, Qos::AtLeastOnce, Qos::ExactlyOnce];
+    levels.into_iter().flat_map(|qos| {
+        let name = |kind| &*format!("{kind}-{}", qos.as_u8()).leak();
+        let kinds = [
+            Hello::new(ACME, name("transient")),
+            Hello::persistent(ACME, name("stored")),
+        ];
+        kinds.map(|hello| {
+            let receive_maximum = 1;
+            let slow = Hello {
+                receive_maximum,
+                ..hello
+            };
+            (slow, qos)
+        })
+    })
+}
+
+/// Of two retained topics, the first gets a live message after the SUBACK and before its retained one is sent. `rest`: the
+/// subscription is made through this front end's answers.
+pub(crate) async fn check_live_supersedes_retained(
+    publisher: &mut Device,
+    (slow, client): (&mut Device, &str),
+    qos: Qos,
+    rest: Option<&Frontend>,
+) {
+    let [first, second, blocking] = ["t/a", "t/b", "block"].map(|end| format!("{client}/{end}"));
+    for topic in [&first, &second] {
+        let old = Message {
+            retain: true,
+            ..message(topic, "old", Qos::ExactlyOnce)
+        };
+        publisher.publish_message(old).await;
+    }
+    slow.subscribe(&blocking, Qos::AtLeastOnce).await;
+    publisher.publish_acknowledged(&blocking, "x").await;
+    let unacknowledged = next_unacknowledged(slow).await;
+    let filter = format!("{client}/t/+");
+    match rest {
+        None => drop(slow.subscribe(&filter, qos).await),
+        Some(frontend) => {
+            let answer = subscribe_over_rest(frontend, client, &filter, qos).await;
+            assert_eq!(answer, Answer::Done);
+        }
+    }
+    let new = message(&first, "new", Qos::ExactlyOnce);
+    publisher.publish_message(new).await;
+    // A QoS 0 message needs no room in the window.
+    let mut got = slow.receive_all(usize::from(qos == Qos::AtMostOnce)).await;
+    slow.send(&unacknowledged).await;
+    got.extend(slow.receive_all(2 - got.len()).await);
+    let got: Vec<_> = got
+        .iter()
+        .map(|publish| (publish.topic.name().unwrap().as_str(), publish.retain))
+        .collect();
+    assert_eq!(got, [(&*first, false), (&*second, true)]);
+    slow.expect_nothing().await;
+}
+
+/// Receives a QoS 1 message, and returns its PUBACK without sending it.
+async fn next_unacknowledged(device: &mut Device) -> Packet {
+    let Packet::Publish(publish) = device.next().await else {
+        panic!("PUBLISH comes next")
+    };
+    Packet::PubAck(Ack::new(publish.packet_id.unwrap()))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retained_message_does_not_come_after_a_live_one_that_was_not_retained() {
+    for is_over_rest in [false, true] {
+        let harness = Harness::start().await.unhurried();
+        let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+        for (hello, qos) in slow_clients() {
+            let mut slow = harness.connected(&hello).await;
+            let rest = is_over_rest.then_some(&harness.frontend);
+            let slow = (&mut slow, hello.client);
+            check_live_supersedes_retained(&mut publisher, slow, qos, rest).await;
+        }
+        harness.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_older_message_in_the_queue_does_not_keep_the_retained_one_back() {
+    let harness = Harness::start().await;
+    let hello = Hello {
+        receive_maximum: 1,
+        ..Hello::persistent(ACME, "slow")
+    };
+    let mut slow = harness.connected(&hello).await;
+    slow.subscribe("state", Qos::AtLeastOnce).await;
+    slow.farewell().await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    for _ in 0..2 {
+        publisher.retain("state", "offline").await;
+    }
+    // At QoS 0 it is retained, but not queued.
+    let online = Message {
+        retain: true,
+        ..message("state", "online", Qos::AtMostOnce)
+    };
+    publisher.publish_message(online).await;
+    publisher.retain("other", "stored after it").await;
+    let mut slow = harness.connected(&hello).await;
+    let first = next_unacknowledged(&mut slow).await;
+    slow.subscribe("state", Qos::AtLeastOnce).await;
+    slow.send(&first).await;
+    let got = slow.receive_all(2).await;
+    assert!(got.iter().any(|publish| publish.payload == "online"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn live_messages_that_keep_their_retain_flag_all_come_through_a_stored_queue() {
+    let harness = Harness::start().await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    publisher.retain("state", "0").await;
+    let hello = Hello {
+        receive_maximum: 1,
+        ..Hello::persistent(ACME, "slow")
+    };
+    let mut slow = harness.connected(&hello).await;
+    slow.subscribe("block", Qos::AtLeastOnce).await;
+    publisher.publish_acknowledged("block", "x").await;
+    let blocking = next_unacknowledged(&mut slow).await;
+    let options = SubscriptionOptions {
+        retain_as_published: true,
+        ..SubscriptionOptions::new(Qos::AtLeastOnce)
+    };
+    slow.subscribe_with("state", options, None).await;
+    for value in ["1", "2", "3"] {
+        publisher.retain("state", value).await;
+    }
+    slow.send(&blocking).await;
+    // The last one is the retained message. It has the newest value, so it is sent.
+    for value in ["1", "2", "3", "3"] {
+        assert_eq!(slow.receive_payload().await, value);
+    }
+    slow.expect_nothing().await;
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_cleared_at_qos_0_is_not_sent_to_whoever_subscribes_afterwards() {

@@ -451,3 +451,29 @@ async fn a_group_of_hundreds_shares_evenly() {
     }
     harness.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn members_of_a_queue_of_emqx_share_its_messages_until_they_unsubscribe() {
+    for hello in Hello::of_every_kind(ACME, "first") {
+        let harness = Harness::start().await;
+        let mut first = harness.connected(&hello).await;
+        let mut second = harness.connected(&hello.named("second")).await;
+        for member in [&mut first, &mut second] {
+            member.subscribe("$queue/jobs/+", Qos::AtMostOnce).await;
+        }
+        let mut publisher = publisher(&harness).await;
+        for _ in 0..2 {
+            publisher.publish_acknowledged("jobs/a", "one each").await;
+        }
+        for member in [&mut first, &mut second] {
+            assert_eq!(member.receive_payload().await, "one each");
+            member.expect_nothing().await;
+        }
+        first.unsubscribe("$queue/jobs/+").await;
+        for _ in 0..2 {
+            publisher.publish_acknowledged("jobs/a", "all").await;
+            assert_eq!(second.receive_payload().await, "all");
+        }
+        harness.stop().await;
+    }
+}

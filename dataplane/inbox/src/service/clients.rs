@@ -3,15 +3,38 @@
 use std::ops::ControlFlow;
 
 use tessera_mqtt::ClientId;
+use tessera_rows::SessionIncarnation;
 use tessera_shard::{ReadError, Rows, StepBudget};
-use tessera_tenancy::{CLIENT_ID_LEN_MAX, TenantId};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, PrincipalId, TenantId};
 
 use super::Inbox;
 use crate::clients::{ClientWalk, StoredClient, stored_client};
 use crate::query;
-use crate::session::StoredSubscription;
+use crate::session::{SessionRef, StoredSubscription};
 
 impl Inbox {
+    /// Who owns a stored session, as far as this node has applied the log. `None`: it does not know the session.
+    pub fn principal_of(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        incarnation: SessionIncarnation,
+    ) -> Result<Option<PrincipalId>, ReadError> {
+        let row = self.read(tenant, |rows| {
+            query::session(rows, tenant, client.as_bytes())
+        })?;
+        let row = row.filter(|row| row.incarnation == incarnation.0);
+        Ok(row.map(|row| row.principal))
+    }
+
+    /// The sequence number of the next message that a session's queue gets, as far as this node has applied the log.
+    pub fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        let row = row.filter(|row| row.incarnation == session.incarnation.0);
+        Ok(row.map_or(0, |row| row.next))
+    }
+
     /// The next clients with a stored session after the client `after`, as far as this node has applied the log: shorter
     /// identifiers first. Fewer than `max`: there are no more. Identifiers over [`CLIENT_ID_LEN_MAX`] are left out. It
     /// reads in steps, on another thread.

@@ -176,8 +176,7 @@ fn check_subscribe(subscribe: &Subscribe, origin: &Origin) {
 
 fn check_suback(suback: &SubAck, origin: &Origin) {
     let is_listed = |code: &ReasonCode| match origin.version {
-        ProtocolVersion::V31 => code.as_u8() <= 2,
-        ProtocolVersion::V311 => matches!(code.as_u8(), 0..=2 | 0x80),
+        ProtocolVersion::V31 | ProtocolVersion::V311 => matches!(code.as_u8(), 0..=2 | 0x80),
         ProtocolVersion::V5 => code.is_listed_for(PacketType::SubAck),
     };
     assert!(!suback.codes.is_empty() && suback.codes.iter().all(is_listed));

@@ -293,8 +293,7 @@ fn subacks(version: ProtocolVersion) -> impl Strategy<Value = SubAck> {
         .copied()
         .filter(|code| match version {
             V5 => code.is_listed_for(PacketType::SubAck),
-            V311 => matches!(code.as_u8(), 0..=2 | 0x80),
-            V31 => code.as_u8() <= 2,
+            V31 | V311 => matches!(code.as_u8(), 0..=2 | 0x80),
         })
         .collect();
     let codes = vec(proptest::sample::select(allowed), 1..6);

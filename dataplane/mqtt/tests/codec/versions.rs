@@ -92,7 +92,7 @@ fn a_client_refuses_a_disconnect_that_only_clients_may_send() {
 #[test]
 fn a_client_refuses_codes_that_its_version_does_not_have() {
     for (version, bytes) in [
-        (V31, "90 03 0001 80"),
+        (V31, "90 03 0001 8f"),
         (V31, "20 02 01 00"),
         (V311, "90 03 0001 8f"),
         (V311, "90 03 0001 03"),
@@ -136,8 +136,6 @@ fn what_a_version_cannot_say_is_refused_where_leaving_it_out_would_lie() {
         assert!(is_version(refused(packet.clone(), V31)), "{packet:?}");
         assert!(is_version(refused(packet.clone(), V311)), "{packet:?}");
     }
-    let failure = SubAck::new(id(1), vec![ReasonCode::NotAuthorized]);
-    assert!(is_version(refused(Packet::SubAck(failure), V31)));
     for version in [V31, V311, V5] {
         assert!(matches!(
             refused(Packet::PubRel(quota.clone()), version),
@@ -179,11 +177,18 @@ fn fields_of_more_than_65_535_bytes_are_refused_and_leave_nothing() {
 }
 
 #[test]
-fn a_failure_in_suback_of_3_1_1_is_0x80_whatever_it_is() {
-    let mut out = BytesMut::new();
-    let codes = vec![ReasonCode::Success, ReasonCode::TopicFilterInvalid];
-    encode(&Packet::SubAck(SubAck::new(id(1), codes)), V311, &mut out).unwrap();
-    assert_eq!(out, hex("90 04 0001 00 80"));
+fn a_failure_in_suback_of_version_3_is_0x80_whatever_it_is() {
+    for version in [V31, V311] {
+        let mut out = BytesMut::new();
+        let codes = vec![ReasonCode::Success, ReasonCode::TopicFilterInvalid];
+        encode(
+            &Packet::SubAck(SubAck::new(id(1), codes)),
+            version,
+            &mut out,
+        )
+        .unwrap();
+        assert_eq!(out, hex("90 04 0001 00 80"));
+    }
 }
 
 #[test]

@@ -79,6 +79,12 @@ pub fn assign_client_id(random: [u8; 16]) -> ClientId {
     }
 }
 
+/// Whether HTTP libraries take this identifier in a path for a step to the same or the parent folder (RFC 3986, 5.2.4). A
+/// request for such a client would reach another resource.
+pub fn is_dot_segment(client_id: &ClientId) -> bool {
+    matches!(client_id.as_bytes(), b"." | b"..")
+}
+
 impl Inbound {
     /// How long the session exists after the end of its connection, in seconds and within the
     /// limits. 0: it ends with the connection. `u32::MAX`: for ever. In version 3: 0 with clean
@@ -100,6 +106,12 @@ impl Inbound {
     ) -> Result<Option<ReasonCode>, Violation> {
         self.limits = limits;
         self.check_client_id(client_id)?;
+        // Only now, after the login, so that the tenant learns why its device is refused.
+        if client_id.is_some_and(is_dot_segment) {
+            let text =
+                "the client identifiers . and .. are not allowed, because no URL can name them";
+            return Err(Violation::fixed(ReasonCode::ClientIdentifierNotValid, text));
+        }
         self.check_connack_fits()?;
         if let Some(will) = &mut self.will {
             self.limits.shorten_expiry(&mut will.message);

@@ -2,8 +2,8 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    FilterError, FilterSpec, Packet, PacketId, ProtocolVersion, ReasonCode, SubAck, Subscribe,
-    SubscribeFilter, UnsubAck, Unsubscribe,
+    FilterSpec, Packet, PacketId, ReasonCode, SubAck, Subscribe, SubscribeFilter, UnsubAck,
+    Unsubscribe,
 };
 
 use super::Inbound;
@@ -11,29 +11,20 @@ use super::event::{
     Event, RequestToken, SubscribeEntry, SubscribeOutcome, SubscribeRequest, UnsubscribeRequest,
 };
 use crate::refusal::{Detail, Violation};
+use crate::subscription::{resolve_queue, unsupported};
 use crate::wire;
 
 impl Inbound {
     /// Answers a SUBSCRIBE with one outcome per entry, in their order (MQTT-3.8.4-6, MQTT-3.9.3-1).
     /// If SUBACK does not allow a reason code, 0x80 is sent.
-    ///
-    /// # Errors
-    /// A subscription was refused, and the client speaks MQTT 3.1, whose SUBACK has no failure
-    /// code. Nothing was written, and the connection must end.
     pub fn write_suback(
         &self,
         token: RequestToken,
         outcomes: &[SubscribeOutcome],
         detail: Option<&Detail>,
         out: &mut BytesMut,
-    ) -> Result<(), Violation> {
+    ) {
         debug_assert_eq!(outcomes.len(), token.entries, "one outcome per entry");
-        let refused = outcomes.iter().find_map(|outcome| outcome.err());
-        let refused = refused.or_else(|| (token.excess > 0).then_some(EXCESS));
-        if let (Some(reason), ProtocolVersion::V31) = (refused, self.client.version) {
-            let text = "a subscription was refused, and SUBACK of MQTT 3.1 has no failure code";
-            return Err(Violation::fixed(reason, text));
-        }
         let granted = outcomes.iter().map(|outcome| match outcome {
             Ok(qos) => ReasonCode::granted(*qos),
             Err(reason) => wire::suback_reason(*reason),
@@ -48,7 +39,6 @@ impl Inbound {
             user_properties,
         };
         self.write(&Packet::SubAck(suback), out);
-        Ok(())
     }
 
     /// Answers an UNSUBSCRIBE with one code per entry, in their order (MQTT-3.11.3-1). Version 3
@@ -85,7 +75,7 @@ impl Inbound {
     }
 
     /// The same for UNSUBSCRIBE.
-    pub fn unsubscribe_for_client(&self, filter: FilterSpec) -> UnsubscribeRequest {
+    pub fn unsubscribe_for_client(&self, filter: &FilterSpec) -> UnsubscribeRequest {
         let token = RequestToken {
             packet_id: NO_PACKET,
             entries: 1,
@@ -93,7 +83,7 @@ impl Inbound {
         };
         UnsubscribeRequest {
             token,
-            entries: vec![Ok(filter)],
+            entries: vec![Ok(resolve_queue(filter))],
         }
     }
 
@@ -125,11 +115,9 @@ impl Inbound {
         let filters = subscribe.filters.into_iter().enumerate();
         let mut refusal = None;
         let entries = filters.map(|(index, filter)| {
-            let target = match self.filter_fault(index, filter.spec(), has_id) {
-                None => filter
-                    .spec()
-                    .cloned()
-                    .map_err(|_| ReasonCode::TopicFilterInvalid),
+            let spec = filter.spec().ok().map(resolve_queue);
+            let target = match self.filter_fault(index, spec.as_ref(), has_id) {
+                None => spec.ok_or(ReasonCode::TopicFilterInvalid),
                 Some(fault) => {
                     refusal.get_or_insert_with(|| Box::new(fault.detail()));
                     Err(fault.reason)
@@ -161,7 +149,7 @@ impl Inbound {
             .filters
             .iter()
             .map(|filter| match filter.spec() {
-                Ok(spec) => Ok(spec.clone()),
+                Ok(spec) => Ok(resolve_queue(spec)),
                 Err(_) => Err(ReasonCode::TopicFilterInvalid),
             });
         Event::Unsubscribe(UnsubscribeRequest {
@@ -174,14 +162,17 @@ impl Inbound {
     fn filter_fault(
         &self,
         index: usize,
-        spec: Result<&FilterSpec, FilterError>,
+        spec: Option<&FilterSpec>,
         has_id: bool,
     ) -> Option<Violation> {
         let limits = &self.limits;
         if index >= limits.filters_per_packet_max {
             return Some(self.excess());
         }
-        let spec = spec.ok()?;
+        let spec = spec?;
+        if let Some(text) = unsupported(spec) {
+            return Some(Violation::fixed(ReasonCode::TopicFilterInvalid, text));
+        }
         let off = |reason, setting| {
             let text = format!("the setting {setting} is no");
             Some(Violation::new(reason, text).of_limit(setting, "no"))
@@ -223,5 +214,8 @@ const NO_PACKET: PacketId = PacketId::MIN;
 const EXCESS: ReasonCode = ReasonCode::QuotaExceeded;
 
 fn is_shared_without_local(filter: &SubscribeFilter) -> bool {
-    filter.options.no_local && filter.spec().is_ok_and(FilterSpec::is_shared)
+    filter.options.no_local
+        && filter
+            .spec()
+            .is_ok_and(|spec| resolve_queue(spec).is_shared())
 }

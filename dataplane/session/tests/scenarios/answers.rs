@@ -78,9 +78,8 @@ fn v5_mqtt_2_2_1_6_and_3_8_4_2_and_3_10_4_5_and_v3_mqtt_2_3_1_7_suback_and_unsub
             };
             let outcomes = [Ok(Qos::AtMostOnce)];
             pair.with_inbound(|inbound, out| {
-                inbound.write_suback(request.token, &outcomes, None, out)
-            })
-            .unwrap();
+                inbound.write_suback(request.token, &outcomes, None, out);
+            });
             let Packet::SubAck(suback) = pair.receive_one() else {
                 panic!("expected SUBACK");
             };
@@ -181,9 +180,8 @@ fn v5_mqtt_3_1_2_29_no_words_on_pubrec_suback_and_unsuback_without_problem_infor
     };
     let outcomes = [Err(ReasonCode::QuotaExceeded)];
     pair.with_inbound(|inbound, out| {
-        inbound.write_suback(request.token, &outcomes, Some(&words()), out)
-    })
-    .unwrap();
+        inbound.write_suback(request.token, &outcomes, Some(&words()), out);
+    });
     assert_eq!(pair.receive_bytes(), [0x90, 4, 0, 1, 0, 0x97]);
     let Event::Unsubscribe(request) = pair.send(unsubscribe(1, &["t"])) else {
         panic!("expected UNSUBSCRIBE");

@@ -175,13 +175,9 @@ impl Chaos {
                     .map(|entry| entry.target.as_ref().map(|_| entry.options.qos))
                     .map(|outcome| outcome.map_err(|reason| *reason))
                     .collect();
-                let answered = self.pair.with_inbound(|inbound, out| {
-                    inbound.write_suback(request.token, &outcomes, None, out)
+                self.pair.with_inbound(|inbound, out| {
+                    inbound.write_suback(request.token, &outcomes, None, out);
                 });
-                if let Err(violation) = answered {
-                    self.pair.violate(&violation);
-                    self.over = true;
-                }
             }
             Event::Unsubscribe(request) => {
                 let codes = [ReasonCode::Success, ReasonCode::TopicFilterInvalid];

@@ -4,9 +4,7 @@ use tessera_mqtt::{
     Connect, Packet, ProtocolVersion, Qos, ReasonCode, Subscribe, SubscribeFilter,
     SubscriptionOptions, UserProperties,
 };
-use tessera_session::{
-    Accepted, Delivery, Detail, Event, Refusal, ServerLimits, SubscribeRequest, Violation,
-};
+use tessera_session::{Accepted, Delivery, Detail, Event, Refusal, ServerLimits, SubscribeRequest};
 
 use crate::pair::{ALL, Pair, V3S, client_id, connect, id, puback, string};
 
@@ -176,21 +174,19 @@ fn a_filter_of_exactly_the_bound_of_bytes_is_taken() {
 
 #[test]
 fn filters_past_the_decoders_bound_are_refused_as_each_version_can() {
-    let answer = |version| -> (Result<(), Violation>, Vec<Packet>) {
+    let answer = |version| -> Vec<Packet> {
         let mut pair = Pair::online(version);
         let request = subscribe(&mut pair, "t", 2);
         let granted = [Ok(Qos::AtMostOnce)];
-        let result = pair
-            .with_inbound(|inbound, out| inbound.write_suback(request.token, &granted, None, out));
-        (result, pair.receive())
+        pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &granted, None, out));
+        pair.receive()
     };
     for (version, refusal) in [
         (V5, ReasonCode::QuotaExceeded),
         (ProtocolVersion::V311, ReasonCode::UnspecifiedError),
+        (ProtocolVersion::V31, ReasonCode::UnspecifiedError),
     ] {
-        let (result, packets) = answer(version);
-        assert_eq!(result, Ok(()));
-        match &packets[..] {
+        match &answer(version)[..] {
             [Packet::SubAck(suback)] => {
                 let granted = ReasonCode::granted(Qos::AtMostOnce);
                 assert_eq!(suback.codes, [granted, refusal, refusal]);
@@ -198,7 +194,4 @@ fn filters_past_the_decoders_bound_are_refused_as_each_version_can() {
             other => panic!("expected SUBACK, got {other:?}"),
         }
     }
-    let (result, packets) = answer(ProtocolVersion::V31);
-    assert_eq!(result.unwrap_err().reason, ReasonCode::QuotaExceeded);
-    assert!(packets.is_empty(), "3.1 cannot say it");
 }

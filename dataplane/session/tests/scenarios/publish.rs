@@ -378,8 +378,7 @@ fn v5_mqtt_3_1_2_25_an_answer_that_cannot_fit_is_dropped_and_counts_as_done() {
         panic!("expected SUBSCRIBE");
     };
     let outcomes = [Ok(Qos::AtMostOnce); 30];
-    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out));
     pair.receive_nothing();
     assert!(matches!(pair.send(Packet::PingReq), Event::Nothing));
     assert_eq!(pair.receive_bytes(), [0xD0, 0]);

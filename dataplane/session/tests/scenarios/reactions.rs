@@ -122,16 +122,9 @@ fn answered(pair: &mut Pair, mut events: Vec<Event>, what: &str, code: u8, count
                 .map(|entry| entry.target.as_ref().map(|_| entry.options.qos))
                 .map(|outcome| outcome.map_err(|code| *code))
                 .collect();
-            let written = pair.with_inbound(|inbound, out| {
-                inbound.write_suback(request.token, &outcomes, None, out)
+            pair.with_inbound(|inbound, out| {
+                inbound.write_suback(request.token, &outcomes, None, out);
             });
-            if let Err(violation) = written {
-                assert_eq!(pair.version, V31, "{what}: it has no failure code");
-                pair.violate(&violation);
-                pair.receive_nothing();
-                assert_lost(pair, what);
-                return;
-            }
             match pair.receive_one() {
                 Packet::SubAck(suback) => suback.codes,
                 other => panic!("{what}: {other:?}"),

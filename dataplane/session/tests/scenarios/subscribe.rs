@@ -46,8 +46,7 @@ fn spec(text: &str) -> FilterSpec {
 }
 
 fn answer(pair: &mut Pair, request: &SubscribeRequest, outcomes: &[SubscribeOutcome]) -> SubAck {
-    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, outcomes, None, out));
     match pair.receive_one() {
         Packet::SubAck(suback) => suback,
         other => panic!("expected SUBACK, got {other:?}"),
@@ -126,27 +125,46 @@ fn v3_mqtt_3_9_3_2_suback_of_3_1_1_says_every_failure_as_0x80() {
         Ok(Qos::AtLeastOnce),
         Err(ReasonCode::TopicFilterInvalid),
     ];
-    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out));
     assert_eq!(pair.receive_bytes(), [0x90, 5, 0, 10, 0x80, 1, 0x80]);
 }
 
 #[test]
-fn v31_has_no_failure_code_so_that_a_refused_subscription_closes() {
+fn v31_gets_the_failure_code_of_3_1_1() {
     let mut pair = Pair::online(V31);
     let granted = request(&mut pair, subscribe_of(&["a", "b"]));
     let outcomes = [Ok(Qos::AtMostOnce), Ok(Qos::ExactlyOnce)];
-    pair.with_inbound(|inbound, out| inbound.write_suback(granted.token, &outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(granted.token, &outcomes, None, out));
     assert_eq!(pair.receive_bytes(), [0x90, 4, 0, 10, 0, 2]);
     let refused = request(&mut pair, subscribe_of(&["a", "b"]));
     let outcomes = [Ok(Qos::AtMostOnce), Err(ReasonCode::NotAuthorized)];
-    let violation = pair
-        .with_inbound(|inbound, out| inbound.write_suback(refused.token, &outcomes, None, out))
-        .unwrap_err();
-    assert_eq!(violation.reason, ReasonCode::NotAuthorized);
-    pair.violate(&violation);
-    pair.receive_nothing();
+    pair.with_inbound(|inbound, out| inbound.write_suback(refused.token, &outcomes, None, out));
+    assert_eq!(pair.receive_bytes(), [0x90, 4, 0, 10, 0, 0x80]);
+}
+
+#[test]
+fn queue_is_a_shared_subscription_and_what_can_get_no_message_is_refused() {
+    let invalid = || Err(ReasonCode::TopicFilterInvalid);
+    for (filter, expected) in [
+        ("$queue/a/+", Ok(spec("$share/$queue/a/+"))),
+        ("$queue/#", Ok(spec("$share/$queue/#"))),
+        ("$queues/a", Ok(spec("$queues/a"))),
+        ("$queue", invalid()),
+        ("$queue/", invalid()),
+        ("$queue/$queue/a", invalid()),
+        ("$queue/$share/g/a", invalid()),
+        ("$share/g/$queue/a", invalid()),
+        ("$exclusive/a", invalid()),
+    ] {
+        let found = targets(ServerLimits::default(), &[filter]);
+        assert_eq!(found, [expected], "{filter}");
+    }
+    let without_shared = ServerLimits {
+        shared_available: false,
+        ..ServerLimits::default()
+    };
+    let refused = Err(ReasonCode::SharedSubscriptionsNotSupported);
+    assert_eq!(targets(without_shared, &["$queue/a"]), [refused]);
 }
 
 #[test]
@@ -331,9 +349,8 @@ fn v5_mqtt_3_9_2_1_and_2_suback_carries_its_words_as_far_as_they_fit() {
         let request = request(&mut pair, subscribe_of(&["a"]));
         let outcomes = [Err(ReasonCode::QuotaExceeded)];
         pair.with_inbound(|inbound, out| {
-            inbound.write_suback(request.token, &outcomes, Some(&words), out)
-        })
-        .unwrap();
+            inbound.write_suback(request.token, &outcomes, Some(&words), out);
+        });
         let Packet::SubAck(suback) = pair.receive_one() else {
             panic!("expected SUBACK");
         };

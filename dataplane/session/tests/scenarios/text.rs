@@ -98,9 +98,8 @@ fn v5_mqtt_2_2_2_1_no_properties_are_a_length_of_zero() {
         panic!("{events:?}");
     };
     pair.with_inbound(|inbound, out| {
-        inbound.write_suback(request.token, &[Ok(Qos::AtMostOnce)], None, out)
-    })
-    .unwrap();
+        inbound.write_suback(request.token, &[Ok(Qos::AtMostOnce)], None, out);
+    });
     assert_eq!(pair.receive_bytes(), [0x90, 4, 0, 9, 0, 0]);
 }
 

@@ -91,7 +91,7 @@ impl Attempt<'_> {
                 publishes(message(name, PAYLOAD)?).await
             }
             Amount::MessageInMemory => self.wait_in_memory().await,
-            Amount::Retained => publishes(retained(name, PAYLOAD)?).await,
+            Amount::Retained => self.retain().await,
             Amount::PacketBytes => {
                 let header = 8 + usize::from(tenant.version.is_v5());
                 delivers(message("t", size - header)?).await
@@ -215,6 +215,14 @@ impl Attempt<'_> {
         sleep(nearly(self.n)?).await;
         let (_, told) = prepared(self.tenant.connect_with(0, self.name, ask).await)?;
         passes_if(told.session_present, Stop::Dropped)
+    }
+
+    /// MQTT 3 gets an acknowledgement also for a message that is not retained.
+    async fn retain(&self) -> Outcome {
+        let mut device = self.tenant.device(self.n, self.name).await?;
+        device.publish(retained(self.name, PAYLOAD)?).await?;
+        prepared(device.subscribe(self.name, Qos::AtMostOnce).await)?;
+        passes_if(device.messages_after(ARRIVAL).await? == 1, Stop::Dropped)
     }
 
     /// The message has no expiry of its own.

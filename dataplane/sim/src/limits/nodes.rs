@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tessera_mqtt::{ClientId, ConnAck, Connect, MqttString, Password, ProtocolVersion, Qos};
 use tessera_tenancy::{
-    ChangeBody, CredentialId, CredentialRecord, LimitCode, LimitValues, TenantId, TenantRecord,
-    TenantUsage,
+    ChangeBody, CredentialId, CredentialRecord, LimitCode, LimitValues, Policy, TenantId,
+    TenantRecord, TenantUsage,
 };
 use tokio::time::{sleep, timeout};
 
@@ -164,6 +164,16 @@ impl Tenant<'_> {
         ));
         self.push(&ChangeBody::CredentialRemoved { id, former })?;
         let id = CredentialId::new([id.as_bytes()[0].wrapping_add(1); 6], &record.username);
+        self.push(&ChangeBody::Credential { id, record })
+    }
+
+    /// Gives its credential another policy.
+    pub(super) fn set_policy(self, policy: Policy) -> Outcome {
+        let first = tenants::credential(self.number).map_err(|Refused(why)| why)?;
+        let ChangeBody::Credential { id, record } = first else {
+            return Err("the tenant has no credential".into());
+        };
+        let record = CredentialRecord { policy, ..record };
         self.push(&ChangeBody::Credential { id, record })
     }
 

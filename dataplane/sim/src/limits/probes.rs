@@ -44,6 +44,7 @@ const CONNECT: [Sees; 2] = [Sees::Code(0x97), Sees::Code(0x88)];
 const CONNECT_RATE: [Sees; 2] = [Sees::TryLater(0x9F), Sees::Code(0x88)];
 const SUBSCRIBE: [Sees; 2] = [Sees::Code(0x97), Sees::Code(0x80)];
 const STORE: [Sees; 2] = [Sees::Code(0x97), Sees::Closed];
+const RETAIN: [Sees; 2] = [Sees::Code(0x97), Sees::Dropped];
 const WAIT: [Sees; 2] = [Sees::TryLater(0x97), Sees::Slow];
 const SLOW: [Sees; 2] = [Sees::Slow; 2];
 
@@ -75,8 +76,8 @@ pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
         Limit::QueueMessages => count(Amount::MessageInOneQueue, STORE),
         Limit::QueueBytes => amount(Amount::MessageInOneQueue, 1_000, STORE),
         Limit::MemoryBytes => amount(Amount::MessageInMemory, 8_192, STORE),
-        Limit::RetainedMessages => count(Amount::Retained, STORE),
-        Limit::RetainedBytes => amount(Amount::Retained, 1_000, STORE),
+        Limit::RetainedMessages => count(Amount::Retained, RETAIN),
+        Limit::RetainedBytes => amount(Amount::Retained, 1_000, RETAIN),
         Limit::PacketBytesMax => amount(Amount::PacketBytes, 200, never_passes(0x95)),
         Limit::TopicLevelsMax => count(Amount::TopicLevels, never_passes(0x90)),
         Limit::TopicBytesMax => count(Amount::TopicBytes, never_passes(0x90)),
@@ -119,6 +120,7 @@ pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> 
         "queue_overflow" => (Feature::FullQueueDrops, "refuse_publisher", STORE),
         "over_rate" => (Feature::OverRateDrops, "wait", SLOW),
         "session_handover" => (Feature::Handover, "same_login", [Code(0x85); 2]),
+        "wide_subscriptions" => (Feature::WideIsRefused, "filter", [Less; 2]),
         _ => return None,
     };
     Some(probe(Use::Feature(feature, off), sees))

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, SubscriptionId};
-use tessera_tenancy::LimitCode;
+use tessera_tenancy::{Action, Effect, LimitCode, Policy, Statement};
 
 use super::device::{
-    ARRIVAL, Outcome, Stop, message, passes_if, prepared, retained, subscribe, unacknowledged,
+    ARRIVAL, Device, Failure, Outcome, Stop, holds, message, passes_if, prepared, retained,
+    subscribe, unacknowledged,
 };
 use super::nodes::Tenant;
 
@@ -23,6 +24,7 @@ pub(super) enum Feature {
     FullQueueDrops,
     OverRateDrops,
     Handover,
+    WideIsRefused,
 }
 
 impl Feature {
@@ -38,6 +40,7 @@ impl Feature {
             | Self::Share
             | Self::SubscriptionId
             | Self::Handover
+            | Self::WideIsRefused
             | Self::MembersTakeTurns => None,
         }
     }
@@ -96,6 +99,10 @@ impl Feature {
                 tenant.create_credential_again()?;
                 tenant.stored(node, &client).await.map(drop)
             }
+            Self::WideIsRefused => {
+                tenant.set_policy(all_but_reading("t/secret")?)?;
+                subscribe_widely(&mut device).await
+            }
             Self::OverRateDrops => {
                 prepared(device.subscribe(name, Qos::AtMostOnce).await)?;
                 prepared(device.send(vec![unacknowledged(name, 1)?; 6]).await)?;
@@ -104,4 +111,30 @@ impl Feature {
             }
         }
     }
+}
+
+fn all_but_reading(topic: &str) -> Result<Policy, Failure> {
+    let statement = |effect, actions: &[Action], topic: &str| Statement {
+        effect,
+        actions: actions.to_vec(),
+        topics: vec![topic.to_owned()],
+    };
+    let statements = vec![
+        statement(Effect::Allow, &[Action::Publish, Action::Subscribe], "#"),
+        statement(Effect::Deny, &[Action::Subscribe], topic),
+    ];
+    Ok(Policy::Statements(statements.try_into()?))
+}
+
+/// Passes if the subscription is refused. If it is granted, the client gets less than its filter matches.
+async fn subscribe_widely(device: &mut Device) -> Outcome {
+    match device.subscribe("t/+", Qos::AtMostOnce).await {
+        Err(Failure::Stopped(Stop::Refused(_))) => return Ok(()),
+        granted => granted?,
+    }
+    let messages = [unacknowledged("t/open", 1)?, unacknowledged("t/secret", 1)?];
+    prepared(device.send(messages).await)?;
+    let arrived = device.messages_after(ARRIVAL).await?;
+    holds(arrived == 1, format_args!("{arrived} of 2 messages arrive"))?;
+    Err(Failure::Stopped(Stop::Less))
 }

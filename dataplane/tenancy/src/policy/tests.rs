@@ -399,3 +399,43 @@ fn statements_have_their_form_and_bounds() {
         PolicyError::Size { bytes }
     );
 }
+
+/// Whether `sensor-7` may have a subscription whose messages are filtered.
+fn may_filtered(policy: &Policy, client_id: &str, filter: &str) -> bool {
+    let username = "sensor-7".parse().unwrap();
+    let verdict = policy.judge_filtered(&username, client_id.as_bytes(), filter.as_bytes());
+    verdict.is_allowed()
+}
+
+#[test]
+fn a_filtered_subscription_needs_one_topic_that_is_allowed_and_not_denied() {
+    // Every seventh filter, because there are three to combine.
+    let some = |first| FILTERS.iter().skip(first).step_by(7);
+    for (at, (allowed, of_allowed)) in FILTERS.iter().enumerate() {
+        for (denied, of_denied) in some(at % 7) {
+            let policy = policy(vec![
+                statement(Effect::Allow, &[allowed]),
+                statement(Effect::Deny, &[denied]),
+            ]);
+            for (asked, topics) in some(at / 7 % 7) {
+                let mut each = topics.iter().zip(of_allowed).zip(of_denied);
+                let gets_one = each.any(|((asked, allowed), denied)| *asked && *allowed && !denied);
+                let is_granted = may_filtered(&policy, "c-1", asked);
+                assert_eq!(
+                    is_granted, gets_one,
+                    "{asked} in {allowed} but not {denied}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_filtered_subscription_gets_nothing_through_a_variable_that_is_no_level() {
+    let own = policy(vec![statement(Effect::Allow, &["a/{client_id}/#"])]);
+    for filter in ["#", "a/+/b", "+/+"] {
+        assert!(may_filtered(&own, "c-1", filter), "{filter}");
+        assert!(!may_filtered(&own, "c/1", filter), "{filter}");
+    }
+    assert!(!may_filtered(&own, "c-1", "a/c-2/#"));
+}

@@ -1,6 +1,6 @@
 //! Topic filters of policies against the topics of a device: what one covers, where two meet.
 //!
-//! Both walks are linear in the shorter text, and allocate nothing.
+//! Both walks are linear in the shorter text, and allocate nothing. Only an [`Intersection`] takes memory.
 
 use super::Effect;
 
@@ -75,13 +75,62 @@ pub(super) fn check(text: &str) -> Result<(), TopicFault> {
 
 /// Whether an allowed filter takes in every topic of `topics`.
 pub(super) fn covers(allowed: &[u8], asker: &Asker<'_>, topics: &[u8]) -> bool {
-    let mut allowed = resolved(allowed, asker, Effect::Allow);
-    let mut topics = levels(topics);
-    if begin_apart(allowed.clone().next(), topics.clone().next()) {
+    contains(resolved(allowed, asker, Effect::Allow), levels(topics))
+}
+
+/// The topics that an allowed filter and a subscription have in common, as the levels of one filter.
+#[derive(Debug)]
+pub(super) struct Intersection<'a>(Vec<Level<'a>>);
+
+impl<'a> Intersection<'a> {
+    /// `None`: they have no topic in common.
+    pub(super) fn of(allowed: &'a [u8], asker: &Asker<'a>, topics: &'a [u8]) -> Option<Self> {
+        let mut allowed = resolved(allowed, asker, Effect::Allow);
+        let mut topics = levels(topics);
+        if begin_apart(allowed.clone().next(), topics.clone().next()) {
+            return None;
+        }
+        let mut common = Vec::new();
+        loop {
+            match (allowed.next(), topics.next()) {
+                (None, None) => break,
+                (Some(Level::Rest), level) => {
+                    common.extend(level.into_iter().chain(topics));
+                    break;
+                }
+                (level, Some(Level::Rest)) => {
+                    common.extend(level.into_iter().chain(allowed));
+                    break;
+                }
+                (Some(Level::One), Some(level)) | (Some(level), Some(Level::One)) => {
+                    common.push(level);
+                }
+                (Some(one), Some(other)) if one == other => common.push(one),
+                (Some(_), _) | (None, Some(_)) => return None,
+            }
+        }
+        (!common.contains(&Level::Exact(NO_LEVEL))).then_some(Self(common))
+    }
+
+    /// Whether a denied filter takes in all of them.
+    pub(super) fn is_denied_by(&self, denied: &[u8], asker: &Asker<'_>) -> bool {
+        contains(
+            resolved(denied, asker, Effect::Deny),
+            self.0.iter().copied(),
+        )
+    }
+}
+
+/// Whether the filter `outer` takes in every topic of `inner`.
+fn contains<'a, 'b>(
+    mut outer: impl Iterator<Item = Level<'a>> + Clone,
+    mut inner: impl Iterator<Item = Level<'b>> + Clone,
+) -> bool {
+    if begin_apart(outer.clone().next(), inner.clone().next()) {
         return false;
     }
     loop {
-        match (allowed.next(), topics.next()) {
+        match (outer.next(), inner.next()) {
             // `#` takes in the level above it too.
             (Some(Level::Rest), _) | (None, None) => return true,
             (Some(Level::One), Some(Level::One | Level::Exact(_))) => {}

@@ -48,12 +48,12 @@ pub(super) const MEMORY: AtLimit = both(
 );
 pub(super) const SUBSCRIBE: AtLimit = AtLimit {
     v5: "SUBACK 0x97",
-    v3: "SUBACK 0x80; 3.1 is disconnected",
+    v3: "SUBACK 0x80",
 };
 pub(super) const QUEUE: AtLimit = both("the setting queue_overflow decides");
 pub(super) const RETAIN: AtLimit = AtLimit {
     v5: "PUBACK or PUBREC 0x97; present subscribers still get the message",
-    v3: "disconnected; if the message comes again, it is acknowledged and not retained",
+    v3: "acknowledged and not retained; present subscribers still get the message",
 };
 pub(super) const PACKET: AtLimit = AtLimit {
     v5: "told in CONNACK; DISCONNECT 0x95",

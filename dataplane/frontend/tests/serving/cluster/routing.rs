@@ -5,6 +5,7 @@ use tessera_mqtt::{Packet, Publish, Qos, ReasonCode};
 use super::nodes::{Cluster, NODES};
 use crate::client::{Device, Hello, id};
 use crate::harness::ACME;
+use crate::replay::{check_live_supersedes_retained, slow_clients};
 
 const LEVELS: [Qos; 3] = [Qos::AtMostOnce, Qos::AtLeastOnce, Qos::ExactlyOnce];
 
@@ -190,5 +191,16 @@ async fn a_qos_2_message_that_is_sent_again_through_another_node_is_given_once()
         receiver.expect_nothing().await;
     }
     cluster.heal();
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retained_message_does_not_come_after_a_live_one_from_another_node() {
+    let cluster = Cluster::start().await;
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
+    for (hello, qos) in slow_clients() {
+        let mut slow = cluster.connected(2, &hello).await;
+        check_live_supersedes_retained(&mut publisher, (&mut slow, hello.client), qos, None).await;
+    }
     cluster.stop().await;
 }

@@ -29,7 +29,7 @@ async fn v31_a_session_is_kept_though_connack_cannot_say_so() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn v31_a_refused_subscription_closes_and_publishes_the_will() {
+async fn v31_a_refused_subscription_gets_0x80_and_ends_no_connection() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
     watcher.subscribe("will", AT_LEAST_ONCE).await;
@@ -44,8 +44,9 @@ async fn v31_a_refused_subscription_closes_and_publishes_the_will() {
     ]
     .concat();
     client.send_bytes(&framed(0x82, &deep)).await;
-    client.expect_end().await;
-    assert_eq!(watcher.take().await, "gone");
+    client.expect(&[0x90, 4, 0, 1, 1, 0x80]).await;
+    client.expect_nothing().await;
+    watcher.expect_nothing().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -165,8 +165,7 @@ fn answers_to_requests(pair: &mut Pair) -> [u8; 2] {
         panic!("expected SUBSCRIBE");
     };
     let outcomes = [Ok(Qos::AtMostOnce)];
-    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out));
     let suback = pair.receive_bytes()[0];
     let Event::Unsubscribe(request) = send(pair, &unsubscribe_of(1, &[b"a"])) else {
         panic!("expected UNSUBSCRIBE");

@@ -26,8 +26,7 @@ fn unsubscribe_request(pair: &mut Pair, bytes: &[u8]) -> UnsubscribeRequest {
 }
 
 fn answer(pair: &mut Pair, request: &SubscribeRequest, outcomes: &[SubscribeOutcome]) -> Vec<u8> {
-    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, outcomes, None, out));
     pair.receive_bytes()
 }
 

@@ -1,11 +1,11 @@
 //! MQTT 3.1's own rules, where they differ from 3.1.1.
 
-use tessera_mqtt::{ProtocolVersion, Qos, ReasonCode};
+use tessera_mqtt::{ProtocolVersion, Qos};
 use tessera_session::{Accepted, ConnectRequest, Event};
 
 use super::{
     CLEAN, PASSWORD, USERNAME, V311, WILL, WILL_QOS_1, WILL_RETAIN, closes, connect_as, is_alive,
-    is_over, publish_of, refuses, send, subscribe_of,
+    publish_of, refuses, send, subscribe_of,
 };
 use crate::pair::Pair;
 
@@ -76,7 +76,7 @@ fn v31_connack_has_no_session_present() {
 }
 
 #[test]
-fn v31_a_refused_subscription_closes_for_suback_has_no_failure_code() {
+fn v31_a_refused_subscription_gets_0x80_and_the_connection_goes_on() {
     let deep = "/".repeat(40);
     for filters in [
         &[(deep.as_bytes(), 0)][..],
@@ -93,14 +93,11 @@ fn v31_a_refused_subscription_closes_for_suback_has_no_failure_code() {
             .map(|entry| entry.target.as_ref().map(|_| entry.options.qos))
             .map(|outcome| outcome.map_err(|reason| *reason))
             .collect();
-        let violation = pair
-            .with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out))
-            .unwrap_err();
-        assert_eq!(violation.reason, ReasonCode::TopicFilterInvalid);
-        pair.violate(&violation);
-        assert!(pair.receive_bytes().is_empty());
-        assert!(pair.inbound.will().is_some(), "it is published");
-        is_over(&mut pair);
+        pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out));
+        let code = |(filter, qos): &(&[u8], u8)| if *filter == b"a" { *qos } else { 0x80 };
+        let codes: Vec<u8> = filters.iter().map(code).collect();
+        assert_eq!(pair.receive_bytes()[4..], codes);
+        is_alive(&mut pair);
     }
 }
 
@@ -112,8 +109,7 @@ fn v31_a_granted_subscription_is_answered_with_its_qos() {
         panic!("expected SUBSCRIBE");
     };
     let outcomes = [Ok(Qos::AtMostOnce), Ok(Qos::ExactlyOnce)];
-    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out))
-        .unwrap();
+    pair.with_inbound(|inbound, out| inbound.write_suback(request.token, &outcomes, None, out));
     assert_eq!(pair.receive_bytes(), [0x90, 4, 0, 3, 0, 2]);
     is_alive(&mut pair);
 }

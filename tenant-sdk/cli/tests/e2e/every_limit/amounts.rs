@@ -148,7 +148,7 @@ impl<'a> Amount<'a> {
                 ask(publish(message(name, PAYLOAD))).await
             }
             Use::MessageInMemory => self.wait_in_memory().await,
-            Use::Retained => ask(publish(retained(name, PAYLOAD))).await,
+            Use::Retained => retains(tenant, node, name).await,
             Use::PacketBytes => {
                 let header = 8 + usize::from(tenant.version.is_v5());
                 delivers(message("t", size - header)).await
@@ -219,6 +219,24 @@ fn with_alias(alias: u16) -> Packet {
         topic,
         ..Publish::new(message, Some(PacketId::MIN))
     })
+}
+
+/// Whether a message is retained. MQTT 3 gets an acknowledgement also if it is not.
+async fn retains(tenant: &Tenant<'_>, node: usize, topic: &str) -> Outcome {
+    let mut device = tenant.device(node, topic).await;
+    device.ask(publish(retained(topic, PAYLOAD))).await?;
+    // The first use has retained `n1`. Retained messages come in the order of the filters.
+    let filters = subscribe([topic, "n1"], Qos::AtMostOnce);
+    device.ask(filters).await.unwrap();
+    let Ok(Packet::Publish(first)) = device.next().await else {
+        panic!("a retained message comes")
+    };
+    passes(
+        first
+            .topic
+            .name()
+            .is_some_and(|name| name.as_str() == topic),
+    )
 }
 
 /// Whether a will of this size is published. It comes before the messages of the client's next connection.

@@ -34,7 +34,8 @@ pub(super) async fn check(product: &Product, name: &'static str, version: Protoc
             | "over_rate"
             | "queue_overflow"
             | "session_handover"
-            | "shared_subscription_strategy",
+            | "shared_subscription_strategy"
+            | "wide_subscriptions",
             _,
         ) => return,
         _ => panic!("the setting {name} has no test"),

@@ -1,0 +1,91 @@
+//! What a client may subscribe to, and which stored messages it may receive.
+//!
+//! By default the policy must allow every topic of a subscription, so live messages need no check. If the tenant's
+//! setting `wide_subscriptions` is `filter`, it must allow only some of them, and the outbox checks each message.
+
+use tessera_inbox::Queued;
+use tessera_login::LoggedIn;
+use tessera_mqtt::{FilterSpec, TopicFilter, TopicName};
+use tessera_tenancy::{Action, Policy, WideSubscriptions};
+
+use super::session::Session;
+use crate::outbox::EndReason;
+use crate::shared::Shared;
+
+impl Session {
+    /// Whether the client may have this subscription. `wide` comes from [`Self::wide_subscriptions`].
+    pub(super) fn may_subscribe(&self, filter: &FilterSpec, wide: WideSubscriptions) -> bool {
+        let topics = filter.filter.as_bytes();
+        match (filter.is_shared(), wide) {
+            // A message that one member must not get would be lost for its whole group.
+            (true, _) => self.may_read(Action::SubscribeShared, topics),
+            (false, WideSubscriptions::Refuse) => self.may_read(Action::Subscribe, topics),
+            (false, WideSubscriptions::Filter) => self.may_receive_some(&filter.filter),
+        }
+    }
+
+    /// The tenant's setting, as far as this connection follows it yet.
+    pub(super) fn wide_subscriptions(&self) -> WideSubscriptions {
+        match self.tenant.filters_messages() && self.outbox.is_filtering() {
+            true => WideSubscriptions::Filter,
+            false => WideSubscriptions::Refuse,
+        }
+    }
+
+    /// Checks all subscriptions against the current policy and setting. An error: the connection must end.
+    pub(super) fn check_subscriptions(&self, shared: &Shared) -> Result<(), EndReason> {
+        let wide = self.wide_subscriptions();
+        let is_allowed = |filter| self.may_subscribe(&filter, wide);
+        if !self.device.may_do_all() && !self.subscriptions.filters().all(is_allowed) {
+            return Err(EndReason::SubscriptionDenied);
+        }
+        if wide == WideSubscriptions::Refuse {
+            self.outbox.stop_filtering();
+            self.filter_if_set(shared);
+        }
+        Ok(())
+    }
+
+    /// Has the outbox filter messages if the tenant's setting says so.
+    pub(super) fn filter_if_set(&self, shared: &Shared) {
+        if self.tenant.filters_messages() {
+            self.outbox.start_filtering(&shared.login);
+            self.note_subscriptions();
+        }
+    }
+
+    /// Whether a retained message of this topic may be sent to the client.
+    pub(super) fn may_receive_retained(&self, topic: &TopicName) -> bool {
+        self.may_read(Action::Subscribe, topic.as_bytes())
+    }
+
+    /// Whether a message that was stored for the client may be sent to it now. A topic with disallowed characters can
+    /// only come from an older version. Many clients close the connection when they get one, so it goes only to
+    /// clients that subscribe to exactly this topic.
+    pub(super) fn may_receive(&self, queued: &Queued) -> bool {
+        let topic = queued.message.topic.as_bytes();
+        let subscribes_exactly = || {
+            let mut filters = self.subscriptions.filters();
+            filters.any(|spec| spec.filter.as_bytes() == topic)
+        };
+        let may = |action| self.may_read(action, topic);
+        (may(Action::Subscribe) || (queued.is_shared && may(Action::SubscribeShared)))
+            && (!queued.message.has_disallowed_characters() || subscribes_exactly())
+    }
+
+    fn may_receive_some(&self, filter: &TopicFilter) -> bool {
+        let LoggedIn { identity, policy } = &self.device;
+        let (client_id, filter) = (self.outbox.client().as_bytes(), filter.as_bytes());
+        let allows = |policy: &Policy| {
+            let verdict = policy.judge_filtered(&identity.username, client_id, filter);
+            verdict.is_allowed()
+        };
+        let token = identity.token.as_ref();
+        allows(policy) && token.is_none_or(|token| allows(&token.policy))
+    }
+
+    fn may_read(&self, action: Action, topics: &[u8]) -> bool {
+        let client_id = self.outbox.client().as_bytes();
+        self.device.may(action, client_id, topics)
+    }
+}
