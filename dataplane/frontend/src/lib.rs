@@ -36,7 +36,9 @@
 //! - **A client that may not keep a subscription is disconnected** (0x87). It would not notice that a subscription is
 //!   missing. When it connects again, its session has only the subscriptions that the policy allows.
 //! - **A stored message is checked when it is delivered**: its publisher must be allowed to publish to its topic now, and
-//!   its receiver to subscribe to it. It does not matter which subscription matched.
+//!   its receiver to subscribe to it. It matters only whether the subscription that matched was shared.
+//! - **A retained message is left out if a newer live one came first.** To hold live messages back instead would need
+//!   memory for as long as the search takes, or would delay publishers.
 //! - **A full queue may refuse the publisher**, if the tenant has set this. Other receivers may have the message already,
 //!   and get it again when the publisher tries again: at least once. A QoS 2 publish of a persistent session is stored in
 //!   all queues of a command or in none. A will has no publisher that could wait, so the full queue drops it.
