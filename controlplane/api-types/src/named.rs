@@ -36,6 +36,8 @@ named! {
     Username;
     /// How a token is signed.
     TokenAlgorithm;
+    /// The keys of a token issuer.
+    JsonWebKeySet;
     /// A part of a certificate that can be a user name.
     CertificateField;
     /// A password that a customer chooses.

@@ -119,10 +119,10 @@ object! {
 
 object! {
     /// `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
-    #[schema(examples(json!({"issuer": "https://login.example.com",
+    #[schema(examples(json!({"issuer": "https://login.example.com", "audience": "mqtt.example.com",
         "keys_url": "https://login.example.com/.well-known/jwks.json"})))]
     TokenIssuerPut =>
-    /// Who issues tokens (JWT) for devices. The token is the MQTT password.
+    /// Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its `exp`.
     TokenIssuer {
         /// What the claim `iss` must be.
         #[schema(value_type = named::TokenText)]
@@ -132,9 +132,14 @@ object! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<named::TokenText>)]
         audience: Option<String>,
+        /// In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or
+        /// name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about
+        /// its audience keeps its behaviour until one of the two is given.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        any_audience: Option<bool>,
         /// The keys that sign tokens: a JSON Web Key Set (RFC 7517).
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<Object>)]
+        #[schema(value_type = Option<named::JsonWebKeySet>)]
         keys: Option<Value>,
         /// Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -161,6 +166,11 @@ object! {
         /// The name of a shared policy, in place of `policy`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         policy_name: Option<String>,
+    }
+    answer {
+        /// What is unsafe about it, and what to do. For people.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        warnings: Vec<String>,
     }
 }
 

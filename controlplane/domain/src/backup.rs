@@ -176,6 +176,14 @@ impl CredentialPage {
         }
     }
 
+    /// The user name of each.
+    pub fn usernames(&self) -> Vec<&DeviceUsername> {
+        match self {
+            Self::Live(page) => page.iter().map(|one| &one.record.username).collect(),
+            Self::Deleted(page) => page.iter().map(|one| &one.username).collect(),
+        }
+    }
+
     /// Where the next page begins. `None`: this is the last one.
     pub fn next(&self) -> Option<CredentialsAfter> {
         let is_full = self.count() >= CREDENTIALS_PER_PAGE as usize;

@@ -41,8 +41,11 @@ pub fn check_events(pointer: &str, events: &[String]) -> Result<(), Violation> {
     Ok(())
 }
 
-/// A token issuer with the texts of a body. Without algorithms it gets the usual ones.
-pub fn check_token_issuer(mut issuer: TokenIssuer) -> Result<TokenIssuer, Violation> {
+/// A token issuer with the texts of a body. Without algorithms it gets the usual ones. `former`: the one that it replaces.
+pub fn check_token_issuer(
+    mut issuer: TokenIssuer,
+    former: Option<&TokenIssuer>,
+) -> Result<TokenIssuer, Violation> {
     check_display("/issuer", &issuer.issuer, TEXT_LEN_MAX)?;
     check_display("/username_claim", &issuer.username_claim, TEXT_LEN_MAX)?;
     for (pointer, text) in [
@@ -62,7 +65,27 @@ pub fn check_token_issuer(mut issuer: TokenIssuer) -> Result<TokenIssuer, Violat
         let detail = "HS256, HS384 and HS512 need a secret key, which does not stand at an address: use `keys`";
         return Err(Violation::new("/algorithms", "algorithm_forbidden", detail));
     }
+    issuer.any_audience = any_audience(&issuer, former)?;
     Ok(issuer)
+}
+
+/// An identity provider makes tokens for many applications, so its issuer refuses those of others by default.
+fn any_audience(
+    issuer: &TokenIssuer,
+    former: Option<&TokenIssuer>,
+) -> Result<Option<bool>, Violation> {
+    // A script that writes a stored issuer again must not lock its devices out.
+    let is_as_before =
+        former.is_some_and(|former| former.lacks_audience() && former.issuer == issuer.issuer);
+    match (&issuer.audience, issuer.any_audience) {
+        (Some(_), Some(true)) => {
+            let detail = "stands in place of `audience`: give one of the two";
+            Err(Violation::new("/any_audience", "one_of_two", detail))
+        }
+        (Some(_), _) => Ok(None),
+        (None, None) if issuer.lacks_audience() && !is_as_before => Ok(Some(false)),
+        (None, given) => Ok(given),
+    }
 }
 
 #[cfg(test)]
@@ -76,6 +99,7 @@ mod tests {
             name: "main".parse().unwrap(),
             issuer: "https://login.example.com".into(),
             audience: None,
+            any_audience: None,
             keys: TokenKeys::Url("https://login.example.com/keys".into()),
             algorithms: Vec::new(),
             username_claim: "sub".into(),
@@ -83,7 +107,7 @@ mod tests {
             policy_claim: None,
             policy: Policy::AllowAll,
         };
-        let checked = check_token_issuer(issuer.clone()).unwrap();
+        let checked = check_token_issuer(issuer.clone(), None).unwrap();
         assert_eq!(
             checked.algorithms,
             [TokenAlgorithm::RS256, TokenAlgorithm::ES256]
@@ -93,7 +117,7 @@ mod tests {
             ..issuer.clone()
         };
         assert_eq!(
-            check_token_issuer(secret).unwrap_err().code,
+            check_token_issuer(secret, None).unwrap_err().code,
             "algorithm_forbidden"
         );
         let nameless = TokenIssuer {
@@ -101,7 +125,7 @@ mod tests {
             ..issuer
         };
         assert_eq!(
-            check_token_issuer(nameless).unwrap_err().pointer,
+            check_token_issuer(nameless, None).unwrap_err().pointer,
             "/username_claim"
         );
     }

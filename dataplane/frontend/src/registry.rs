@@ -127,19 +127,18 @@ impl Registry {
         }
     }
 
-    /// The permit of the client's current connection, which counts for the tenant's limit.
+    /// The permit of the client's current connection, which counts for the tenant's limit, if `is_own` accepts the
+    /// principal of that connection.
     pub(crate) fn permit_of(
         &self,
         tenant: TenantId,
-        principal: PrincipalId,
         client: &ClientId,
+        is_own: impl FnOnce(PrincipalId) -> bool,
     ) -> Option<ConnectionPermit> {
-        let connections = self.find(tenant)?;
-        let connections = connections.lock();
-        let client = ListedClient::from(client.clone());
-        let ByClient(outbox) = connections.by_client.get(&client)?;
-        let is_own = outbox.key().principal == principal;
-        is_own.then(|| outbox.permit().find()).flatten()
+        let outbox = self.client(tenant, &ListedClient::from(client.clone()))?;
+        is_own(outbox.key().principal)
+            .then(|| outbox.permit().find())
+            .flatten()
     }
 
     /// How many connections a principal has, counted up to `max`.
@@ -206,10 +205,13 @@ impl Registry {
         });
     }
 
-    /// Has the connections of a credential check its new policy.
-    pub(crate) fn credential_changed(&self, tenant: TenantId, credential: CredentialId) {
-        let span = span_of(credential.into());
-        self.for_each(tenant, span, Outbox::credential_changed);
+    /// Has the connections of a principal check what they may do now.
+    pub(crate) fn credential_changed(&self, tenant: TenantId, principal: impl Into<PrincipalId>) {
+        self.for_each(
+            tenant,
+            span_of(principal.into()),
+            Outbox::credential_changed,
+        );
     }
 
     /// Has all connections of a tenant check their policies: a shared one may have changed.

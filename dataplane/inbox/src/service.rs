@@ -6,6 +6,7 @@ mod clients;
 mod ended;
 mod erase;
 mod expire;
+mod handover;
 mod insert;
 mod owner;
 mod share;

@@ -13,6 +13,7 @@ use crate::identity::{Identity, LoggedIn, Mark, Proof};
 use crate::issued::Issued;
 use crate::keys::IssuerKeys;
 use crate::passwords::{Known, Passwords};
+use crate::place::Unplaced;
 use crate::provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::scram::ScramProved;
@@ -45,6 +46,7 @@ impl Credentials {
     /// other devices could get, too.
     pub(crate) async fn refuse_stranger(
         &self,
+        unplaced: &Unplaced<'_>,
         shown: &Shown<'_>,
         attempt: &Attempt<'_>,
     ) -> RefusedCause {
@@ -55,7 +57,10 @@ impl Credentials {
             },
             Shown::Password(password) => {
                 let address = attempt.peer.address.ip();
-                self.passwords.check_nobody(None, password, address).await
+                let named = (unplaced.slug.as_str(), unplaced.username);
+                self.passwords
+                    .check_stranger(named, password, address)
+                    .await
             }
         }
     }
@@ -118,7 +123,9 @@ impl Credentials {
     ) -> Result<LoggedIn, RefusedCause> {
         let (tenant, address) = (request.tenant, request.attempt.peer.address.ip());
         let Some((id, record)) = self.credential(request) else {
-            let cause = self.passwords.check_nobody(Some(tenant), password, address);
+            let cause = self
+                .passwords
+                .check_nobody((tenant, request.username), password, address);
             let cause = cause.await;
             let is_wrong = cause == RefusedCause::WrongPassword;
             return Err(if is_wrong {
@@ -130,6 +137,7 @@ impl Credentials {
         let known = Known {
             tenant,
             credential: id,
+            username: request.username,
             hashes: &record.passwords,
         };
         let hash = self.passwords.check(known, password, address).await?;
@@ -139,18 +147,45 @@ impl Credentials {
 
     /// A certificate that a credential accepts needs no authority, and its dates do not matter: the tenant has named this
     /// one.
-    fn by_certificate(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
+    pub(crate) fn by_certificate(
+        &self,
+        request: &LoginRequest<'_>,
+    ) -> Result<LoggedIn, RefusedCause> {
         let (tenant, chain) = (request.tenant, request.attempt.peer.certificates());
         let own = chain.first().ok_or(RefusedCause::NothingShown)?;
         let fingerprint = DeviceCertificate::read(own)?.fingerprint;
         match self.config.credential_by_certificate(tenant, &fingerprint) {
             None => self.issued.by_certificate(request),
             Some((id, record)) => {
-                request.check_username(&record.username)?;
                 let proof = Proof::Certificate(Mark::of_certificate(&fingerprint));
                 Ok(self.logged_in(tenant, id, &record, proof))
             }
         }
+    }
+
+    /// Whether the tenant has anything to compare this kind of password with. If not, a device with a valid certificate
+    /// has sent a placeholder, which is not worth a hash.
+    pub(crate) fn could_accept(&self, request: &LoginRequest<'_>) -> bool {
+        match request.shown {
+            Shown::Nothing => false,
+            Shown::Token { .. } | Shown::Secret(_) => true,
+            Shown::Password(_) => self
+                .credential(request)
+                .is_some_and(|(_, record)| !record.passwords.is_empty()),
+        }
+    }
+
+    /// Whether a device without a credential has the user name of a credential whose policy denies `connect`.
+    pub(crate) fn is_name_denied(&self, identity: &Identity) -> bool {
+        let (tenant, Proof::Object(_)) = (identity.tenant, identity.proof) else {
+            return false;
+        };
+        let found = self.config.credential(tenant, &identity.username);
+        found.is_some_and(|(_, record)| self.denies_connect(tenant, &record))
+    }
+
+    pub(crate) fn denies_connect(&self, tenant: TenantId, record: &CredentialRecord) -> bool {
+        !resolved(&self.config, tenant, &record.policy).allows_connect()
     }
 
     /// The device that has proved by SCRAM that it knows this secret of its credential.

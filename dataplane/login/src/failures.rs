@@ -1,53 +1,119 @@
-//! How many passwords were wrong lately, by address.
+//! How many passwords were wrong lately, by address, tenant and user name.
 //!
-//! Only failures count: whole sites share one address. An address over the limit has no more password hashes computed for
-//! it. Generated secrets, certificates and remembered passwords cost little, and go on to work.
+//! Whole sites share one address. So a device with an old password uses up only the allowance of its own user name, and
+//! whoever tries ever new names only that of the tenant that it names. Over a limit, no password hash is computed.
+//! Generated secrets, certificates and remembered passwords cost little, and go on to work.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use moka::sync::Cache;
+use parking_lot::Mutex;
+use tessera_tenancy::TenantId;
 
-/// Wrong passwords that an address may send at once.
+/// Wrong passwords that an address may send at once for one user name.
 pub(crate) const FAILURES_MAX: u32 = 20;
-/// After this long, one failure is forgotten.
+/// After this long, one failure of a user name is forgotten.
 pub(crate) const FORGOTTEN_AFTER: Duration = Duration::from_secs(3);
-/// Addresses that are remembered. Each takes some 200 bytes.
-const ADDRESSES_MAX: u64 = 65_536;
+/// User names of one tenant that may have failed at an address.
+pub(crate) const NAMES_MAX: usize = 50;
+/// A user name counts for [`NAMES_MAX`] this long after its failures are forgotten.
+const NAME_KEPT_FOR: Duration = Duration::from_secs(60);
+/// Pairs of address and tenant that are remembered. Each takes some 200 bytes, and 24 for each name.
+const SOURCES_MAX: u64 = 65_536;
 
 /// See the module.
 #[derive(Debug)]
 pub(crate) struct Failures {
-    /// When the last failure of each address is forgotten, in milliseconds.
-    forgotten_at: Cache<IpAddr, Arc<AtomicU64>>,
+    sources: Cache<(IpAddr, Realm), Arc<Mutex<Vec<FailedName>>>>,
+    /// Has a random key, so that nobody can choose a name that counts as another.
+    hasher: RandomState,
+}
+
+/// Who a failure is counted for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Guesser {
+    source: (IpAddr, Realm),
+    name: u64,
+}
+
+/// Where user names are unique.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+enum Realm {
+    Tenant(TenantId),
+    /// The hash of a slug that no tenant has. It has the same limits, or the answers would tell which tenants exist.
+    UnknownTenant(u64),
+    /// All of those together.
+    AllUnknownTenants,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct FailedName {
+    name: u64,
+    /// When its last failure is forgotten.
+    forgotten_at: Duration,
 }
 
 impl Failures {
     pub(crate) fn new() -> Self {
-        let forgotten_at = Cache::builder()
-            .max_capacity(ADDRESSES_MAX)
-            .time_to_idle(2 * FAILURES_MAX * FORGOTTEN_AFTER)
+        let sources = Cache::builder()
+            .max_capacity(SOURCES_MAX)
+            .time_to_idle(FAILURES_MAX * FORGOTTEN_AFTER + NAME_KEPT_FOR)
             .build();
-        Self { forgotten_at }
+        Self {
+            sources,
+            hasher: RandomState::new(),
+        }
     }
 
-    /// Whether the address has reached its limit. `now` is any monotonic time.
-    pub(crate) fn is_over(&self, address: IpAddr, now: Duration) -> bool {
-        let found = self.forgotten_at.get(&network(address));
-        let forgotten_at = found.map_or(0, |at| at.load(Ordering::Relaxed));
-        forgotten_at > millis(now + (FAILURES_MAX - 1) * FORGOTTEN_AFTER)
+    /// A device that names this tenant.
+    pub(crate) fn in_tenant(&self, address: IpAddr, tenant: TenantId, username: &str) -> Guesser {
+        self.guesser(address, Realm::Tenant(tenant), username)
     }
 
-    /// The address has sent a wrong password.
-    pub(crate) fn add(&self, address: IpAddr, now: Duration) {
-        let forgotten_at = self.forgotten_at.get_with(network(address), Arc::default);
-        let next = |at: u64| Some(at.max(millis(now)) + millis(FORGOTTEN_AFTER));
-        // `next` always returns a value, so this cannot fail.
-        forgotten_at
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, next)
-            .unwrap_or_default();
+    /// A device that names a tenant which does not exist.
+    pub(crate) fn in_unknown_tenant(&self, address: IpAddr, slug: &str, username: &str) -> Guesser {
+        let realm = Realm::UnknownTenant(self.hasher.hash_one(slug));
+        self.guesser(address, realm, username)
+    }
+
+    /// All devices of an address that do so.
+    pub(crate) fn in_all_unknown_tenants(&self, address: IpAddr) -> Guesser {
+        self.guesser(address, Realm::AllUnknownTenants, "")
+    }
+
+    /// Whether a limit is reached. `now` is any monotonic time.
+    pub(crate) fn is_over(&self, guesser: Guesser, now: Duration) -> bool {
+        let Some(names) = self.sources.get(&guesser.source) else {
+            return false;
+        };
+        let mut names = names.lock();
+        names.retain(|failed| failed.forgotten_at + NAME_KEPT_FOR > now);
+        match names.iter().find(|failed| failed.name == guesser.name) {
+            Some(failed) => failed.forgotten_at > now + (FAILURES_MAX - 1) * FORGOTTEN_AFTER,
+            None => names.len() >= NAMES_MAX,
+        }
+    }
+
+    /// Counts a wrong password.
+    pub(crate) fn add(&self, guesser: Guesser, now: Duration) {
+        let names = self.sources.get_with(guesser.source, Arc::default);
+        let (mut names, name) = (names.lock(), guesser.name);
+        if let Some(failed) = names.iter_mut().find(|failed| failed.name == name) {
+            failed.forgotten_at = failed.forgotten_at.max(now) + FORGOTTEN_AFTER;
+        } else if names.len() < NAMES_MAX {
+            let forgotten_at = now + FORGOTTEN_AFTER;
+            names.push(FailedName { name, forgotten_at });
+        }
+    }
+
+    fn guesser(&self, address: IpAddr, realm: Realm, username: &str) -> Guesser {
+        Guesser {
+            source: (network(address), realm),
+            name: self.hasher.hash_one(username),
+        }
     }
 }
 
@@ -62,26 +128,46 @@ fn network(address: IpAddr) -> IpAddr {
     }
 }
 
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const ACME: TenantId = TenantId::from_bytes([1; 16]);
+    const BETA: TenantId = TenantId::from_bytes([2; 16]);
+    const SITE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(192, 0, 2, 1));
+    const NOW: Duration = Duration::from_secs(100);
+
     #[test]
-    fn an_address_is_over_its_limit_until_a_failure_is_forgotten() {
+    fn a_user_name_is_over_its_limit_at_one_address_until_a_failure_is_forgotten() {
         let failures = Failures::new();
-        let (site, neighbour) = ("192.0.2.1".parse().unwrap(), "192.0.2.2".parse().unwrap());
-        let now = Duration::from_secs(100);
+        let stale = failures.in_tenant(SITE, ACME, "stale");
         for _ in 0..FAILURES_MAX {
-            assert!(!failures.is_over(site, now));
-            failures.add(site, now);
+            assert!(!failures.is_over(stale, NOW));
+            failures.add(stale, NOW);
         }
-        assert!(failures.is_over(site, now));
-        assert!(!failures.is_over(neighbour, now));
-        assert!(!failures.is_over(site, now + FORGOTTEN_AFTER));
+        assert!(failures.is_over(stale, NOW));
+        for innocent in [
+            failures.in_tenant(SITE, ACME, "other"),
+            failures.in_tenant(SITE, BETA, "stale"),
+            failures.in_tenant("192.0.2.2".parse().unwrap(), ACME, "stale"),
+        ] {
+            assert!(!failures.is_over(innocent, NOW));
+        }
+        assert!(!failures.is_over(stale, NOW + FORGOTTEN_AFTER));
+    }
+
+    #[test]
+    fn new_names_are_over_the_limit_in_their_tenant_until_old_ones_are_forgotten() {
+        let failures = Failures::new();
+        let guess = |number: usize| failures.in_tenant(SITE, ACME, &number.to_string());
+        for number in 0..NAMES_MAX {
+            assert!(!failures.is_over(guess(number), NOW));
+            failures.add(guess(number), NOW);
+        }
+        assert!(failures.is_over(guess(NAMES_MAX), NOW + NAME_KEPT_FOR));
+        assert!(!failures.is_over(failures.in_tenant(SITE, BETA, "x"), NOW));
+        let later = NOW + FORGOTTEN_AFTER + NAME_KEPT_FOR;
+        assert!(!failures.is_over(guess(NAMES_MAX), later));
     }
 
     #[test]

@@ -106,7 +106,7 @@ impl Identity {
     ) -> Self {
         Self {
             tenant,
-            principal: principal_of(object, &username),
+            principal: PrincipalId::of_object(object, &username),
             username,
             proof: Proof::Object(object),
             token,
@@ -114,22 +114,10 @@ impl Identity {
     }
 }
 
-/// The principal of a device without a credential: the beginning of the object that names it, then of the SHA-256 of its
-/// user name.
-pub(crate) fn principal_of(object: ObjectId, username: &DeviceUsername) -> PrincipalId {
-    let name: [u8; 32] = Sha256::digest(username.as_str()).into();
-    let mut id = *object.as_bytes();
-    id[OBJECT_LEN..].copy_from_slice(&name[..16 - OBJECT_LEN]);
-    PrincipalId::from_bytes(id)
-}
-
-/// Whether a principal is a device without a credential that this object names: it begins with the object's id.
+/// Whether a principal is a device without a credential that this object names.
 pub fn is_device_of(principal: PrincipalId, object: ObjectId) -> bool {
-    principal.as_bytes()[..OBJECT_LEN] == object.as_bytes()[..OBJECT_LEN]
+    principal.is_of_object(object)
 }
-
-/// Bytes of a principal that say which object names it.
-const OBJECT_LEN: usize = 4;
 
 impl Proof {
     /// Whether the credential still accepts it.

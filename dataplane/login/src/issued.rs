@@ -1,4 +1,6 @@
 //! Devices that need no credential: a token issuer or a certificate authority of the tenant says who they are.
+//!
+//! The user name in CONNECT does not count: firmware that was made for other clouds sends a placeholder there.
 
 use std::sync::Arc;
 
@@ -137,7 +139,7 @@ impl Issued {
             policy: token.policy.map_or(Policy::AllowAll, Policy::Statements),
         };
         let terms = Some(Box::new(terms));
-        self.logged_in(request, id, &issuer.policy, token.username, terms)
+        Ok(self.logged_in(request, id, &issuer.policy, token.username, terms))
     }
 
     /// The device that a certificate names, if an authority of the tenant issued it.
@@ -148,7 +150,7 @@ impl Issued {
         let chain = request.attempt.peer.certificates();
         let objects = self.config.objects(request.tenant);
         let (id, config, username) = authority_of(&objects, chain, request.attempt.now_seconds)?;
-        self.logged_in(request, id, &config.policy, username, None)
+        Ok(self.logged_in(request, id, &config.policy, username, None))
     }
 
     fn logged_in(
@@ -158,13 +160,12 @@ impl Issued {
         policy: &Policy,
         username: DeviceUsername,
         token: Option<Box<TokenTerms>>,
-    ) -> Result<LoggedIn, RefusedCause> {
-        request.check_username(&username)?;
+    ) -> LoggedIn {
         let tenant = request.tenant;
-        Ok(LoggedIn {
+        LoggedIn {
             identity: Arc::new(Identity::of_object(tenant, object, username, token)),
             policy: policy.resolved(|id| self.config.objects(tenant).policy(id)),
-        })
+        }
     }
 }
 

@@ -105,7 +105,12 @@ impl IssuerKeys {
             issuer.until_read().await;
         }
         let verifier = issuer.verifier().ok_or(RefusedCause::NoKeys)?;
-        let verified = verifier.verify(token, now_seconds);
+        let record = self
+            .config
+            .tenant(tenant)
+            .ok_or(RefusedCause::UnknownTenant)?;
+        let slug = record.slug.as_str();
+        let verified = verifier.verify(token, slug, now_seconds);
         if verified != Err(TokenError::UnknownKey) {
             return Ok(verified?);
         }
@@ -113,7 +118,7 @@ impl IssuerKeys {
         self.read((tenant, id), &issuer, BETWEEN_READS);
         issuer.until_read().await;
         let verifier = issuer.verifier().unwrap_or(verifier);
-        Ok(verifier.verify(token, now_seconds)?)
+        Ok(verifier.verify(token, slug, now_seconds)?)
     }
 
     /// The issuer as it is configured now. If only other things than its keys have changed, these stay.

@@ -7,7 +7,8 @@
 //! - [`LoginProvider`]: who decides. `credentials` is the one that is always there.
 //! - `issued`: devices with a token or certificate. [`KeySource`]: reads the keys of token issuers, for `keys`.
 //! - `passwords`: the expensive part, with its bounds. `work` and `turns` are fair to tenants, `remembered` spares most
-//!   of it, `failures` refuses addresses that guess.
+//!   of it, `failures` refuses those who guess.
+//! - `handover`: whether a session may pass between two logins.
 //! - [`ScramLogin`]: logins in which the device does not send its secret.
 //! - [`LoggedIn`], [`Identity`]: the answer. [`Refused`]: or why not.
 //!
@@ -22,6 +23,7 @@
 mod credentials;
 mod explanation;
 mod failures;
+mod handover;
 mod identity;
 mod issued;
 mod key_client;

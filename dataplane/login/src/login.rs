@@ -3,13 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_config::Config;
+use tessera_config::{Config, HintedTenant};
 use tessera_egress::{HttpsClient, SystemResolver};
-use tessera_tenancy::{Policy, ServerKey, TenantStatus};
+use tessera_proofs::certificate::CertificateError;
+use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
 use tokio::time::Instant;
 
 use crate::credentials::Credentials;
-use crate::identity::{Identity, LoggedIn};
+use crate::handover;
+use crate::identity::{Identity, LoggedIn, Proof};
 use crate::keys::{IssuerKeys, KeySource, NoKeySource};
 use crate::place::Places;
 use crate::provider::{Attempt, LoginProvider as _, LoginRequest, Shown};
@@ -133,16 +135,35 @@ impl Login {
     pub fn current_policy(&self, identity: &Identity) -> Result<Policy, RefusedCause> {
         self.check_tenant(identity)?;
         let policy = self.credentials.policy(identity)?;
-        let is_allowed = policy.allows_connect();
+        let is_allowed = policy.allows_connect() && !self.credentials.is_name_denied(identity);
         is_allowed
             .then_some(policy)
             .ok_or(RefusedCause::ConnectDenied)
     }
 
+    /// The devices without a credential that may not connect because this one denies it for their user name.
+    pub fn denied_with(&self, tenant: TenantId, record: &CredentialRecord) -> Vec<PrincipalId> {
+        if !self.credentials.denies_connect(tenant, record) {
+            return Vec::new();
+        }
+        let objects = self.config.objects(tenant);
+        let logins = objects
+            .iter()
+            .filter(|(_, object)| object.policy_of_devices().is_some());
+        logins
+            .map(|(id, _)| PrincipalId::of_object(id, &record.username))
+            .collect()
+    }
+
+    /// Whether a device may take over a session that another principal owns.
+    pub fn may_take_over(&self, device: &Identity, owner: PrincipalId) -> bool {
+        handover::is_allowed(&self.config, device, owner)
+    }
+
     /// Checks whether a device that has shown the right secret may connect.
     fn admit(&self, device: LoggedIn) -> Result<LoggedIn, RefusedCause> {
         self.check_tenant(&device.identity)?;
-        let is_allowed = device.may_connect();
+        let is_allowed = device.may_connect() && !self.credentials.is_name_denied(&device.identity);
         is_allowed
             .then_some(device)
             .ok_or(RefusedCause::ConnectDenied)
@@ -156,39 +177,103 @@ impl Login {
         }
     }
 
+    /// A right password says who the device is. Otherwise a valid certificate does, whatever was sent beside it.
     async fn decide(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
-        let mut shown = Shown::read(attempt.password);
+        let shown = Shown::read(attempt.password);
+        let device = match (&shown, attempt.peer.certificates()) {
+            (Shown::Nothing, _) => self.by_certificate(attempt),
+            (_, []) => self.by_password(attempt, shown).await,
+            (_, [_, ..]) => match self.by_certificate(attempt) {
+                Ok(certified) => self.by_password_or(certified, attempt, shown).await,
+                Err(of_certificate) => {
+                    let outcome = self.by_password(attempt, shown).await;
+                    outcome.map_err(|of_password| likelier(of_password, of_certificate))
+                }
+            },
+        }?;
+        let refused = refused_in(device.identity.tenant);
+        if self.places.is_meant_for_another(attempt, &device.identity) {
+            return Err(refused(RefusedCause::OtherUsername));
+        }
+        self.admit(device).map_err(refused)
+    }
+
+    fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
+        let mut shown = Shown::Nothing;
+        let place = self.places.find(attempt, &mut shown, HintedTenant::None);
+        let place = place.map_err(|unplaced| Refused {
+            tenant: None,
+            cause: unplaced.cause,
+        })?;
+        let request = place.request(shown, attempt);
+        let device = self.credentials.by_certificate(&request);
+        device.map_err(refused_in(request.tenant))
+    }
+
+    async fn by_password<'a>(
+        &self,
+        attempt: &'a Attempt<'a>,
+        mut shown: Shown<'a>,
+    ) -> Result<LoggedIn, Refused> {
         let by_token = self.credentials.tenant_of_token(&shown, attempt).await;
-        let place = match self.places.find(attempt, &mut shown, by_token) {
-            Ok(place) => place,
-            Err(cause) => {
-                let same = self.credentials.refuse_stranger(&shown, attempt).await;
+        match self.places.find(attempt, &mut shown, by_token) {
+            Ok(place) => {
+                let request = place.request(shown, attempt);
+                let device = self.ask_providers(&request).await;
+                device.map_err(refused_in(request.tenant))
+            }
+            Err(unplaced) => {
+                let same = self
+                    .credentials
+                    .refuse_stranger(&unplaced, &shown, attempt)
+                    .await;
                 let is_hidden = same.answer() == Answer::NotAuthorized;
-                let cause = if is_hidden { cause } else { same };
-                return Err(Refused {
+                let cause = if is_hidden { unplaced.cause } else { same };
+                Err(Refused {
                     tenant: None,
                     cause,
-                });
+                })
             }
+        }
+    }
+
+    /// The login of a device that is `certified` by a valid certificate, and has sent a password too.
+    async fn by_password_or<'a>(
+        &self,
+        certified: LoggedIn,
+        attempt: &'a Attempt<'a>,
+        mut shown: Shown<'a>,
+    ) -> Result<LoggedIn, Refused> {
+        let by_token = self.credentials.tenant_of_token(&shown, attempt).await;
+        let Ok(place) = self.places.find(attempt, &mut shown, by_token) else {
+            return Ok(certified);
         };
-        let tenant = place.tenant;
-        let refused = |cause| Refused {
-            tenant: Some(tenant),
-            cause,
+        let request = place.request(shown, attempt);
+        let outcome = match self.webhooks_for(&request) {
+            Some(webhooks) => webhooks.log_in(&request).await,
+            None if self.credentials.could_accept(&request) => {
+                self.credentials.log_in(&request).await
+            }
+            None => return Ok(certified),
         };
-        let request = LoginRequest {
-            tenant,
-            username: place.username,
-            shown,
-            attempt,
-        };
-        let logged_in = self.ask_providers(&request).await.map_err(refused)?;
-        self.admit(logged_in).map_err(refused)
+        // Any tenant may register the fingerprint of any certificate. That must not win it the devices of others
+        // whenever their password is wrong.
+        let Identity { tenant, proof, .. } = *certified.identity;
+        let is_meant = tenant == request.tenant || matches!(proof, Proof::Object(_));
+        match outcome {
+            // When the server is busy, the password may well be right.
+            Err(cause) if is_meant && cause != RefusedCause::Busy => Ok(certified),
+            outcome => outcome.map_err(refused_in(request.tenant)),
+        }
+    }
+
+    fn webhooks_for(&self, request: &LoginRequest<'_>) -> Option<&Webhooks> {
+        let webhooks = self.webhooks.as_ref();
+        webhooks.filter(|webhooks| webhooks.decide_about(request))
     }
 
     async fn ask_providers(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
-        let webhooks = self.webhooks.as_ref();
-        let Some(webhooks) = webhooks.filter(|webhooks| webhooks.decide_about(request)) else {
+        let Some(webhooks) = self.webhooks_for(request) else {
             return self.credentials.log_in(request).await;
         };
         match webhooks.log_in(request).await {
@@ -196,6 +281,34 @@ impl Login {
             // Takes the same work as for other devices, and counts the wrong password for the address.
             Err(cause) => self.credentials.log_in(request).await.map_err(|_| cause),
         }
+    }
+}
+
+fn refused_in(tenant: TenantId) -> impl FnOnce(RefusedCause) -> Refused {
+    move |cause| Refused {
+        tenant: Some(tenant),
+        cause,
+    }
+}
+
+/// Which refusal the tenant is told of, if password and certificate both fail. A user name that nobody has is likely a
+/// placeholder, if the certificate is meant for the tenant.
+fn likelier(of_password: Refused, of_certificate: Refused) -> Refused {
+    let RefusedCause::Certificate(error) = &of_certificate.cause else {
+        return of_password;
+    };
+    let is_placeholder = match of_password.tenant {
+        None => of_password.cause.answer() == Answer::NotAuthorized,
+        tenant => {
+            tenant == of_certificate.tenant
+                && of_password.cause == RefusedCause::UnknownUser
+                && *error != CertificateError::Issuer
+        }
+    };
+    if is_placeholder {
+        of_certificate
+    } else {
+        of_password
     }
 }
 

@@ -9,7 +9,7 @@ use tessera_proofs::password::password_matches;
 use tessera_tenancy::{CredentialId, PasswordHash, TenantId};
 use tokio::time::Instant;
 
-use crate::failures::Failures;
+use crate::failures::{Failures, Guesser};
 use crate::refused::RefusedCause;
 use crate::remembered::Remembered;
 use crate::turns::TurnBounds;
@@ -40,6 +40,7 @@ pub(crate) struct Passwords {
 pub(crate) struct Known<'a> {
     pub(crate) tenant: TenantId,
     pub(crate) credential: CredentialId,
+    pub(crate) username: &'a str,
     pub(crate) hashes: &'a [PasswordHash],
 }
 
@@ -83,8 +84,11 @@ impl Passwords {
             [] => self.nobody.iter().cloned().collect(),
             hashes => hashes.to_vec(),
         };
+        let guesser = self
+            .failures
+            .in_tenant(address, known.tenant, known.username);
         let hash = self
-            .compute(Some(known.tenant), hashes, password, address)
+            .compute(Some(known.tenant), hashes, password, guesser)
             .await?;
         if let Some(entry) = entry(&hash) {
             self.remembered.add(entry);
@@ -92,15 +96,49 @@ impl Passwords {
         Ok(hash)
     }
 
-    /// Does the work of a check for a user who does not exist. `tenant` is `None` if that does not exist either.
+    /// Does the work of a check for a user who does not exist.
     pub(crate) async fn check_nobody(
         &self,
-        tenant: Option<TenantId>,
+        (tenant, username): (TenantId, &str),
         password: &[u8],
         address: IpAddr,
     ) -> RefusedCause {
+        let guesser = self.failures.in_tenant(address, tenant, username);
+        self.compute_in_vain(Some(tenant), password, guesser).await
+    }
+
+    /// The same if the tenant does not exist either. Anybody can make up more slugs, so an address has few such hashes
+    /// computed. Its answers do not show that.
+    pub(crate) async fn check_stranger(
+        &self,
+        (slug, username): (&str, &str),
+        password: &[u8],
+        address: IpAddr,
+    ) -> RefusedCause {
+        let guesser = self.failures.in_unknown_tenant(address, slug, username);
+        if self.failures.is_over(guesser, self.started.elapsed()) {
+            return RefusedCause::TooManyFailures;
+        }
+        let all = self.failures.in_all_unknown_tenants(address);
+        if self.compute_in_vain(None, password, all).await == RefusedCause::Busy {
+            return RefusedCause::Busy;
+        }
+        // Others may have failed while this one waited.
+        if self.failures.is_over(guesser, self.started.elapsed()) {
+            return RefusedCause::TooManyFailures;
+        }
+        self.failures.add(guesser, self.started.elapsed());
+        RefusedCause::WrongPassword
+    }
+
+    async fn compute_in_vain(
+        &self,
+        tenant: Option<TenantId>,
+        password: &[u8],
+        guesser: Guesser,
+    ) -> RefusedCause {
         let hashes = self.nobody.iter().cloned().collect();
-        let outcome = self.compute(tenant, hashes, password, address).await;
+        let outcome = self.compute(tenant, hashes, password, guesser).await;
         outcome.err().unwrap_or(RefusedCause::WrongPassword)
     }
 
@@ -110,16 +148,16 @@ impl Passwords {
         tenant: Option<TenantId>,
         hashes: Vec<PasswordHash>,
         password: &[u8],
-        address: IpAddr,
+        guesser: Guesser,
     ) -> Result<PasswordHash, RefusedCause> {
         let (failures, started) = (Arc::clone(&self.failures), self.started);
-        if failures.is_over(address, started.elapsed()) {
+        if failures.is_over(guesser, started.elapsed()) {
             return Err(RefusedCause::TooManyFailures);
         }
         let (computed, password) = (Arc::clone(&self.computed), password.to_vec());
         let work = move || {
             // Others from this address may have failed while this one waited.
-            if failures.is_over(address, started.elapsed()) {
+            if failures.is_over(guesser, started.elapsed()) {
                 return Err(RefusedCause::TooManyFailures);
             }
             let fits = |hash: &PasswordHash| {
@@ -128,7 +166,7 @@ impl Passwords {
             };
             let found = hashes.into_iter().find(fits);
             if found.is_none() {
-                failures.add(address, started.elapsed());
+                failures.add(guesser, started.elapsed());
             }
             found.ok_or(RefusedCause::WrongPassword)
         };

@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use tessera_config::{Config, HintedTenant, LoginHint};
 use tessera_proofs::certificate::{CHAIN_LEN_MAX, DeviceCertificate};
-use tessera_tenancy::{DeviceUsername, GeneratedSecret, TenantId, TenantRecord, TenantSlug};
+use tessera_tenancy::{
+    CredentialRecord, DeviceUsername, GeneratedSecret, TenantId, TenantRecord, TenantSlug,
+};
 
-use crate::identity::has_key;
+use crate::identity::{Identity, Proof, has_key};
 use crate::issued::{CANDIDATES_MAX, authority_of};
-use crate::provider::{Attempt, Shown};
+use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::signals::{Named, Signals, slug_in_server_name};
 
@@ -27,6 +29,29 @@ pub(crate) struct Place<'a> {
     pub(crate) username: &'a str,
 }
 
+/// A device whose tenant was not found.
+pub(crate) struct Unplaced<'a> {
+    pub(crate) cause: RefusedCause,
+    /// The tenant that it named. Empty: none, or several.
+    pub(crate) slug: String,
+    pub(crate) username: &'a str,
+}
+
+impl<'a> Place<'a> {
+    pub(crate) const fn request(
+        self,
+        shown: Shown<'a>,
+        attempt: &'a Attempt<'a>,
+    ) -> LoginRequest<'a> {
+        LoginRequest {
+            tenant: self.tenant,
+            username: self.username,
+            shown,
+            attempt,
+        }
+    }
+}
+
 impl Places {
     pub(crate) const fn new(config: Config, device_domain: Option<String>) -> Self {
         Self {
@@ -42,27 +67,21 @@ impl Places {
         attempt: &Attempt<'a>,
         shown: &mut Shown<'a>,
         by_token: HintedTenant,
-    ) -> Result<Place<'a>, RefusedCause> {
-        let domain = self.device_domain.as_deref();
-        let names = attempt.peer.server_names().iter();
-        let slugs = names.filter_map(|name| slug_in_server_name(name, domain?));
-        let by_certificate = self.tenant_of_certificate(attempt, shown);
+    ) -> Result<Place<'a>, Unplaced<'a>> {
+        let username = attempt.username.unwrap_or_default();
         let mut signals = Signals {
-            server_names: slugs.collect(),
-            certificate: by_certificate.as_deref().map(slug_of),
-            username: attempt.username.unwrap_or_default(),
+            server_names: self.slugs_in_server_names(attempt),
+            username,
             ..Signals::default()
         };
-        // What the other signals have found already need not be looked up: that spares most devices two reads of the disk.
         let by_password = match &*shown {
             Shown::Nothing | Shown::Password(_) => None,
-            Shown::Secret(secret) if self.has_secret(&signals, secret) => None,
             Shown::Secret(secret) => {
-                let owner = self.config.credential_by_key_id(secret.key_id());
+                let owner = self.owner_of_secret(&signals, secret);
                 if owner.is_none() && secret.is_short() {
                     *shown = Shown::Password(attempt.password.unwrap_or_default());
                 }
-                owner.and_then(|(tenant, ..)| self.config.tenant(tenant))
+                owner
             }
             Shown::Token { .. } => {
                 if by_token == HintedTenant::None {
@@ -76,12 +95,55 @@ impl Places {
             Shown::Token { .. } => signals.token_issuer = by_password,
             Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => signals.key_id = by_password,
         }
-        let Named { tenant, username } = signals.tenant()?;
-        let (tenant, _) = self
-            .tenant(tenant)
-            .filter(|(tenant, _)| !self.config.is_being_erased(*tenant))
-            .ok_or(RefusedCause::UnknownTenant)?;
-        Ok(Place { tenant, username })
+        let by_certificate = match shown {
+            Shown::Nothing => self.tenant_of_certificate(attempt, shown),
+            // A certificate must not keep a right password from its tenant.
+            _ if by_password.is_some() || !signals.server_names.is_empty() => None,
+            Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => self
+                .tenant_of_certificate(attempt, shown)
+                .filter(|issuing| !self.is_user_elsewhere(&signals, issuing)),
+        };
+        signals.certificate = by_certificate.as_deref().map(slug_of);
+        let named = signals.tenant().map_err(|cause| Unplaced {
+            cause: cause.into(),
+            slug: String::new(),
+            username,
+        })?;
+        let Named {
+            tenant: slug,
+            username,
+        } = named;
+        match self.tenant(slug) {
+            Some((tenant, _)) if !self.config.is_being_erased(tenant) => {
+                Ok(Place { tenant, username })
+            }
+            Some(_) | None => Err(Unplaced {
+                cause: RefusedCause::UnknownTenant,
+                slug: slug.to_owned(),
+                username,
+            }),
+        }
+    }
+
+    /// Whether a device got to its tenant only by a fingerprint or a token issuer, while its user name begins with another
+    /// tenant. Anybody can register those, so that name is not taken for a placeholder.
+    pub(crate) fn is_meant_for_another(&self, attempt: &Attempt<'_>, identity: &Identity) -> bool {
+        let sent = attempt.username.unwrap_or_default();
+        let is_unproved =
+            identity.token.is_some() || matches!(identity.proof, Proof::Certificate(_));
+        let named = || self.tenant(sent.split_once('.')?.0);
+        is_unproved
+            && sent != identity.username.as_str()
+            && self.slugs_in_server_names(attempt).is_empty()
+            && named().is_some_and(|(tenant, _)| tenant != identity.tenant)
+    }
+
+    fn slugs_in_server_names<'a>(&self, attempt: &Attempt<'a>) -> Vec<&'a str> {
+        let domain = self.device_domain.as_deref();
+        let names = attempt.peer.server_names().iter();
+        names
+            .filter_map(|name| slug_in_server_name(name, domain?))
+            .collect()
     }
 
     fn tenant(&self, slug: &str) -> Option<(TenantId, Arc<TenantRecord>)> {
@@ -89,14 +151,37 @@ impl Places {
         self.config.tenant_by_slug(&slug)
     }
 
-    /// Whether the signals name the credential that has this secret.
-    fn has_secret(&self, signals: &Signals<'_, '_>, secret: &GeneratedSecret) -> bool {
-        let found = signals.tenant().ok().and_then(|named| {
-            let username: DeviceUsername = named.username.parse().ok()?;
-            let (tenant, _) = self.tenant(named.tenant)?;
-            self.config.credential(tenant, &username)
-        });
-        found.is_some_and(|(_, record)| has_key(&record, secret.key_id()))
+    /// The credential that the signals name, and its tenant.
+    fn credential(&self, signals: &Signals<'_, '_>) -> Option<(TenantId, Arc<CredentialRecord>)> {
+        let named = signals.tenant().ok()?;
+        let username: DeviceUsername = named.username.parse().ok()?;
+        let (tenant, _) = self.tenant(named.tenant)?;
+        let (_, record) = self.config.credential(tenant, &username)?;
+        Some((tenant, record))
+    }
+
+    /// The tenant that has this secret. The credential that the signals name is tried first: that spares most devices two
+    /// reads of the disk.
+    fn owner_of_secret(
+        &self,
+        signals: &Signals<'_, '_>,
+        secret: &GeneratedSecret,
+    ) -> Option<Arc<TenantRecord>> {
+        let key_id = secret.key_id();
+        let tenant = match self.credential(signals) {
+            Some((tenant, record)) if has_key(&record, key_id) => tenant,
+            Some(_) | None => self.config.credential_by_key_id(key_id)?.0,
+        };
+        self.config.tenant(tenant)
+    }
+
+    /// Whether the user name alone names a credential, and none of the tenant that has issued the device's certificate.
+    fn is_user_elsewhere(&self, signals: &Signals<'_, '_>, issuing: &TenantRecord) -> bool {
+        let with_certificate = Signals {
+            certificate: Some(slug_of(issuing)),
+            ..signals.clone()
+        };
+        self.credential(&with_certificate).is_none() && self.credential(signals).is_some()
     }
 
     /// The only tenant that knows the device's certificate or who issued it.

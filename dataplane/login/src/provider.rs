@@ -4,7 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 
 use tessera_proofs::token::issuer_of;
-use tessera_tenancy::{DeviceUsername, GeneratedSecret, TenantId};
+use tessera_tenancy::{GeneratedSecret, TenantId};
 
 use crate::identity::LoggedIn;
 use crate::peer::Peer;
@@ -67,14 +67,6 @@ pub type LoginFuture<'a> =
 pub trait LoginProvider: Send + Sync + fmt::Debug {
     /// Who the device is. After [`RefusedCause::UnknownUser`], the next provider is asked.
     fn log_in<'a>(&'a self, request: &'a LoginRequest<'a>) -> LoginFuture<'a>;
-}
-
-impl LoginRequest<'_> {
-    /// A device whose token or certificate names it may leave its user name out, but not send another one.
-    pub(crate) fn check_username(&self, proved: &DeviceUsername) -> Result<(), RefusedCause> {
-        let is_right = self.username.is_empty() || self.username == proved.as_str();
-        is_right.then_some(()).ok_or(RefusedCause::OtherUsername)
-    }
 }
 
 impl<'a> Shown<'a> {

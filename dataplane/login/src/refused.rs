@@ -48,9 +48,9 @@ pub enum RefusedCause {
     /// The certificate is not accepted.
     #[error(transparent)]
     Certificate(#[from] CertificateError),
-    /// The user name in CONNECT is not that of the token or certificate.
+    /// The user name in CONNECT is not that of the SCRAM message, or names another tenant than the token or certificate.
     #[error(
-        "the user name differs from the one in the device's token, certificate or SCRAM message: send the same, or none"
+        "the user name begins with another tenant, or differs from the one in the device's SCRAM message: send the device's own, or none"
     )]
     OtherUsername,
     /// The client identifier is not that of the token.
@@ -74,7 +74,7 @@ pub enum RefusedCause {
     /// Too many logins wait.
     #[error("too many logins were waiting for their password to be checked")]
     Busy,
-    /// Too many wrong passwords came from the address.
+    /// Too many wrong passwords came from the address, for this user name or for too many of the tenant.
     #[error("too many wrong passwords came from this address")]
     TooManyFailures,
 }

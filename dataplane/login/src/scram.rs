@@ -52,9 +52,9 @@ impl ScramLogin {
             password: None,
             ..*attempt
         };
-        let place = places
-            .find(&attempt, &mut Shown::Nothing, HintedTenant::None)
-            .ok();
+        // As beside a password, a certificate must not keep the device from its tenant. It names one if nothing else does.
+        let find = |mut shown| places.find(&attempt, &mut shown, HintedTenant::None).ok();
+        let place = find(Shown::Password(&[])).or_else(|| find(Shown::Nothing));
         let key = key_of_nobody.as_bytes();
         let made_up = || {
             let slug = first.username.split('.').next().unwrap_or_default();

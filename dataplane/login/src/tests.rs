@@ -1,5 +1,6 @@
 //! Logins against a configuration in memory, as devices see them.
 
+mod certificates;
 mod issued;
 mod webhook;
 
@@ -17,7 +18,7 @@ use tessera_tenancy::{
 };
 use tokio::time::Instant;
 
-use crate::failures::FAILURES_MAX;
+use crate::failures::{FAILURES_MAX, NAMES_MAX};
 use crate::{
     Answer, Attempt, KeySource, LoggedIn, Login, LoginOptions, Peer, PeerDetails, REFUSAL_STEP,
     Refused, RefusedCause,
@@ -213,6 +214,17 @@ fn with_password(username: &str, password: &str) -> CredentialRecord {
     record
 }
 
+/// A credential whose policy denies `connect`.
+fn denying(username: &str) -> CredentialRecord {
+    let statement = Statement {
+        effect: Effect::Deny,
+        actions: vec![Action::Connect],
+        topics: Vec::new(),
+    };
+    let policy = Policy::Statements(vec![statement].try_into().unwrap());
+    CredentialRecord::new(username.parse().unwrap(), policy)
+}
+
 /// A policy that allows to publish to these topics.
 fn allow(topics: &str) -> Policy {
     let statement = Statement {
@@ -363,32 +375,61 @@ async fn whatever_is_wrong_looks_the_same_and_takes_the_same_work() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_address_that_guesses_has_no_more_hashes_computed() {
+async fn a_device_with_an_old_password_locks_out_only_its_user_name_at_its_address() {
     let mut node = Node::new();
-    let secret = GeneratedSecret::from_random(SecretKind::Device, random(ACME));
-    node.set_credential(ACME, with_secrets("y", &[&secret]));
-    node.set_credential(ACME, with_password("known", "secret"));
-    node.set_credential(ACME, with_password("new", "secret"));
-    node.log_in(&sent("acme.known", "secret")).await.unwrap();
+    node.set_credential(ACME, with_password("stale", "secret"));
+    node.set_credential(ACME, with_password("other", "secret"));
+    node.set_credential(BETA, with_password("stale", "secret"));
     let mut guesses = 0;
-    while node.refusal(&sent("acme.x", "guess")).await.0 != RefusedCause::TooManyFailures {
+    while node.refusal(&sent("acme.stale", "old")).await.0 != RefusedCause::TooManyFailures {
         guesses += 1;
     }
     assert!(
         (FAILURES_MAX..2 * FAILURES_MAX).contains(&guesses),
         "{guesses}"
     );
-    let (cause, hashes, time) = node.refusal(&sent("acme.new", "secret")).await;
-    assert_eq!((cause, hashes), (RefusedCause::TooManyFailures, 0));
-    assert_eq!(time, Duration::ZERO);
-    // What is cheap goes on to work, and so do other addresses.
+    let right = sent("acme.stale", "secret");
+    let refusal = node.refusal(&right).await;
+    assert_eq!(refusal, (RefusedCause::TooManyFailures, 0, Duration::ZERO));
+    for innocent in [
+        sent("acme.other", "secret"),
+        sent("beta.stale", "secret"),
+        Sent {
+            address: 2,
+            ..right
+        },
+    ] {
+        node.log_in(&innocent).await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn guessing_with_ever_new_names_is_bounded_and_spares_other_tenants() {
+    let mut node = Node::new();
+    let secret = GeneratedSecret::from_random(SecretKind::Device, random(ACME));
+    node.set_credential(ACME, with_secrets("y", &[&secret]));
+    node.set_credential(ACME, with_password("known", "secret"));
+    node.set_credential(BETA, with_password("new", "secret"));
+    node.log_in(&sent("acme.known", "secret")).await.unwrap();
+    // The answers do not tell which tenant exists.
+    for slug in [ACME, "nobody"] {
+        for number in 0..=NAMES_MAX {
+            let guess = sent(&format!("{slug}.{number}"), "guess");
+            let is_over = node.refusal(&guess).await.0 == RefusedCause::TooManyFailures;
+            assert_eq!(is_over, number == NAMES_MAX, "{guess:?}");
+        }
+    }
+    let before = node.login.hashes_computed();
+    for number in 0..FAILURES_MAX {
+        let (cause, ..) = node.refusal(&sent(&format!("t{number}.x"), "guess")).await;
+        assert_eq!(cause, RefusedCause::UnknownTenant);
+    }
+    // These took five seconds.
+    assert!(node.login.hashes_computed() - before <= 2);
+    // What is cheap goes on to work.
     node.log_in(&sent("acme.y", secret.expose())).await.unwrap();
     node.log_in(&sent("acme.known", "secret")).await.unwrap();
-    let elsewhere = Sent {
-        address: 2,
-        ..sent("acme.new", "secret")
-    };
-    node.log_in(&elsewhere).await.unwrap();
+    node.log_in(&sent("beta.new", "secret")).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -398,13 +439,8 @@ async fn a_device_with_the_right_secret_is_told_why_it_may_not_connect() {
     node.set_credential(ACME, allowed.clone());
     let right = sent("acme.x", "secret");
     let device = node.log_in(&right).await.unwrap();
-    let statement = Statement {
-        effect: Effect::Deny,
-        actions: vec![Action::Connect],
-        topics: Vec::new(),
-    };
     let denied = CredentialRecord {
-        policy: Policy::Statements(vec![statement].try_into().unwrap()),
+        policy: denying("x").policy,
         ..allowed.clone()
     };
     node.set_credential(ACME, denied);

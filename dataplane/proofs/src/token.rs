@@ -26,6 +26,8 @@ pub const KEYS_MAX: usize = 32;
 pub const SHARED_KEY_LEN_MIN: usize = 32;
 /// What an audience begins with that names a tenant.
 const TENANT_AUDIENCE: &str = "tessera:";
+/// Characters of an error that quotes a token.
+const QUOTED_LEN_MAX: usize = 256;
 /// How far the clock of an issuer may differ from ours.
 pub const LEEWAY_SECONDS: u64 = 30;
 
@@ -123,6 +125,11 @@ pub enum TokenError {
         "the token's `aud` does not name the audience that the issuer's configuration asks for"
     )]
     Audience,
+    /// `aud` names somebody else, and the issuer has no audience.
+    #[error(
+        "the token's `aud` names another application: give the issuer this audience, or let it accept any"
+    )]
+    ForeignAudience,
     /// A claim is missing or has the wrong form.
     #[error("the token's claim `{claim}` must be {expected}")]
     Claim {
@@ -177,12 +184,18 @@ impl TokenVerifier {
         })
     }
 
-    /// Who the device with this token is. The signature is verified before any claim is read.
-    pub fn verify(&self, token: &str, now_seconds: u64) -> Result<VerifiedToken, TokenError> {
+    /// Who the device with this token is. The signature is verified before any claim is read. `tenant` is the slug of
+    /// the issuer's tenant.
+    pub fn verify(
+        &self,
+        token: &str,
+        tenant: &str,
+        now_seconds: u64,
+    ) -> Result<VerifiedToken, TokenError> {
         let parts = Parts::split(token)?;
         self.keys.verify(&parts)?;
         let claims = parts.claims()?;
-        self.check_addressees(&claims)?;
+        self.check_addressees(&claims, tenant)?;
         let expires_at_seconds = check_time(&claims, now_seconds)?;
         Ok(VerifiedToken {
             username: self.username(&claims)?,
@@ -192,12 +205,20 @@ impl TokenVerifier {
         })
     }
 
-    fn check_addressees(&self, claims: &Claims) -> Result<(), TokenError> {
+    fn check_addressees(&self, claims: &Claims, tenant: &str) -> Result<(), TokenError> {
         if claims.text("iss") != Some(self.issuer.issuer.as_str()) {
             return Err(TokenError::Issuer);
         }
+        // RFC 7519, 4.1.3: whoever is not named in `aud` must refuse the token.
+        let is_foreign = || {
+            claims.value("aud").is_some()
+                && !claims.names("aud", &format!("{TENANT_AUDIENCE}{tenant}"))
+        };
         match &self.issuer.audience {
             Some(audience) if !claims.names("aud", audience) => Err(TokenError::Audience),
+            None if self.issuer.any_audience == Some(false) && is_foreign() => {
+                Err(TokenError::ForeignAudience)
+            }
             Some(_) | None => Ok(()),
         }
     }
@@ -231,10 +252,15 @@ impl TokenVerifier {
             .ok_or_else(|| wrong(claim, "the statements of a policy"))?;
         match Statements::deserialize(value) {
             Ok(statements) => Ok(Some(statements)),
-            Err(error) => Err(wrong(
-                claim,
-                &format!("the statements of a policy: {error}"),
-            )),
+            Err(error) => {
+                // It quotes the token, and is shown to the tenant.
+                let error = error.to_string();
+                let error: String = error.escape_debug().take(QUOTED_LEN_MAX).collect();
+                Err(wrong(
+                    claim,
+                    &format!("the statements of a policy: {error}"),
+                ))
+            }
         }
     }
 }

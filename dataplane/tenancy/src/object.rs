@@ -51,6 +51,10 @@ pub struct TokenIssuer {
     /// What the claim `aud` must be or contain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub audience: Option<String>,
+    /// Only without `audience`: whether a token may be made for another application. If not, its `aud` is absent or names
+    /// the tenant. `None`: nobody has decided, and it may.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub any_audience: Option<bool>,
     /// The keys that sign tokens.
     pub keys: TokenKeys,
     /// The algorithms that may be used. At least one.
@@ -206,6 +210,16 @@ impl TenantObject {
         }
     }
 
+    /// Whether nodes below level 4 refuse a push with it.
+    pub fn needs_upgraded_nodes(&self) -> bool {
+        match self {
+            Self::Policy(_) | Self::CertificateAuthority(_) => false,
+            Self::TokenIssuer(object) => object.any_audience.is_some(),
+            Self::LoginWebhook(LoginWebhook { secret, .. })
+            | Self::EventWebhook(EventWebhook { secret, .. }) => *secret != secret.without_former(),
+        }
+    }
+
     /// What its devices may do, if devices log in with it.
     pub const fn policy_of_devices(&self) -> Option<&Policy> {
         match self {
@@ -214,6 +228,16 @@ impl TenantObject {
             Self::CertificateAuthority(object) => Some(&object.policy),
             Self::LoginWebhook(object) => Some(&object.policy),
         }
+    }
+}
+
+impl TokenIssuer {
+    /// Whether it accepts the tokens that an identity provider makes for other applications, although nobody has said
+    /// that it should. Only older versions stored such issuers.
+    pub const fn lacks_audience(&self) -> bool {
+        matches!(self.keys, TokenKeys::Url(_))
+            && self.audience.is_none()
+            && self.any_audience.is_none()
     }
 }
 
@@ -259,6 +283,7 @@ mod tests {
                 name: name(),
                 issuer: "https://login.example.com".into(),
                 audience: Some("acme".into()),
+                any_audience: None,
                 keys: TokenKeys::Url("https://login.example.com/keys".into()),
                 algorithms: vec![TokenAlgorithm::ES256, TokenAlgorithm::EdDSA],
                 username_claim: "sub".into(),

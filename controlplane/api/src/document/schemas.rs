@@ -62,6 +62,8 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         ("QuotaOverrides", quotas(OVERRIDE, Clone::clone)),
         ("PlanQuotas", quotas("PlanQuota", Clone::clone)),
         ("PlanQuota", plan_quota()),
+        ("JsonWebKeySet", key_set()),
+        ("JsonWebKey", key()),
         ("QuotaOverridesPatch", quotas(OVERRIDE, or_null)),
         (
             "TokenAlgorithm",
@@ -84,6 +86,39 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
     add_bounds(schemas);
     name_items_of_pages(schemas);
     roles_of_keys(schemas);
+}
+
+/// Generated clients drop what a schema does not allow, so this and [`key`] say that there may be more members.
+fn key_set() -> Value {
+    json!({"type": "object", "description": "A JSON Web Key Set (RFC 7517, 5).", "additionalProperties": true,
+        "properties": {"keys": {"type": "array", "items": named_schema("JsonWebKey")}}})
+}
+
+fn key() -> Value {
+    let members = [
+        ("kty", "The kind of key: `RSA`, `EC`, `OKP` or `oct`."),
+        ("kid", "The name by which a token selects it."),
+        (
+            "use",
+            "What it is for. Keys with another use than `sig` are ignored.",
+        ),
+        ("alg", "The only algorithm that it is used with."),
+        ("n", "`RSA`: the modulus."),
+        ("e", "`RSA`: the exponent."),
+        ("crv", "`EC` and `OKP`: the curve."),
+        ("x", "`EC`: the x coordinate. `OKP`: the public key."),
+        ("y", "`EC`: the y coordinate."),
+        ("k", "`oct`: the shared key. Answers leave it out."),
+    ];
+    let text = |(name, description): (&str, &str)| {
+        (
+            name.to_owned(),
+            json!({"type": "string", "description": description}),
+        )
+    };
+    let properties: Map<String, Value> = members.into_iter().map(text).collect();
+    json!({"type": "object", "description": "A JSON Web Key (RFC 7517, 4). Numbers and keys are in Base64 URL form.",
+        "additionalProperties": true, "properties": properties})
 }
 
 fn add_bounds(schemas: &mut Map<String, Value>) {

@@ -5,9 +5,9 @@ use std::time::Instant;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_proofs::password::password_matches;
-use tessera_tenancy::{ChangeBody, CredentialRecord};
+use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, PrincipalId};
 
-use crate::push::Node;
+use crate::push::{Node, report_with};
 use crate::rig::{Answer, Rig};
 
 const PATH: &str = "/v1/tenants/acme/credentials";
@@ -256,4 +256,52 @@ async fn a_thousand_credentials_are_imported_at_once() {
     };
     let imported = entries.iter().filter(|entry| is_imported(&entry.body));
     assert_eq!(imported.count(), 1_000);
+}
+
+#[tokio::test]
+async fn user_names_that_others_chose_are_accepted_once_all_nodes_read_them() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    report_with(&rig, &node, 1, json!({})).await;
+    let import_path = format!("{PATH}/import");
+    let import = json!({"credentials": [{"username": "living room", "password_hash": BCRYPT}]});
+    rig.post(&import_path, &import)
+        .refused(409, "upgrade_needed")
+        .await;
+    let long = "\u{1f600}".repeat(256);
+    let names = [
+        "auth0|5f7c",
+        "jane+iot@example.com",
+        "site/1?a=%2F#",
+        "küche",
+        &long,
+    ];
+    for name in names {
+        rig.post(PATH, &json!({"username": name}))
+            .refused(409, "upgrade_needed")
+            .await;
+    }
+    rig.post(PATH, &json!({"username": "plain"}))
+        .expect(201)
+        .await;
+    assert_eq!(told(node.change().await.body).username.as_str(), "plain");
+
+    report_with(&rig, &node, 2, json!({"level_max": 4})).await;
+    for name in names {
+        let created = rig.post(PATH, &json!({"username": name})).expect(201).await;
+        let record = told(node.change().await.body);
+        assert_eq!(record.username.as_str(), name);
+        let id: CredentialId = created.field("/id").parse().unwrap();
+        assert!(PrincipalId::from(id).has_username(&record.username));
+        let encoded: Vec<_> = name.bytes().map(|byte| format!("%{byte:02X}")).collect();
+        let read = rig
+            .get(&format!("{PATH}/{}", encoded.concat()))
+            .expect(200)
+            .await;
+        assert_eq!(read.field("/id"), created.field("/id"));
+    }
+    let imported = rig.post(&import_path, &import).expect(200).await;
+    assert_eq!(imported.json()["created"], 1);
 }

@@ -23,6 +23,7 @@ mod history;
 mod hostile;
 mod idempotency;
 mod identity;
+mod issuers;
 mod logins;
 mod metrics;
 mod objects;

@@ -39,6 +39,7 @@ fn issuer(issuer: &str) -> TenantObject {
         name: "login".parse().unwrap(),
         issuer: issuer.into(),
         audience: None,
+        any_audience: None,
         keys: TokenKeys::Inline("{}".into()),
         algorithms: vec![TokenAlgorithm::ES256],
         username_claim: "sub".into(),

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use tessera_limits::{ConnectionPermit, TenantLimits};
+use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
 use tessera_tenancy::{LimitCode, PrincipalId};
@@ -72,13 +73,15 @@ impl Connection {
     pub(super) fn permit(
         &self,
         limits: &Arc<TenantLimits>,
-        principal: PrincipalId,
+        identity: &Identity,
         client: &ClientId,
     ) -> Result<ConnectionPermit, Refusal> {
+        let is_own =
+            |owner| owner == identity.principal || self.shared.login.may_take_over(identity, owner);
         let previous = self
             .shared
             .registry
-            .permit_of(limits.tenant(), principal, client);
+            .permit_of(limits.tenant(), client, is_own);
         let permit = previous.map_or_else(|| limits.try_connect(), |permit| permit.take_over());
         permit.map_err(|refusal| at_limit(&refusal))
     }
@@ -101,7 +104,9 @@ impl Connection {
         let mut connecting = tenant.connecting.lock();
         let others = connecting.get(&principal).copied().unwrap_or(0);
         if others + registry.count_of(tenant.id, principal, max) >= max
-            && registry.permit_of(tenant.id, principal, client).is_none()
+            && registry
+                .permit_of(tenant.id, client, |owner| owner == principal)
+                .is_none()
         {
             return Err(at_limit(&tenant.limits.refuse(LIMIT)));
         }

@@ -6,9 +6,10 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use tessera_dist::RENEW_EVERY;
 use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
+use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal};
-use tessera_tenancy::{LimitCode, PrincipalId, TenantId};
+use tessera_tenancy::{LimitCode, TenantId};
 use tokio::io::{AsyncReadExt as _, Interest};
 
 use super::admit::at_limit;
@@ -27,7 +28,7 @@ impl Connection {
     pub(super) async fn attach(
         &mut self,
         request: &ConnectRequest,
-        (tenant, principal): (&Tenant, PrincipalId),
+        (tenant, identity): (&Tenant, &Identity),
         client: Arc<ClientId>,
         kind: SessionKind,
         outbox: &Arc<Outbox>,
@@ -36,7 +37,7 @@ impl Connection {
         let request = AttachRequest {
             tenant: tenant.id,
             client,
-            principal,
+            principal: identity.principal,
             arrived_ms,
             clean_start: request.clean_start,
             kind,
@@ -44,9 +45,10 @@ impl Connection {
             will: self.inbound.take_will(),
         };
         let shared = Arc::clone(&self.shared);
+        let may_take_over = |owner| shared.login.may_take_over(identity, owner);
         let attached = tokio::select! {
             biased;
-            attached = shared.inbox.attach(request) => attached,
+            attached = shared.inbox.attach_or_take_over(request, may_take_over) => attached,
             () = cut_off(&shared, tenant.id) => return Err(unavailable(&DurableError::NoLease)),
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before its session was open";

@@ -252,7 +252,7 @@ impl Connection {
         self.take_limits(tenant, &request)?;
         self.check_will(&device, &client)?;
         let _connecting = self.count_for_credential(tenant, principal, &client)?;
-        let permit = self.permit(&tenant.limits, principal, &client)?;
+        let permit = self.permit(&tenant.limits, &device.identity, &client)?;
         let recipient = Recipient {
             connection: self.shared.connection_id(),
             client: Arc::clone(&client),
@@ -266,7 +266,7 @@ impl Connection {
         let attached = self
             .attach(
                 &request,
-                (tenant, principal),
+                (tenant, &device.identity),
                 Arc::clone(&client),
                 kind,
                 &outbox,

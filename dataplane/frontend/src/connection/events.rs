@@ -219,7 +219,8 @@ fn advice(refusal: &Refusal) -> (&'static str, &'static str) {
     if reason == ReasonCode::ClientIdentifierNotValid {
         return (
             "client_identifier_taken",
-            "Give each device a client identifier of its own.",
+            "Give each device a client identifier of its own. If this device has only changed its login, see the \
+             setting `session_handover`, or delete its stored session.",
         );
     }
     if reason == ReasonCode::NotAuthorized {

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use tessera_mqtt::ClientId;
 use tessera_rows::{OwnerEpoch, SessionIncarnation};
 use tessera_shard::ReadError;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{PrincipalId, TenantId};
 use tokio::time::Instant;
 
 use super::owner::done;
@@ -56,15 +56,24 @@ impl Inbox {
     /// [`expire`](Self::expire) sets it offline. Drop the future when the connection ends, so that
     /// this attach cannot come after the client's next one.
     pub async fn attach(&self, request: AttachRequest) -> Result<Attached, AttachError> {
+        self.attach_for(&request, request.principal).await
+    }
+
+    /// The same. `writer` is the principal whose rights the will has.
+    pub(super) async fn attach_for(
+        &self,
+        request: &AttachRequest,
+        writer: PrincipalId,
+    ) -> Result<Attached, AttachError> {
         let key = SessionKey::new(request.tenant, &request.client);
         let _lock = self.inner.client_locks.lock(&key).await?;
-        self.check_principal(&request)?;
+        self.check_principal(request)?;
         let mut abandoned = Abandoned {
             inbox: self,
             key: Some(key.clone()),
             will: None,
         };
-        let stored = match self.attach_stored(&request).await {
+        let stored = match self.attach_stored(request, writer).await {
             Ok(stored) => stored,
             Err(error) => {
                 if matches!(
@@ -76,15 +85,15 @@ impl Inbox {
                 return Err(error);
             }
         };
-        self.catch_up(&request, &stored).await?;
+        self.catch_up(request, &stored).await?;
         let attached = match stored.owned {
             Some((ownership, resumed)) => {
-                self.attached_stored(&request, ownership, resumed, &stored)?
+                self.attached_stored(request, ownership, resumed, &stored)?
             }
-            None => self.attached_in_memory(&request, &stored),
+            None => self.attached_in_memory(request, &stored),
         };
         abandoned.key = None;
-        let former = self.take_over(&request, &attached.session);
+        let former = self.take_over(request, &attached.session);
         self.check_taken_elsewhere(&key);
         Ok(Attached { former, ..attached })
     }
@@ -209,7 +218,11 @@ impl Inbox {
     }
 
     /// Sends the attach to the shard. A new transient session without a will needs no command.
-    async fn attach_stored(&self, request: &AttachRequest) -> Result<Stored, AttachError> {
+    async fn attach_stored(
+        &self,
+        request: &AttachRequest,
+        writer: PrincipalId,
+    ) -> Result<Stored, AttachError> {
         let client = request.client.as_bytes();
         let (create, expiry_seconds) = match request.kind {
             SessionKind::Persistent { expiry_seconds } => (true, expiry_seconds),
@@ -224,7 +237,7 @@ impl Inbox {
             }
         };
         let will = request.will.as_ref().map(|will| {
-            let body = encode_body(&will.message, request.principal, None);
+            let body = encode_body(&will.message, writer, None);
             (will.delay_seconds, body)
         });
         let attach = Attach {

@@ -1,4 +1,4 @@
-//! Devices that a token issuer or a certificate authority names.
+//! Devices that a token issuer names.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -6,19 +6,12 @@ use std::sync::Arc;
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use parking_lot::Mutex;
-use rcgen::{
-    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose,
-};
+use rcgen::KeyPair;
 use serde_json::{Value, json};
-use tessera_proofs::certificate::{Authority, DeviceCertificate};
-use tessera_tenancy::object::{
-    CertificateAuthority, CertificateField, TokenAlgorithm, TokenIssuer, TokenKeys,
-};
-use tessera_tenancy::{
-    Action, ChangeBody, CredentialRecord, ObjectId, Policy, TenantObject, TenantStatus,
-};
+use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
+use tessera_tenancy::{Action, ChangeBody, ObjectId, Policy, TenantObject, TenantStatus};
 
-use super::{ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant, with_password};
+use super::{ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant};
 use crate::issued::CANDIDATES_MAX;
 use crate::keys::BETWEEN_READS;
 use crate::{KeySource, KeysFuture, RefusedCause, is_device_of};
@@ -67,6 +60,7 @@ fn issuer(keys: TokenKeys) -> TokenIssuer {
         name: "main".parse().unwrap(),
         issuer: ISSUER.into(),
         audience: None,
+        any_audience: None,
         keys,
         algorithms: vec![TokenAlgorithm::ES256],
         username_claim: "sub".into(),
@@ -93,6 +87,11 @@ async fn a_token_names_the_tenant_and_the_device() {
         sent("", &token),
         sent("a.b", &token),
         sent("acme.a.b", &token),
+        // Placeholders.
+        sent("unused", &token),
+        sent("acme.b", &token),
+        sent("hub.example.net/b", &token),
+        behind(server, sent("beta.b", &token)),
         behind(server, sent("", &token)),
     ] {
         let device = node.log_in(&sent).await.unwrap();
@@ -107,7 +106,7 @@ async fn a_token_names_the_tenant_and_the_device() {
     assert!(principals.iter().all(|one| *one == principals[0]));
     assert_ne!(other.identity.principal, principals[0]);
     for sent in [
-        sent("b", &token),
+        sent("beta.b", &token),
         behind("beta.mqtt.example.com", sent("", &token)),
         sent("", &Signer::new("1").token("a.b")),
     ] {
@@ -197,6 +196,30 @@ async fn a_token_made_for_a_tenant_has_its_device_whoever_else_registers_the_iss
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_issuer_without_an_audience_knows_the_one_of_its_tenant() {
+    let mut node = Node::new();
+    let signer = Signer::new("1");
+    let issuer = TokenIssuer {
+        any_audience: Some(false),
+        ..issuer(TokenKeys::Inline(signer.keys()))
+    };
+    set_issuer(&mut node, ACME, issuer);
+    for (audience, expected) in [
+        ("tessera:acme", true),
+        ("tessera:gone", false),
+        ("shop", false),
+    ] {
+        let token =
+            signer.sign(&json!({"iss": ISSUER, "sub": "x", "exp": NOW + 60, "aud": audience}));
+        assert_eq!(
+            node.log_in(&sent("", &token)).await.is_ok(),
+            expected,
+            "{audience}"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_token_binds_the_client_identifier_and_narrows_the_policy() {
     let mut node = Node::new();
     let signer = Signer::new("1");
@@ -234,6 +257,19 @@ async fn a_token_binds_the_client_identifier_and_narrows_the_policy() {
         );
     }
     assert!(!device.may_do_all());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_token_may_be_long_and_have_any_subject() {
+    let mut node = Node::new();
+    let signer = Signer::new("1");
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(signer.keys())));
+    for subject in ["auth0|5f7c", "q1w2+E3r4/U7i8=", &"s".repeat(255)] {
+        let groups = "g".repeat(45_000);
+        let claims = json!({"iss": ISSUER, "sub": subject, "exp": NOW + 60, "groups": groups});
+        let device = node.log_in(&sent("", &signer.sign(&claims))).await.unwrap();
+        assert_eq!(device.identity.username.as_str(), subject);
+    }
 }
 
 /// Answers with the next text, or with an error if there is none.
@@ -311,144 +347,4 @@ async fn after_a_restart_the_last_keys_hold_if_their_address_does_not_answer() {
     node.restart(answering(vec![new.keys()]));
     assert!(node.log_in(&sent("", &old.token("x"))).await.is_err());
     node.log_in(&sent("", &new.token("x"))).await.unwrap();
-}
-
-type AuthorityKey = CertifiedIssuer<'static, KeyPair>;
-
-fn params(common_name: &str) -> CertificateParams {
-    let mut params = CertificateParams::default();
-    let name = &mut params.distinguished_name;
-    name.push(DnType::CommonName, common_name);
-    params
-}
-
-fn authority(common_name: &str) -> AuthorityKey {
-    let mut params = params(common_name);
-    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-    AuthorityKey::self_signed(params, KeyPair::generate().unwrap()).unwrap()
-}
-
-fn set_authority(node: &mut Node, slug: &str, issuer: &AuthorityKey) {
-    let object = TenantObject::CertificateAuthority(CertificateAuthority {
-        name: "main".parse().unwrap(),
-        subject: Authority::read(&issuer.pem()).unwrap().subject(),
-        certificate: issuer.pem(),
-        username_from: CertificateField::CommonName,
-        policy: Policy::AllowAll,
-    });
-    node.change(slug, ChangeBody::Object { id: OBJECT, object });
-}
-
-fn with_certificate(issuer: &AuthorityKey, common_name: &str) -> Sent {
-    let key = KeyPair::generate().unwrap();
-    let certificate = params(common_name).signed_by(&key, issuer).unwrap();
-    Sent {
-        certificates: vec![certificate.der().to_vec()],
-        ..Sent::default()
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_certificate_of_a_registered_authority_names_the_device() {
-    let mut node = Node::new();
-    let issuer = authority("Acme devices");
-    set_authority(&mut node, ACME, &issuer);
-    let right = with_certificate(&issuer, "sensor-7");
-    let device = node.log_in(&right).await.unwrap();
-    assert_eq!(device.identity.tenant, tenant(ACME));
-    assert_eq!(device.identity.username.as_str(), "sensor-7");
-    assert!(is_device_of(device.identity.principal, OBJECT));
-    for wrong in [
-        behind("beta.mqtt.example.com", right.clone()),
-        Sent {
-            username: "sensor-8".into(),
-            ..right.clone()
-        },
-        // Another authority of the same name.
-        with_certificate(&authority("Acme devices"), "sensor-7"),
-        Sent::default(),
-    ] {
-        assert!(node.log_in(&wrong).await.is_err(), "{wrong:?}");
-    }
-    node.change(ACME, ChangeBody::ObjectRemoved { id: OBJECT });
-    assert!(node.login.current_policy(&device.identity).is_err());
-}
-
-#[tokio::test(start_paused = true)]
-async fn of_tenants_with_authorities_of_one_name_the_one_that_issued_the_certificate_has_the_device()
- {
-    let mut node = Node::new();
-    let [own, foreign] = ["devices"; 2].map(authority);
-    set_authority(&mut node, ACME, &own);
-    set_authority(&mut node, BETA, &foreign);
-    for (issuer, slug) in [(&own, ACME), (&foreign, BETA)] {
-        let device = node.log_in(&with_certificate(issuer, "x")).await.unwrap();
-        assert_eq!(device.identity.tenant, tenant(slug));
-    }
-    let unknown = with_certificate(&authority("devices"), "x");
-    assert!(node.log_in(&unknown).await.is_err());
-    // Both have the same one.
-    set_authority(&mut node, BETA, &own);
-    let device = with_certificate(&own, "x");
-    assert!(node.log_in(&device).await.is_err());
-    let named = behind("acme.mqtt.example.com", device);
-    assert_eq!(
-        node.log_in(&named).await.unwrap().identity.tenant,
-        tenant(ACME)
-    );
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_credential_accepts_a_certificate_by_its_fingerprint() {
-    let mut node = Node::new();
-    let right = with_certificate(&authority("anybody"), "anything");
-    let fingerprint = DeviceCertificate::read(&right.certificates[0])
-        .unwrap()
-        .fingerprint;
-    let mut record = CredentialRecord::new("x".parse().unwrap(), Policy::AllowAll);
-    record.certificates = vec![fingerprint];
-    node.set_credential(ACME, record.clone());
-    let device = node.log_in(&right).await.unwrap();
-    assert_eq!(device.identity.username.as_str(), "x");
-    let named = Sent {
-        username: "acme.x".into(),
-        ..right.clone()
-    };
-    node.log_in(&named).await.unwrap();
-    // Known to two tenants, it names neither.
-    node.set_credential(BETA, record.clone());
-    assert!(node.log_in(&right).await.is_err());
-    let device = node.log_in(&named).await.unwrap();
-    assert_eq!(device.identity.tenant, tenant(ACME));
-    record.certificates = Vec::new();
-    node.set_credential(ACME, record);
-    assert!(node.login.current_policy(&device.identity).is_err());
-    assert!(node.log_in(&named).await.is_err());
-}
-
-#[tokio::test(start_paused = true)]
-async fn what_another_tenant_registers_keeps_no_device_from_its_own() {
-    let mut node = Node::new();
-    node.set_credential(ACME, with_password("x", "secret"));
-    let factory = authority("factory");
-    let device = Sent {
-        username: "acme.x".into(),
-        password: b"secret".to_vec(),
-        ..with_certificate(&factory, "x")
-    };
-    node.log_in(&device).await.unwrap();
-    let fingerprint = DeviceCertificate::read(&device.certificates[0])
-        .unwrap()
-        .fingerprint;
-    let mut record = CredentialRecord::new("y".parse().unwrap(), Policy::AllowAll);
-    record.certificates = vec![fingerprint];
-    node.set_credential(BETA, record);
-    node.log_in(&device).await.unwrap();
-    // An authority with the same name, but another key.
-    set_authority(&mut node, BETA, &authority("factory"));
-    node.log_in(&device).await.unwrap();
-    // The one that issued the certificate: now the device shows something of two tenants.
-    set_authority(&mut node, BETA, &factory);
-    assert!(node.log_in(&device).await.is_err());
 }

@@ -8,6 +8,7 @@ use tessera_tenancy::object::{TokenAlgorithm, TokenKeys};
 
 use super::*;
 
+const TENANT: &str = "acme";
 const NOW: u64 = 1_800_000_000;
 const SECRET: &[u8] = b"0123456789abcdef0123456789abcdef";
 
@@ -81,6 +82,7 @@ fn issuer() -> TokenIssuer {
         name: "main".parse().unwrap(),
         issuer: "https://login.example.com".into(),
         audience: None,
+        any_audience: None,
         keys: TokenKeys::Inline(String::new()),
         algorithms: vec![TokenAlgorithm::ES256, TokenAlgorithm::RS256],
         username_claim: "sub".into(),
@@ -117,11 +119,38 @@ fn a_token_says_who_its_device_is_and_when_it_expires() {
             Some("https://login.example.com")
         );
         let verified = verifier(&issuer(), &[signer.jwk()])
-            .verify(&token, NOW)
+            .verify(&token, TENANT, NOW)
             .unwrap();
         assert_eq!(verified.username.as_str(), "sensor-7");
         assert_eq!(verified.expires_at_seconds, NOW + 3_600 + LEEWAY_SECONDS);
         assert_eq!((verified.client_id, verified.policy), (None, None));
+    }
+}
+
+#[test]
+fn without_an_audience_a_token_of_another_application_is_refused_if_the_issuer_says_so() {
+    let signer = Signer::es256();
+    for (audience, is_foreign) in [
+        (None, false),
+        (Some(json!("tessera:acme")), false),
+        (Some(json!(["shop", "tessera:acme"])), false),
+        (Some(json!("shop")), true),
+        (Some(json!("tessera:beta")), true),
+        (Some(json!([])), true),
+        (Some(json!(7)), true),
+    ] {
+        let claims = audience.map_or_else(claims, |audience| claims_with("aud", audience));
+        for any_audience in [None, Some(true), Some(false)] {
+            let issuer = TokenIssuer {
+                any_audience,
+                ..issuer()
+            };
+            let verified =
+                verifier(&issuer, &[signer.jwk()]).verify(&signer.sign(&claims), TENANT, NOW);
+            let is_refused = is_foreign && any_audience == Some(false);
+            let expected = is_refused.then_some(TokenError::ForeignAudience);
+            assert_eq!(verified.err(), expected, "{claims} {any_audience:?}");
+        }
     }
 }
 
@@ -153,9 +182,14 @@ fn every_algorithm_works_with_its_kind_of_key() {
         let mut issuer = issuer();
         issuer.algorithms = vec![name];
         let verifier = verifier(&issuer, &[signer.jwk()]);
-        verifier.verify(&signer.sign(&claims()), NOW).unwrap();
+        verifier
+            .verify(&signer.sign(&claims()), TENANT, NOW)
+            .unwrap();
         let other = Signer::es256().sign(&claims());
-        assert_eq!(verifier.verify(&other, NOW), Err(TokenError::Algorithm));
+        assert_eq!(
+            verifier.verify(&other, TENANT, NOW),
+            Err(TokenError::Algorithm)
+        );
     }
 }
 
@@ -170,7 +204,10 @@ fn an_unsigned_token_is_refused() {
                 base64_url(&header),
                 base64_url(&claims().to_string())
             );
-            assert_eq!(verifier.verify(&token, NOW), Err(TokenError::Algorithm));
+            assert_eq!(
+                verifier.verify(&token, TENANT, NOW),
+                Err(TokenError::Algorithm)
+            );
         }
     }
 }
@@ -183,12 +220,12 @@ fn a_public_key_is_no_shared_key() {
     let forged = Signer::shared(modulus.as_bytes()).sign(&claims());
     let mut issuer = issuer();
     assert_eq!(
-        verifier(&issuer, &[signer.jwk()]).verify(&forged, NOW),
+        verifier(&issuer, &[signer.jwk()]).verify(&forged, TENANT, NOW),
         Err(TokenError::Algorithm)
     );
     issuer.algorithms.push(TokenAlgorithm::HS256);
     assert_eq!(
-        verifier(&issuer, &[signer.jwk()]).verify(&forged, NOW),
+        verifier(&issuer, &[signer.jwk()]).verify(&forged, TENANT, NOW),
         Err(TokenError::UnknownKey)
     );
 }
@@ -201,11 +238,11 @@ fn the_key_id_only_selects_a_key() {
         &[one.jwk_with_id("one"), other.jwk_with_id("other")],
     );
     let sign = |id: Value| one.sign_with(json!({ "kid": id }), &claims());
-    assert!(both.verify(&sign("one".into()), NOW).is_ok());
-    assert!(both.verify(&one.sign(&claims()), NOW).is_ok());
-    assert!(both.verify(&other.sign(&claims()), NOW).is_ok());
+    assert!(both.verify(&sign("one".into()), TENANT, NOW).is_ok());
+    assert!(both.verify(&one.sign(&claims()), TENANT, NOW).is_ok());
+    assert!(both.verify(&other.sign(&claims()), TENANT, NOW).is_ok());
     assert_eq!(
-        both.verify(&sign("other".into()), NOW),
+        both.verify(&sign("other".into()), TENANT, NOW),
         Err(TokenError::Signature)
     );
     for id in [
@@ -216,10 +253,13 @@ fn the_key_id_only_selects_a_key() {
         json!(null),
         json!(["one"]),
     ] {
-        assert_eq!(both.verify(&sign(id), NOW), Err(TokenError::UnknownKey));
+        assert_eq!(
+            both.verify(&sign(id), TENANT, NOW),
+            Err(TokenError::UnknownKey)
+        );
     }
     let without_id = verifier(&issuer(), &[one.jwk()]);
-    assert!(without_id.verify(&sign("any".into()), NOW).is_ok());
+    assert!(without_id.verify(&sign("any".into()), TENANT, NOW).is_ok());
 }
 
 #[test]
@@ -232,9 +272,12 @@ fn keys_that_the_token_brings_along_are_ignored() {
         json!({"x5u": "https://example.org/certificate.pem"}),
     ] {
         let forged = foreign.sign_with(header.clone(), &claims());
-        assert_eq!(verifier.verify(&forged, NOW), Err(TokenError::Signature));
+        assert_eq!(
+            verifier.verify(&forged, TENANT, NOW),
+            Err(TokenError::Signature)
+        );
         let genuine = own.sign_with(header, &claims());
-        assert!(verifier.verify(&genuine, NOW).is_ok());
+        assert!(verifier.verify(&genuine, TENANT, NOW).is_ok());
     }
 }
 
@@ -242,10 +285,10 @@ fn keys_that_the_token_brings_along_are_ignored() {
 fn the_key_of_one_issuer_signs_nothing_for_another() {
     let (one, other) = (Signer::es256(), Signer::es256());
     let token = one.sign(&claims());
-    let refusal = verifier(&issuer(), &[other.jwk()]).verify(&token, NOW);
+    let refusal = verifier(&issuer(), &[other.jwk()]).verify(&token, TENANT, NOW);
     assert_eq!(refusal, Err(TokenError::Signature));
     let foreign = one.sign(&claims_with("iss", "https://other.example.com".into()));
-    let refusal = verifier(&issuer(), &[one.jwk()]).verify(&foreign, NOW);
+    let refusal = verifier(&issuer(), &[one.jwk()]).verify(&foreign, TENANT, NOW);
     assert_eq!(refusal, Err(TokenError::Issuer));
 }
 
@@ -255,17 +298,23 @@ fn a_name_that_is_there_twice_is_refused() {
     let verifier = verifier(&issuer(), &[signer.jwk()]);
     let twice = claims().to_string().replace('}', r#","sub":"admin"}"#);
     let token = signer.sign_text(r#"{"alg":"ES256"}"#, &twice);
-    assert_eq!(verifier.verify(&token, NOW), Err(TokenError::Duplicate));
+    assert_eq!(
+        verifier.verify(&token, TENANT, NOW),
+        Err(TokenError::Duplicate)
+    );
     assert_eq!(issuer_of(&token), None);
     let token = signer.sign_text(r#"{"alg":"ES256","alg":"ES256"}"#, &claims().to_string());
-    assert_eq!(verifier.verify(&token, NOW), Err(TokenError::Duplicate));
+    assert_eq!(
+        verifier.verify(&token, TENANT, NOW),
+        Err(TokenError::Duplicate)
+    );
 }
 
 #[test]
 fn an_extension_that_must_be_understood_is_refused() {
     let signer = Signer::es256();
     let token = signer.sign_with(json!({"crit": ["b64"], "b64": false}), &claims());
-    let refusal = verifier(&issuer(), &[signer.jwk()]).verify(&token, NOW);
+    let refusal = verifier(&issuer(), &[signer.jwk()]).verify(&token, TENANT, NOW);
     assert_eq!(refusal, Err(TokenError::Extension));
 }
 
@@ -274,7 +323,7 @@ fn times_are_numbers_and_hold_within_the_leeway() {
     let signer = Signer::es256();
     let verifier = verifier(&issuer(), &[signer.jwk()]);
     let verify = |name: &str, value: Value| {
-        let verified = verifier.verify(&signer.sign(&claims_with(name, value)), NOW);
+        let verified = verifier.verify(&signer.sign(&claims_with(name, value)), TENANT, NOW);
         verified.map(|token| token.expires_at_seconds)
     };
     let expired = |at| Err(TokenError::Expired { at, now: NOW });
@@ -306,7 +355,7 @@ fn a_token_without_an_expiry_is_refused() {
     let signer = Signer::es256();
     let mut claims = claims();
     claims.as_object_mut().unwrap().remove("exp");
-    let refusal = verifier(&issuer(), &[signer.jwk()]).verify(&signer.sign(&claims), NOW);
+    let refusal = verifier(&issuer(), &[signer.jwk()]).verify(&signer.sign(&claims), TENANT, NOW);
     assert!(refusal.unwrap_err().to_string().contains("`exp`"));
 }
 
@@ -318,7 +367,7 @@ fn the_audience_must_be_named_if_the_issuer_has_one() {
     let verifier = verifier(&issuer, &[signer.jwk()]);
     let verify = |aud: Value| {
         let token = signer.sign(&claims_with("aud", aud));
-        verifier.verify(&token, NOW).map(drop)
+        verifier.verify(&token, TENANT, NOW).map(drop)
     };
     assert_eq!(verify("acme".into()), Ok(()));
     assert_eq!(verify(json!(["other", "acme"])), Ok(()));
@@ -346,7 +395,7 @@ fn the_user_name_must_be_a_valid_text() {
         json!("a\nb"),
         json!("a".repeat(257)),
     ] {
-        let refusal = verifier.verify(&signer.sign(&claims_with("sub", wrong)), NOW);
+        let refusal = verifier.verify(&signer.sign(&claims_with("sub", wrong)), TENANT, NOW);
         let refusal = refusal.unwrap_err().to_string();
         assert!(refusal.contains("`sub` must be a"), "{refusal}");
     }
@@ -363,7 +412,7 @@ fn client_identifier_and_policy_come_from_their_claims_and_must_be_there() {
         json!([{"effect": "allow", "actions": ["publish"], "topics": ["up/{username}"]}]);
     let mut full = claims_with("cid", "device 7".into());
     full["mqtt"] = statements.clone();
-    let verified = verifier.verify(&signer.sign(&full), NOW).unwrap();
+    let verified = verifier.verify(&signer.sign(&full), TENANT, NOW).unwrap();
     assert_eq!(verified.client_id.as_deref(), Some("device 7"));
     let policy = serde_json::to_value(verified.policy.unwrap()).unwrap();
     assert_eq!(policy, statements);
@@ -379,7 +428,9 @@ fn client_identifier_and_policy_come_from_their_claims_and_must_be_there() {
     ] {
         let mut claims = full.clone();
         claims[name] = wrong;
-        let refusal = verifier.verify(&signer.sign(&claims), NOW).unwrap_err();
+        let refusal = verifier
+            .verify(&signer.sign(&claims), TENANT, NOW)
+            .unwrap_err();
         assert!(refusal.to_string().contains(name), "{refusal}");
     }
 }
@@ -394,7 +445,7 @@ fn keys_that_cannot_be_used_are_passed_over_or_named() {
     let all = [encryption.clone(), unknown.clone(), json!(7), signer.jwk()];
     assert!(
         verifier(&issuer(), &all)
-            .verify(&signer.sign(&claims()), NOW)
+            .verify(&signer.sign(&claims()), TENANT, NOW)
             .is_ok()
     );
 
@@ -443,7 +494,7 @@ fn a_long_text_is_no_token() {
     let signer = Signer::es256();
     let token = signer.sign(&claims_with("x", "a".repeat(TOKEN_LEN_MAX).into()));
     assert_eq!(issuer_of(&token), None);
-    let refusal = verifier(&issuer(), &[signer.jwk()]).verify(&token, NOW);
+    let refusal = verifier(&issuer(), &[signer.jwk()]).verify(&token, TENANT, NOW);
     assert_eq!(refusal, Err(TokenError::Form));
 }
 
@@ -453,7 +504,7 @@ proptest! {
         let verifier = verifier(&issuer(), &[Signer::es256().jwk()]);
         for token in [&text, &parts] {
             prop_assert_eq!(issuer_of(token), None);
-            prop_assert!(verifier.verify(token, NOW).is_err());
+            prop_assert!(verifier.verify(token, TENANT, NOW).is_err());
         }
         prop_assert!(TokenVerifier::new(&issuer(), &text).is_err());
     }
@@ -463,7 +514,7 @@ proptest! {
         let signer = Signer::es256();
         let verifier = verifier(&issuer(), &[signer.jwk()]);
         let token = signer.sign_text(&header, &claims);
-        prop_assert!(verifier.verify(&token, NOW).is_err());
+        prop_assert!(verifier.verify(&token, TENANT, NOW).is_err());
     }
 }
 

@@ -38,6 +38,10 @@ struct SetIssuerArgs {
     /// What the claim `aud` must be or contain.
     #[arg(long)]
     audience: Option<String>,
+    /// Whether a token may be made for any application. If not, its `aud` must be absent, or be `tessera:TENANT`.
+    /// Default: false with --keys-url, true with --keys-file.
+    #[arg(long, value_name = "BOOL", conflicts_with = "audience", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    any_audience: Option<bool>,
     /// The file with the keys that sign tokens: a JSON Web Key Set.
     #[arg(long, value_name = "FILE", required_unless_present = "keys_url")]
     keys_file: Option<PathBuf>,
@@ -115,6 +119,7 @@ impl SetIssuerArgs {
         (put.policy, put.policy_name) = self.policy.choice();
         put.issuer.clone_from(&self.issuer);
         put.audience.clone_from(&self.audience);
+        put.any_audience = self.any_audience;
         if let Some(file) = &self.keys_file {
             let keys = serde_json::from_str(&read(file)?);
             put.keys = Some(keys.with_context(|| format!("{} is not JSON", file.display()))?);
@@ -175,7 +180,7 @@ impl Printed for TokenIssuer {
     const WORD: &'static str = "token issuer";
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "issuer", "keys", "policy"]);
+        let mut table = Table::new(&["name", "issuer", "keys", "policy", "audience"]);
         for issuer in objects {
             let keys = issuer
                 .keys_url
@@ -187,6 +192,7 @@ impl Printed for TokenIssuer {
                 issuer.issuer.clone(),
                 keys,
                 policy,
+                audience_text(issuer),
             ]);
         }
         table
@@ -195,6 +201,19 @@ impl Printed for TokenIssuer {
     fn info(&self) -> &ObjectInfo {
         &self.info
     }
+}
+
+fn audience_text(issuer: &TokenIssuer) -> String {
+    let text = match (&issuer.audience, issuer.any_audience) {
+        (Some(audience), _) => audience.as_str(),
+        (None, Some(false)) => "the tenant, or none",
+        (None, Some(true) | None) => "any",
+    };
+    let warnings = issuer
+        .warnings
+        .iter()
+        .map(|warning| format!(" (warning: {warning})"));
+    std::iter::once(text.to_owned()).chain(warnings).collect()
 }
 
 impl Printed for CertificateAuthority {

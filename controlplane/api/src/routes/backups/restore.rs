@@ -7,11 +7,12 @@ use tessera_store::{
     OrganizationRef, RestoreRow, RestoreStage, TenantNew, TenantRef, TenantRow, TenantUpdate, Tx,
     View,
 };
-use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
+use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantObject, TenantStatus};
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::random::random_bytes;
+use crate::routes::credentials::check_nodes_read;
 use crate::time_limits::WAIT_LIMIT;
 
 /// Refuses what needs a whole tenant.
@@ -38,6 +39,9 @@ pub(super) async fn plan(app: &App, wanted: &Restore) -> Result<RestoreTarget, A
 }
 
 pub(super) async fn begin(app: &App, wanted: &Restore, node: NodeId) -> Result<Attempt, ApiError> {
+    if wanted.scope == RestoreScope::Tenant {
+        check_nodes_read_objects(app, &wanted.tenant)?;
+    }
     let mut tx = app.store.begin(View::Platform).await?;
     let missing = || ApiError::no_such("tenant", wanted.tenant.slug.as_str());
     let id = target_of(&mut tx, wanted).await?.ok_or_else(missing)?;
@@ -75,6 +79,7 @@ pub(super) async fn set_tenant(
     saved: &SavedTenant,
 ) -> Result<(), ApiError> {
     saved.check()?;
+    check_nodes_read_objects(app, saved)?;
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage == RestoreStage::Clearing {
         let stage = RestoreStage::Loading;
@@ -91,6 +96,9 @@ pub(super) async fn add_credentials(
     page: &CredentialPage,
 ) -> Result<(), ApiError> {
     page.check()?;
+    for username in page.usernames() {
+        check_nodes_read(app, username)?;
+    }
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage != RestoreStage::Loading {
         return Err(replaced());
@@ -135,6 +143,18 @@ pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Res
     let mut tx = app.store.begin(View::Platform).await?;
     tx.forget_restores(backup, scope).await?;
     Ok(tx.commit().await?)
+}
+
+/// A backup may come from an installation whose nodes are newer than those here.
+fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiError> {
+    if saved
+        .objects
+        .values()
+        .any(TenantObject::needs_upgraded_nodes)
+    {
+        app.require_upgraded_nodes("a token issuer or webhook of this backup")?;
+    }
+    Ok(())
 }
 
 /// The id of the tenant that the backup is for. `None`: there is none, and this restore creates none.

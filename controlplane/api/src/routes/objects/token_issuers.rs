@@ -15,6 +15,9 @@ use crate::error::ApiError;
 use crate::logins::{PolicyChoice, check_url};
 use crate::resource::Resource;
 
+const LACKS_AUDIENCE: &str = "Tokens that this issuer makes for other applications can log in. Set `audience`, or \
+    `any_audience` if that is intended.";
+
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_token_issuers))
@@ -45,6 +48,7 @@ impl ObjectResource for TokenIssuer {
             name,
             issuer: put.issuer,
             audience: put.audience,
+            any_audience: put.any_audience,
             keys,
             algorithms: put.algorithms,
             username_claim: put.username_claim,
@@ -52,21 +56,33 @@ impl ObjectResource for TokenIssuer {
             policy_claim: put.policy_claim,
             policy: at.policies.find(choice)?,
         };
-        let issuer = object::check_token_issuer(issuer)?;
+        let former = match at.former {
+            Some(TenantObject::TokenIssuer(former)) => Some(former),
+            Some(_) | None => None,
+        };
+        let issuer = object::check_token_issuer(issuer, former)?;
         if let TokenKeys::Inline(keys) = &issuer.keys {
             TokenVerifier::new(&issuer, keys)
                 .map_err(|error| Violation::new("/keys", "invalid_keys", error.to_string()))?;
         }
-        Ok(TenantObject::TokenIssuer(issuer))
+        let issuer = TenantObject::TokenIssuer(issuer);
+        if issuer.needs_upgraded_nodes() {
+            at.app.require_upgraded_nodes(
+                "a token issuer with `any_audience`, or with `keys_url` and no `audience`,",
+            )?;
+        }
+        Ok(issuer)
     }
 
     fn shown(info: ObjectInfo, object: TenantObject, how: &Shown<'_>) -> Option<Self> {
         let TenantObject::TokenIssuer(object) = object else {
             return None;
         };
+        let warning = object.lacks_audience().then(|| LACKS_AUDIENCE.to_owned());
         let mut put = TokenIssuerPut::default();
         put.issuer = object.issuer;
         put.audience = object.audience;
+        put.any_audience = object.any_audience;
         match object.keys {
             TokenKeys::Inline(keys) => put.keys = Some(public_keys(&keys)),
             TokenKeys::Url(url) => put.keys_url = Some(url),
@@ -76,7 +92,9 @@ impl ObjectResource for TokenIssuer {
         put.client_id_claim = object.client_id_claim;
         put.policy_claim = object.policy_claim;
         (put.policy, put.policy_name) = how.policy(&object.policy);
-        Some(Self::new(info, put))
+        let mut shown = Self::new(info, put);
+        shown.warnings.extend(warning);
+        Some(shown)
     }
 }
 
