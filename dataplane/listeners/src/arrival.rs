@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ipnet::IpNet;
 use tessera_frontend::{DeviceStream, Peer};
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
@@ -17,7 +18,7 @@ use crate::listen_on::{Carrier, ListenOn};
 use crate::options::ListenerOptions;
 use crate::proxy::{self, ProxyError};
 use crate::server::DeviceServer;
-use crate::tls::TlsPort;
+use crate::tls::{TlsDevice, TlsPort};
 use crate::tls_failures::{TlsFailure, TlsFailures};
 use crate::websocket::{WebSocketDevice, WebSocketError};
 use crate::{peer, tls};
@@ -26,14 +27,20 @@ use crate::{peer, tls};
 const ARRIVALS_MAX: usize = 16_384;
 /// How long a client may say nothing.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
+/// The same before a TLS handshake: a small device computes its first key after it has connected.
+const SILENCE_MAX_BEFORE_TLS: Duration = Duration::from_secs(30);
 /// The same while there are too many connections.
 const SILENCE_MAX_IF_FULL: Duration = Duration::from_secs(1);
 /// Pause before silent connections are closed again, if that made no room.
 const FULL_PAUSE: Duration = Duration::from_millis(100);
 /// How long a proxy may take to send its header.
 const PROXY_HEADER_MAX: Duration = Duration::from_secs(5);
-/// How long the handshake of TLS may take, and that of WebSocket.
-const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
+/// How long the TLS handshake may take. Over a slow modem it needs 30 s.
+const TLS_HANDSHAKE_MAX: Duration = Duration::from_secs(60);
+/// The same while there are too many connections.
+const TLS_HANDSHAKE_MAX_IF_FULL: Duration = Duration::from_secs(10);
+/// How long the WebSocket handshake may take.
+const WEBSOCKET_HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
 /// The connections of one port on their way to MQTT.
 #[derive(Debug)]
@@ -43,7 +50,7 @@ pub(crate) struct Arrivals<S> {
     failures: Arc<TlsFailures>,
     server: S,
     places: Arc<Semaphore>,
-    /// Wakes those that have said nothing yet: there are too many.
+    /// Wakes those that are silent or slow: there are too many.
     full: Notify,
 }
 
@@ -144,7 +151,8 @@ impl<S: DeviceServer> Arrivals<S> {
         }
     }
 
-    /// Closes the connections that have said nothing for [`SILENCE_MAX_IF_FULL`].
+    /// Closes the connections that have said nothing for [`SILENCE_MAX_IF_FULL`], and those whose TLS handshake has
+    /// taken [`TLS_HANDSHAKE_MAX_IF_FULL`].
     pub(crate) fn close_silent(&self) {
         self.full.notify_waiters();
     }
@@ -161,14 +169,7 @@ impl<S: DeviceServer> Arrivals<S> {
 
     async fn connect(&self, mut stream: TcpStream, address: SocketAddr) -> Result<(), Refused> {
         let mut peer = peer::at(address);
-        let proxies = &self.options.proxies;
-        if proxies
-            .iter()
-            .any(|proxy| proxy.contains(&peer.address.ip()))
-        {
-            let reading = proxy::read_header(&mut stream, &mut peer);
-            within(PROXY_HEADER_MAX, Phase::ProxyHeader, reading).await??;
-        }
+        let http_proxies = self.read_proxy_header(&mut stream, &mut peer).await?;
         let found = self.first_bytes(&stream).await?;
         let expected = expected(self.on().carrier);
         if found != expected {
@@ -179,56 +180,114 @@ impl<S: DeviceServer> Arrivals<S> {
             return Ok(());
         }
         // The handshakes need more memory than the wait for them, so they get it only now.
-        Box::pin(self.shake_hands(stream, peer)).await
+        Box::pin(self.shake_hands(stream, peer, http_proxies)).await
+    }
+
+    /// Reads the header of the PROXY protocol if the connection is from a proxy.
+    ///
+    /// A proxy that speaks HTTP sends none, and names the device in its request. Only then are the port's proxies returned.
+    /// Behind a PROXY header, the request is the device's own, and nothing in it is trusted.
+    async fn read_proxy_header(
+        &self,
+        stream: &mut TcpStream,
+        peer: &mut Peer,
+    ) -> Result<&[IpNet], Refused> {
+        let (proxies, address) = (&self.options.proxies[..], peer.address.ip());
+        if !proxies.iter().any(|proxy| proxy.contains(&address)) {
+            return Ok(&[]);
+        }
+        let reading = async {
+            if self.on().carrier != Carrier::Tcp && !proxy::has_header(stream).await? {
+                return Ok(proxies);
+            }
+            proxy::read_header(stream, peer).await.map(|()| &[][..])
+        };
+        Ok(within(PROXY_HEADER_MAX, Phase::ProxyHeader, reading).await??)
     }
 
     /// Waits for the client's first bytes, without a buffer.
     async fn first_bytes(&self, stream: &TcpStream) -> Result<Protocol, Refused> {
         let mut first = [0; FIRST_BYTES];
+        let limit = match self.on().carrier.is_encrypted() {
+            true => SILENCE_MAX_BEFORE_TLS,
+            false => SILENCE_MAX,
+        };
         tokio::select! {
             biased;
-            read = stream.peek(&mut first) => match read? {
-                0 => Err(Refused::Gone),
-                length => Ok(Protocol::of(&first[..length])),
-            },
-            () = self.too_silent() => Err(Refused::Silent),
+            read = stream.peek(&mut first) => protocol_of(&first[..read?]),
+            _ = self.overdue(limit, SILENCE_MAX_IF_FULL) => Err(Refused::Silent),
         }
     }
 
-    async fn too_silent(&self) {
+    /// Waits for `limit`, or for `limit_if_full` if room is needed. Returns the one that has passed.
+    async fn overdue(&self, limit: Duration, limit_if_full: Duration) -> Duration {
         let since = Instant::now();
-        let made_room = async {
+        let room_is_needed = async {
             loop {
                 self.full.notified().await;
-                if since.elapsed() >= SILENCE_MAX_IF_FULL {
-                    return;
+                if since.elapsed() >= limit_if_full {
+                    return limit_if_full;
                 }
             }
         };
-        // An error means that the time is over.
-        drop(tokio::time::timeout(SILENCE_MAX, made_room).await);
+        let passed = tokio::time::timeout(limit, room_is_needed).await;
+        passed.unwrap_or(limit)
     }
 
-    async fn shake_hands(&self, stream: TcpStream, mut peer: Peer) -> Result<(), Refused> {
+    async fn shake_hands(
+        &self,
+        stream: TcpStream,
+        mut peer: Peer,
+        http_proxies: &[IpNet],
+    ) -> Result<(), Refused> {
         let Some(tls) = &self.tls else {
-            return self.enter(stream, peer).await;
+            return self.serve_websocket(stream, peer, http_proxies).await;
         };
-        let accepting = tls.accept(stream, &mut peer);
-        let device = within(HANDSHAKE_MAX, Phase::Tls, accepting).await??;
-        self.enter(device, peer).await
+        let mut device = tokio::select! {
+            biased;
+            device = tls.accept(stream, &mut peer) => device?,
+            limit = self.overdue(TLS_HANDSHAKE_MAX, TLS_HANDSHAKE_MAX_IF_FULL) => {
+                return Err(Refused::TooSlow { phase: Phase::Tls, limit });
+            }
+        };
+        if self.speaks_websocket(&mut device).await? {
+            return self.serve_websocket(device, peer, http_proxies).await;
+        }
+        if !http_proxies.is_empty() {
+            return Err(ProxyError::Missing.into());
+        }
+        self.server.serve(device, peer);
+        Ok(())
     }
 
-    /// The last handshake, if there is another one.
-    async fn enter(&self, stream: impl DeviceStream, mut peer: Peer) -> Result<(), Refused> {
-        match self.on().carrier {
-            Carrier::Tcp | Carrier::Tls => self.server.serve(stream, peer),
-            Carrier::WebSocket | Carrier::SecureWebSocket => {
-                let accepting = WebSocketDevice::accept(stream, &mut peer);
-                let device = within(HANDSHAKE_MAX, Phase::WebSocket, accepting).await??;
-                self.server.serve(device, peer);
-            }
-        }
+    /// Each encrypted port serves MQTT and WebSocket. The first bytes decide, because few devices use ALPN. Whoever speaks
+    /// neither gets the answer of the protocol that the port is named for.
+    async fn speaks_websocket(&self, device: &mut TlsDevice) -> Result<bool, Refused> {
+        let first = tokio::time::timeout(SILENCE_MAX, device.peek()).await;
+        let found = protocol_of(first.map_err(|_elapsed| Refused::Silent)??)?;
+        Ok(match self.on().carrier {
+            Carrier::Tcp | Carrier::Tls => found == Protocol::Http,
+            Carrier::WebSocket | Carrier::SecureWebSocket => found != Protocol::Mqtt,
+        })
+    }
+
+    async fn serve_websocket(
+        &self,
+        stream: impl DeviceStream,
+        mut peer: Peer,
+        http_proxies: &[IpNet],
+    ) -> Result<(), Refused> {
+        let accepting = WebSocketDevice::accept(stream, &mut peer, http_proxies);
+        let device = within(WEBSOCKET_HANDSHAKE_MAX, Phase::WebSocket, accepting).await??;
+        self.server.serve(device, peer);
         Ok(())
+    }
+}
+
+fn protocol_of(first: &[u8]) -> Result<Protocol, Refused> {
+    match first {
+        [] => Err(Refused::Gone),
+        first => Ok(Protocol::of(first)),
     }
 }
 
@@ -261,6 +320,25 @@ mod tests {
 
     impl DeviceServer for Nobody {
         fn serve(&self, _stream: impl DeviceStream, _peer: Peer) {}
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_handshake_has_less_time_if_room_is_needed() {
+        let options = ListenerOptions::new("mqtts://127.0.0.1:0".parse().unwrap(), Vec::new());
+        let arrivals = Arrivals::new(options, Default::default(), Nobody);
+        let overdue = || arrivals.overdue(TLS_HANDSHAKE_MAX, TLS_HANDSHAKE_MAX_IF_FULL);
+        for (full_after, expected) in [(9, TLS_HANDSHAKE_MAX), (10, TLS_HANDSHAKE_MAX_IF_FULL)] {
+            let (begin, full_after) = (Instant::now(), Duration::from_secs(full_after));
+            let filling = async {
+                tokio::time::sleep(full_after).await;
+                arrivals.close_silent();
+            };
+            let (limit, ()) = tokio::join!(overdue(), filling);
+            assert_eq!(
+                (limit, begin.elapsed().as_secs()),
+                (expected, expected.as_secs())
+            );
+        }
     }
 
     #[tokio::test(start_paused = true)]

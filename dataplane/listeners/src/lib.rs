@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! accept ─> PROXY header ─> first bytes ─> TLS handshake ─> WebSocket handshake ─> DeviceServer::serve
-//!          (from proxies)                   (mqtts, wss)       (ws, wss)
+//!          (from proxies)                   (mqtts, wss)       (ws; after TLS, if HTTP follows)
 //! ```
 //!
 //! # Contents
@@ -16,7 +16,8 @@
 //!
 //! # Invariants
 //! - Each phase has a time limit, and there is a limit for how many connections are on their way to MQTT. If it is
-//!   reached, those that have said nothing yet are closed. A client that says nothing holds up nobody.
+//!   reached, those that have said nothing yet, or are slow in their TLS handshake, are closed.
+//!   A client that says nothing holds up nobody.
 //! - A connection has no buffer before its first byte arrives.
 //! - What a stream keeps in memory is told to the front end (`tessera_frontend::DeviceStream`), so that no
 //!   byte waits for the network in vain.
@@ -36,8 +37,7 @@ mod websocket;
 pub use ipnet::IpNet;
 pub use listen_on::{Carrier, InvalidListenOn, ListenOn};
 pub use listener::{Listener, OpenError};
-pub use options::{CertificateFiles, ClientCertificates, ListenerOptions};
+pub use options::{CertificateFiles, CertificateIssuer, ClientCertificates, ListenerOptions};
 pub use server::DeviceServer;
 pub use tls::{CertificateError, TlsDevice};
 pub use tls_failures::{TlsFailure, TlsFailures};
-pub use websocket::WEBSOCKET_PATH;

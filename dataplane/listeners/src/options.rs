@@ -1,22 +1,29 @@
 //! What a port is to do.
 
+use std::fmt;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use ipnet::IpNet;
 
 use crate::listen_on::ListenOn;
 
 /// A port for devices.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct ListenerOptions {
     /// What it speaks, and where it is.
     pub on: ListenOn,
     /// An encrypted port needs at least one. A client gets the first one that is valid for the server name that it asks
     /// for. The first of all is for clients that ask for no name, or for an unknown one.
     pub certificates: Vec<CertificateFiles>,
+    /// Is asked for server names that none of the `certificates` names exactly.
+    pub issuer: Option<Arc<dyn CertificateIssuer>>,
+    /// Whether an encrypted port gives session tickets to clients that seem able to take them.
+    pub session_tickets: bool,
     /// Whether an encrypted port asks clients for a certificate.
     pub client_certificates: ClientCertificates,
-    /// The proxies in front of this port. Their connections must begin with a header of the PROXY protocol.
+    /// The proxies in front of this port. Their connections must begin with a header of the PROXY protocol, or be
+    /// WebSocket requests with the header `X-Forwarded-For`.
     pub proxies: Vec<IpNet>,
 }
 
@@ -26,6 +33,8 @@ impl ListenerOptions {
         Self {
             on,
             certificates,
+            issuer: None,
+            session_tickets: true,
             client_certificates: ClientCertificates::Off,
             proxies: Vec::new(),
         }
@@ -35,10 +44,16 @@ impl ListenerOptions {
 /// Where a certificate of the server is. Both files are in PEM form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificateFiles {
-    /// The server's certificate first, then those between it and the root.
+    /// The server's certificate and those between it and the root, in any order.
     pub chain: PathBuf,
-    /// The private key of the first one.
+    /// The server's private key.
     pub key: PathBuf,
+}
+
+/// Issues a certificate of the server during a handshake, for names that are not known in advance.
+pub trait CertificateIssuer: fmt::Debug + Send + Sync {
+    /// A certificate for a name in lower case, and its private key, in PEM form. `None`: it issues none for this name.
+    fn issue(&self, server_name: &str) -> Option<String>;
 }
 
 /// Whether a port asks clients for a certificate.
@@ -48,13 +63,14 @@ pub enum ClientCertificates {
     #[default]
     Off,
     /// Yes, but they may have none. The handshake proves only that the client has the certificate's key. Who issued it
-    /// is judged at login, by the tenant's authorities.
+    /// is judged at login, by the tenant's authorities. An `mqtts://` port does not ask clients that offer only HTTP in
+    /// ALPN: a browser would ask its user.
     Optional,
     /// Clients without a certificate of these authorities are refused.
     Required {
         /// The certificates of the authorities, in PEM form.
         authorities: PathBuf,
-        /// Their revocation lists, in PEM form. A certificate is refused if a list of its issuer names it.
+        /// Their revocation lists, in PEM or DER form. A certificate is refused if any list of its issuer names it.
         revocation_lists: Vec<PathBuf>,
     },
 }

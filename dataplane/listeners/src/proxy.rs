@@ -7,6 +7,7 @@ use ppp::v1::{Addresses as TextAddresses, BinaryParseError, Header as TextHeader
 use ppp::v2::{self, Addresses, Command, Header, ParseError};
 use tessera_frontend::Peer;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
+use tokio::net::TcpStream;
 
 use crate::peer;
 
@@ -30,6 +31,13 @@ pub(crate) enum ProxyError {
     Text(#[from] BinaryParseError),
     #[error(transparent)]
     Binary(#[from] ParseError),
+}
+
+/// Whether the next byte begins a header of either version. A WebSocket request and a TLS handshake begin with others.
+pub(crate) async fn has_header(stream: &TcpStream) -> io::Result<bool> {
+    let mut first = [0];
+    stream.peek(&mut first).await?;
+    Ok(matches!(first, [b'P' | b'\r']))
 }
 
 /// Reads the header, and not a byte more. Notes what it says about the device.

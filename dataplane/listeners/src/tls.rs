@@ -3,6 +3,7 @@
 //! - `files`: something that is made of files, and made again when they change.
 //! - `certificate`: a certificate of the server. `by_name`: which one a client gets.
 //! - `clients`: what is demanded of the certificates of clients.
+//! - `handshake`: one handshake, with settings that fit the client. `hello`: the limits of small TLS stacks.
 //! - `device`: a device's stream after the handshake.
 
 mod by_name;
@@ -11,36 +12,42 @@ mod clients;
 mod device;
 mod error;
 mod files;
+mod handshake;
+mod hello;
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use tessera_frontend::Peer;
 use tokio::net::TcpStream;
-use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::pki_types::UnixTime;
 use tokio_rustls::rustls::server::danger::ClientCertVerifier;
 use tokio_rustls::rustls::server::{
-    ProducesTickets, ServerConfig, ServerConnection, ServerSessionMemoryCache, StoresServerSessions,
+    ProducesTickets, ServerConfig, ServerConnection, ServerSessionMemoryCache,
+    StoresServerSessions, WebPkiClientVerifier,
 };
 use tokio_rustls::rustls::sign::CertifiedKey;
 use tokio_rustls::rustls::{HandshakeKind, version};
 use tokio_util::sync::CancellationToken;
 
 use self::by_name::CertificatesByName;
+use self::clients::Clients;
 pub use self::device::TlsDevice;
 pub use self::error::CertificateError;
 use self::files::FromFiles;
+use self::handshake::{Configs, HTTP, MQTT};
 use crate::listen_on::Carrier;
-use crate::options::ListenerOptions;
+use crate::options::{CertificateIssuer, ClientCertificates, ListenerOptions};
 use crate::peer;
 
 /// How often the files are read again.
 const READ_AGAIN_EVERY: Duration = Duration::from_secs(5);
+/// How often the warning about an expired certificate or revocation list is repeated.
+const WARN_AGAIN_EVERY: Duration = Duration::from_secs(3_600);
 /// Sessions of clients that know no tickets, which are small devices with TLS 1.2. Each takes about 200 bytes.
 const STORED_SESSIONS_MAX: usize = 4_096;
 
@@ -56,9 +63,12 @@ pub(crate) struct TlsPort {
 #[derive(Debug)]
 struct Fixed {
     provider: Arc<CryptoProvider>,
-    /// What the handshake names as the protocol inside TLS (ALPN).
-    protocol: &'static [u8],
-    ticketer: Arc<dyn ProducesTickets>,
+    /// What the handshake may name as the protocol inside TLS (ALPN), the preferred one first.
+    protocols: [&'static [u8]; 2],
+    /// Whether clients that offer only HTTP are asked for a certificate like others.
+    asks_http_clients: bool,
+    issuer: Option<Arc<dyn CertificateIssuer>>,
+    ticketer: Option<Arc<dyn ProducesTickets>>,
     sessions: Arc<dyn StoresServerSessions>,
 }
 
@@ -66,14 +76,16 @@ struct Fixed {
 #[derive(Debug)]
 struct Files {
     certificates: Vec<FromFiles<Arc<CertifiedKey>>>,
-    clients: FromFiles<Arc<dyn ClientCertVerifier>>,
+    clients: FromFiles<Arc<Clients>>,
+    /// The last warnings about dates, and when they were logged.
+    warned: Option<(Vec<String>, Instant)>,
 }
 
 /// What new connections get.
 #[derive(Debug)]
 struct Current {
-    config: Arc<ServerConfig>,
-    clients: Arc<dyn ClientCertVerifier>,
+    configs: Configs,
+    clients: Arc<Clients>,
 }
 
 /// Why a handshake failed.
@@ -91,16 +103,24 @@ impl TlsPort {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let certificates = options.certificates.iter();
         let certificates = certificates.map(|files| certificate::load(files.clone(), &provider));
-        let files = Files {
+        let mut files = Files {
             certificates: certificates.collect::<Result<_, _>>()?,
             clients: clients::load(&options.client_certificates, &provider)?,
+            warned: None,
         };
+        files.warn_of_dates();
+        let prefers_http = options.on.carrier == Carrier::SecureWebSocket;
+        let is_optional = options.client_certificates == ClientCertificates::Optional;
+        let ticketer = options.session_tickets.then(aws_lc_rs::Ticketer::new);
         let fixed = Fixed {
-            protocol: match options.on.carrier {
-                Carrier::Tcp | Carrier::Tls => b"mqtt",
-                Carrier::WebSocket | Carrier::SecureWebSocket => b"http/1.1",
+            protocols: if prefers_http {
+                [HTTP, MQTT]
+            } else {
+                [MQTT, HTTP]
             },
-            ticketer: aws_lc_rs::Ticketer::new().map_err(CertificateError::Settings)?,
+            asks_http_clients: prefers_http || !is_optional,
+            issuer: options.issuer.clone(),
+            ticketer: ticketer.transpose().map_err(CertificateError::Settings)?,
             sessions: ServerSessionMemoryCache::new(STORED_SESSIONS_MAX),
             provider,
         };
@@ -130,7 +150,9 @@ impl TlsPort {
 
     fn read_again(&self) {
         let mut files = self.files.lock();
-        if !files.read_again() {
+        let is_new = files.read_again();
+        files.warn_of_dates();
+        if !is_new {
             return;
         }
         match files.current(&self.fixed) {
@@ -146,8 +168,7 @@ impl TlsPort {
         peer: &mut Peer,
     ) -> Result<TlsDevice, HandshakeError> {
         let current = self.current.load_full();
-        let acceptor = TlsAcceptor::from(Arc::clone(&current.config));
-        let stream = acceptor.accept(stream).await?;
+        let stream = current.configs.accept(stream).await?;
         current.note(stream.get_ref().1, peer)?;
         Ok(TlsDevice::new(stream))
     }
@@ -163,25 +184,59 @@ impl Files {
         self.clients.read_again() || renewed
     }
 
+    /// Certificates and revocation lists also expire while their files stay the same.
+    fn warn_of_dates(&mut self) {
+        let now = UnixTime::now().as_secs();
+        let certificates = self.certificates.iter();
+        let faults = certificates.flat_map(|files| certificate::faults(files, now));
+        let faults: Vec<_> = faults.chain(self.clients.value().faults(now)).collect();
+        let warned = self.warned.as_ref();
+        if warned.is_some_and(|(same, at)| *same == faults && at.elapsed() < WARN_AGAIN_EVERY) {
+            return;
+        }
+        for fault in &faults {
+            tracing::warn!("{fault}");
+        }
+        self.warned = Some((faults, Instant::now()));
+    }
+
     fn current(&self, fixed: &Fixed) -> Result<Current, rustls::Error> {
         let certificates = self.certificates.iter().map(FromFiles::value).cloned();
-        let certificates = CertificatesByName::new(certificates.collect());
+        let certificates = CertificatesByName::new(certificates.collect(), fixed.issuer.clone());
+        let certificates = Arc::new(certificates);
+        let builder = ServerConfig::builder_with_provider(Arc::clone(&fixed.provider))
+            .with_protocol_versions(&[&version::TLS13, &version::TLS12])?;
+        let config = |verifier: Arc<dyn ClientCertVerifier>| {
+            let builder = builder.clone().with_client_cert_verifier(verifier);
+            builder.with_cert_resolver(Arc::clone(&certificates) as _)
+        };
         let clients = Arc::clone(self.clients.value());
-        let builder = ServerConfig::builder_with_provider(Arc::clone(&fixed.provider));
-        let mut config = builder
-            .with_protocol_versions(&[&version::TLS13, &version::TLS12])?
-            .with_client_cert_verifier(Arc::clone(&clients))
-            .with_cert_resolver(Arc::new(certificates));
-        config.alpn_protocols = vec![fixed.protocol.to_vec()];
+        let usual = config(Arc::clone(&clients) as _);
+        let for_http = match fixed.asks_http_clients {
+            true => usual.clone(),
+            false => config(WebPkiClientVerifier::no_client_auth()),
+        };
+        let configs = Configs {
+            // That is the default of rustls.
+            no_tickets: Arc::clone(&usual.ticketer),
+            usual: fixed.apply_to(usual),
+            for_http: fixed.apply_to(for_http),
+        };
+        Ok(Current { configs, clients })
+    }
+}
+
+impl Fixed {
+    fn apply_to(&self, mut config: ServerConfig) -> Arc<ServerConfig> {
+        config.alpn_protocols = self.protocols.map(<[u8]>::to_vec).into();
         // A device that comes back continues its TLS session, which costs the server far less.
-        config.ticketer = Arc::clone(&fixed.ticketer);
-        config.session_storage = Arc::clone(&fixed.sessions);
+        config.session_storage = Arc::clone(&self.sessions);
+        if let Some(ticketer) = &self.ticketer {
+            config.ticketer = Arc::clone(ticketer);
+        }
         // One is enough for the next connection.
-        config.send_tls13_tickets = 1;
-        Ok(Current {
-            config: Arc::new(config),
-            clients,
-        })
+        config.send_tls13_tickets = self.ticketer.is_some().into();
+        Arc::new(config)
     }
 }
 
@@ -198,8 +253,10 @@ impl Current {
             self.clients
                 .verify_client_cert(first, others, UnixTime::now())?;
         }
-        let certificates = [first].into_iter().chain(others);
-        peer::add_certificates(peer, certificates.map(AsRef::as_ref));
+        if Clients::is_proved(first) {
+            let certificates = [first].into_iter().chain(others);
+            peer::add_certificates(peer, certificates.map(AsRef::as_ref));
+        }
         Ok(())
     }
 }

@@ -1,5 +1,6 @@
 //! A device's connection over WebSocket (MQTT 5, 6: "Using WebSocket as a network transport").
 
+mod forwarded;
 mod request;
 
 use std::fmt;
@@ -9,6 +10,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::{Buf as _, Bytes};
 use futures_util::{Sink as _, Stream as _};
+use ipnet::IpNet;
 use tessera_frontend::{DeviceStream, Peer};
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
 use tokio_tungstenite::WebSocketStream;
@@ -16,7 +18,6 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Error, Message};
 
-pub use self::request::WEBSOCKET_PATH;
 pub(crate) use self::request::WebSocketError;
 
 /// Bytes of one message of a client. MQTT packets may be spread over messages, and share one.
@@ -42,8 +43,14 @@ pub(crate) struct WebSocketDevice<S> {
 
 impl<S: DeviceStream> WebSocketDevice<S> {
     /// Answers the client's request. Not cancel safe: the connection is to be dropped then.
-    pub(crate) async fn accept(mut stream: S, peer: &mut Peer) -> Result<Self, WebSocketError> {
-        let rest = request::answer(&mut stream, peer).await?;
+    ///
+    /// Unless `proxies` is empty, the connection is from one of them, and the request must name the device's address.
+    pub(crate) async fn accept(
+        mut stream: S,
+        peer: &mut Peer,
+        proxies: &[IpNet],
+    ) -> Result<Self, WebSocketError> {
+        let rest = request::answer(&mut stream, peer, proxies).await?;
         let config = WebSocketConfig::default()
             .read_buffer_size(READ_BYTES)
             .write_buffer_size(0)

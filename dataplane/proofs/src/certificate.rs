@@ -5,19 +5,25 @@
 //! device's own first.
 
 mod authority;
+mod der;
+mod key;
 mod names;
+mod path;
+mod revocation;
 
 #[cfg(test)]
 mod tests;
 
 use rustls_pki_types::CertificateDer;
-use rustls_pki_types::pem::PemObject as _;
 use sha2::{Digest as _, Sha256};
+use tessera_pem::PemError;
 use tessera_tenancy::CertificateFingerprint;
 use x509_parser::certificate::X509Certificate;
 use x509_parser::prelude::FromDer as _;
 
 pub use authority::{Authority, InvalidAuthority, NoPossession};
+pub use key::PublicKey;
+pub use revocation::{InvalidList, NextUpdate, PortAuthorities, Untrusted};
 
 /// Bytes of a registered certificate in PEM form.
 pub const PEM_BYTES_MAX: usize = 8_192;
@@ -48,8 +54,11 @@ pub enum CertificateError {
     /// It cannot be read.
     #[error("the certificate is no valid X.509 certificate")]
     Form,
-    /// One without extensions, as older versions of `openssl x509 -req` make them.
-    #[error("the certificate has version 1; version 3 is needed (`openssl x509 -req -extfile …`)")]
+    /// An intermediate certificate has no extensions, so nothing says that it may issue others.
+    #[error(
+        "a certificate in the chain has an old version: the device's own may have version 1 or 3, and an intermediate \
+         one needs version 3 with `CA:TRUE`"
+    )]
     Version,
     /// Its time is over.
     #[error("the certificate expired at {at} (Unix time); now it is {now}")]
@@ -94,6 +103,23 @@ pub enum CertificateError {
     Invalid(String),
 }
 
+/// Why a text in a request does not have the certificate that is expected.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum InvalidPem {
+    /// Over [`PEM_BYTES_MAX`].
+    #[error("the text has {0} bytes; at most {PEM_BYTES_MAX} are allowed")]
+    TooLong(usize),
+    /// No certificate can be read from it.
+    #[error("the text {0}")]
+    Pem(#[from] PemError),
+    /// Its Base64 holds something else.
+    #[error("the certificate is no valid X.509 certificate")]
+    Form,
+    /// It is unclear which certificate is meant.
+    #[error("the text has {0} certificates that are not one chain; send one of them")]
+    Several(usize),
+}
+
 impl DeviceCertificate {
     /// Reads a certificate in DER form.
     pub fn read(der: &[u8]) -> Result<Self, CertificateError> {
@@ -104,21 +130,25 @@ impl DeviceCertificate {
         })
     }
 
-    /// Reads one certificate in PEM form.
-    pub fn read_pem(pem: &str) -> Result<Self, CertificateError> {
-        Self::read(&only_certificate(pem).ok_or(CertificateError::Form)?)
+    /// Reads a certificate in PEM form. Its issuers' certificates may be there too, in any order.
+    pub fn read_pem(pem: &str) -> Result<Self, InvalidPem> {
+        Self::read(&end_entity(pem)?).map_err(|_form| InvalidPem::Form)
     }
 }
 
-/// The certificate of a text that holds exactly one.
-fn only_certificate(pem: &str) -> Option<CertificateDer<'static>> {
+/// The certificates of a text. There is at least one.
+fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>, InvalidPem> {
     if pem.len() > PEM_BYTES_MAX {
-        return None;
+        return Err(InvalidPem::TooLong(pem.len()));
     }
-    let pem = pem.trim_start_matches('\u{feff}');
-    let mut certificates = CertificateDer::pem_slice_iter(pem.as_bytes());
-    let only = certificates.next()?.ok()?;
-    certificates.next().is_none().then_some(only)
+    Ok(tessera_pem::certificates(pem.as_bytes())?)
+}
+
+/// The certificate of a text, or the last one of the chain in it.
+fn end_entity(pem: &str) -> Result<CertificateDer<'static>, InvalidPem> {
+    let chain = certificates(pem)?;
+    let found = tessera_pem::end_entity(&chain).cloned();
+    found.ok_or(InvalidPem::Several(chain.len()))
 }
 
 /// The certificate, if nothing follows it.

@@ -4,8 +4,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use tokio_rustls::rustls::SignatureScheme;
+use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert};
 use tokio_rustls::rustls::sign::CertifiedKey;
+
+use crate::options::CertificateIssuer;
 
 /// The certificates of a port. The client's list of signatures decides among those for the same name, so that there
 /// may be one with an RSA key for old devices.
@@ -14,10 +17,14 @@ pub(super) struct CertificatesByName {
     all: Vec<Arc<CertifiedKey>>,
     /// By the names in them, such as `mqtt.example.com` or `*.example.com`.
     by_name: HashMap<String, Vec<Arc<CertifiedKey>>>,
+    issuer: Option<Arc<dyn CertificateIssuer>>,
 }
 
 impl CertificatesByName {
-    pub(super) fn new(all: Vec<Arc<CertifiedKey>>) -> Self {
+    pub(super) fn new(
+        all: Vec<Arc<CertifiedKey>>,
+        issuer: Option<Arc<dyn CertificateIssuer>>,
+    ) -> Self {
         let mut by_name = HashMap::<_, Vec<_>>::new();
         for certificate in &all {
             for name in names(certificate) {
@@ -25,7 +32,11 @@ impl CertificatesByName {
                 same_name.push(Arc::clone(certificate));
             }
         }
-        Self { all, by_name }
+        Self {
+            all,
+            by_name,
+            issuer,
+        }
     }
 
     fn choose(
@@ -46,9 +57,17 @@ impl CertificatesByName {
                 let (_, parent) = name.split_once('.')?;
                 named(&format!("*.{parent}"))
             };
-            named(&name).or_else(wildcard)
+            named(&name)
+                .or_else(|| self.issued(&name))
+                .or_else(wildcard)
         });
         found.or_else(|| usable(&self.all))
+    }
+
+    fn issued(&self, name: &str) -> Option<Arc<CertifiedKey>> {
+        let pem = self.issuer.as_ref()?.issue(name)?.into_bytes();
+        let issued = tessera_pem::certified_key(&pem, &pem, &aws_lc_rs::default_provider());
+        issued.ok().map(Arc::new)
     }
 }
 
@@ -62,14 +81,16 @@ fn names(certificate: &CertifiedKey) -> Vec<String> {
 
 impl ResolvesServerCert for CertificatesByName {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        self.choose(hello.server_name(), hello.signature_schemes())
+        let chosen = self.choose(hello.server_name(), hello.signature_schemes());
+        // If none fits, as for a client with only CBC suites, the handshake fails. With any certificate, rustls says what
+        // the two sides do not have in common; without one, it only denies access.
+        chosen.or_else(|| self.all.first().cloned())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use rcgen::{CertificateParams, KeyPair};
-    use tokio_rustls::rustls::crypto::aws_lc_rs;
     use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
     use super::*;
@@ -96,7 +117,7 @@ mod tests {
             certificate(&["Acme.mqtt.test"], p256),
             certificate(&["mqtt.test"], &rcgen::PKCS_ECDSA_P384_SHA384),
         ];
-        let by_name = CertificatesByName::new(certificates.to_vec());
+        let by_name = CertificatesByName::new(certificates.to_vec(), None);
         let p256 = SignatureScheme::ECDSA_NISTP256_SHA256;
         let p384 = SignatureScheme::ECDSA_NISTP384_SHA384;
         for (name, scheme, expected) in [

@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use tessera_pem::{CertifiedKeyError, Validity};
 use tokio_rustls::rustls::crypto::CryptoProvider;
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::sign::CertifiedKey;
 
 use super::error::CertificateError;
@@ -29,23 +28,27 @@ fn certified_key(
     contents: &[Vec<u8>],
     provider: &CryptoProvider,
 ) -> Result<CertifiedKey, CertificateError> {
-    let chain = certificates(&paths[0], &contents[0])?;
-    let key = PrivateKeyDer::from_pem_slice(&contents[1])
-        .map_err(|_not_pem| CertificateError::missing(&paths[1], "private key"))?;
-    CertifiedKey::from_der(chain, key, provider)
-        .map_err(|error| CertificateError::unusable(paths, &error))
+    tessera_pem::certified_key(&contents[0], &contents[1], provider).map_err(|error| match error {
+        CertifiedKeyError::Chain(fault) => CertificateError::pem(&paths[0], fault),
+        CertifiedKeyError::Key(fault) => CertificateError::pem(&paths[1], fault),
+        CertifiedKeyError::UnsupportedKey | CertifiedKeyError::Mismatch => {
+            CertificateError::unusable(paths, &error)
+        }
+    })
 }
 
-/// All certificates of a file. There is at least one.
-pub(super) fn certificates(
-    path: &std::path::Path,
-    pem: &[u8],
-) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
-    let found = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
-    match found {
-        Ok(found) if !found.is_empty() => Ok(found),
-        Ok(_) | Err(_) => Err(CertificateError::missing(path, "certificate")),
-    }
+/// The certificates of a chain that are not valid now, each in a sentence.
+///
+/// They are used all the same. Devices without a clock accept them, and the node's other ports must not go down.
+pub(super) fn faults(
+    files: &FromFiles<Arc<CertifiedKey>>,
+    now_seconds: u64,
+) -> impl Iterator<Item = String> {
+    files.value().cert.iter().filter_map(move |der| {
+        let fault = Validity::of(der)?.fault(now_seconds)?;
+        let path = files.paths().first()?.display();
+        Some(format!("{path}: {fault}; clients will refuse it"))
+    })
 }
 
 #[cfg(test)]

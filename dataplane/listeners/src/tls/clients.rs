@@ -3,38 +3,59 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use tessera_proofs::certificate::{
+    self as proofs, NextUpdate, PortAuthorities, PublicKey, Untrusted,
+};
 use tokio_rustls::rustls::client::danger::HandshakeSignatureValid;
 use tokio_rustls::rustls::crypto::{
-    CryptoProvider, verify_tls12_signature, verify_tls13_signature,
+    CryptoProvider, WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key,
 };
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, CertificateRevocationListDer, UnixTime};
-use tokio_rustls::rustls::server::WebPkiClientVerifier;
+use tokio_rustls::rustls::pki_types::{CertificateDer, UnixTime};
 use tokio_rustls::rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use tokio_rustls::rustls::{
-    DigitallySignedStruct, DistinguishedName, Error, RootCertStore, SignatureScheme,
+    CertificateError as Alert, DigitallySignedStruct, DistinguishedName, Error, OtherError,
+    PeerMisbehaved, SignatureScheme,
 };
 
-use super::certificate::certificates;
 use super::error::CertificateError;
 use super::files::FromFiles;
 use crate::options::ClientCertificates;
 
-type Verifier = Arc<dyn ClientCertVerifier>;
+/// Verifies that a client has its certificate's key and, if the port requires certificates, who issued it.
+#[derive(Debug)]
+pub(super) struct Clients {
+    demand: Demand,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+#[derive(Debug)]
+enum Demand {
+    Off,
+    Optional,
+    Required(Required),
+}
+
+#[derive(Debug)]
+struct Required {
+    authorities: PortAuthorities,
+    /// The authorities' names, by which a client chooses among its certificates.
+    hints: Vec<DistinguishedName>,
+    /// One for each revocation list, with its file.
+    next_updates: Vec<(PathBuf, NextUpdate)>,
+}
 
 /// Reads the files. Blocks.
 pub(super) fn load(
     demanded: &ClientCertificates,
-    provider: &Arc<CryptoProvider>,
-) -> Result<FromFiles<Verifier>, CertificateError> {
-    let provider = Arc::clone(provider);
+    provider: &CryptoProvider,
+) -> Result<FromFiles<Arc<Clients>>, CertificateError> {
+    let algorithms = provider.signature_verification_algorithms;
+    let clients = move |demand| Arc::new(Clients { demand, algorithms });
     match demanded {
-        ClientCertificates::Off => FromFiles::load(Vec::new(), |_none| {
-            Ok(WebPkiClientVerifier::no_client_auth())
-        }),
-        ClientCertificates::Optional => FromFiles::load(Vec::new(), move |_none| {
-            Ok(Arc::new(AnyCertificate(Arc::clone(&provider))) as Verifier)
-        }),
+        ClientCertificates::Off => FromFiles::load(Vec::new(), move |_| Ok(clients(Demand::Off))),
+        ClientCertificates::Optional => {
+            FromFiles::load(Vec::new(), move |_| Ok(clients(Demand::Optional)))
+        }
         ClientCertificates::Required {
             authorities,
             revocation_lists,
@@ -42,66 +63,105 @@ pub(super) fn load(
             let paths = [authorities].into_iter().chain(revocation_lists);
             let paths: Vec<_> = paths.cloned().collect();
             FromFiles::load(paths.clone(), move |contents| {
-                required(&paths, contents, &provider)
+                Ok(clients(Demand::Required(Required::read(&paths, contents)?)))
             })
         }
     }
 }
 
-/// The first file has the authorities, and the others are revocation lists.
-fn required(
-    paths: &[PathBuf],
-    contents: &[Vec<u8>],
-    provider: &Arc<CryptoProvider>,
-) -> Result<Verifier, CertificateError> {
-    let unusable = |error: &dyn ToString| CertificateError::unusable(paths, &error.to_string());
-    let mut authorities = RootCertStore::empty();
-    for authority in certificates(&paths[0], &contents[0])? {
-        authorities
-            .add(authority)
-            .map_err(|error| unusable(&error))?;
-    }
-    let mut lists = Vec::new();
-    for (path, pem) in paths.iter().zip(contents).skip(1) {
-        let found =
-            CertificateRevocationListDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
-        match found {
-            Ok(found) if !found.is_empty() => lists.extend(found),
-            Ok(_) | Err(_) => {
-                return Err(CertificateError::missing(
-                    path,
-                    "certificate revocation list",
-                ));
+impl Required {
+    /// The first file has the authorities, and the others have revocation lists.
+    fn read(paths: &[PathBuf], contents: &[Vec<u8>]) -> Result<Self, CertificateError> {
+        let authorities = tessera_pem::certificates(&contents[0]);
+        let authorities = authorities.map_err(|error| CertificateError::pem(&paths[0], error))?;
+        let mut authorities = PortAuthorities::new(&authorities)
+            .map_err(|error| CertificateError::unusable(&paths[..1], &error))?;
+        let mut next_updates = Vec::new();
+        for (path, content) in paths.iter().zip(contents).skip(1) {
+            let lists = tessera_pem::revocation_lists(content);
+            for list in lists.map_err(|error| CertificateError::pem(path, error))? {
+                let next_update = authorities.add_revocation_list(&list).map_err(|error| {
+                    CertificateError::unusable(std::slice::from_ref(path), &error)
+                })?;
+                next_updates.push((path.clone(), next_update));
             }
         }
+        let hints = authorities.subjects().map(DistinguishedName::in_sequence);
+        Ok(Self {
+            hints: hints.collect(),
+            authorities,
+            next_updates,
+        })
     }
-    WebPkiClientVerifier::builder_with_provider(Arc::new(authorities), Arc::clone(provider))
-        .with_crls(lists)
-        // There need not be a list of every authority.
-        .allow_unknown_revocation_status()
-        .build()
-        .map_err(|error| unusable(&error))
 }
 
-/// Takes every certificate whose key the client has, and clients without one.
-#[derive(Debug)]
-struct AnyCertificate(Arc<CryptoProvider>);
+impl Clients {
+    /// The revocation lists that have expired, each in a sentence.
+    pub(super) fn faults(&self, now_seconds: u64) -> impl Iterator<Item = String> {
+        let lists = self.required().into_iter();
+        let lists = lists.flat_map(|required| &required.next_updates);
+        lists.filter_map(move |(path, next_update)| {
+            let fault = next_update.fault(now_seconds)?;
+            Some(format!("{}: {fault}", path.display()))
+        })
+    }
 
-impl ClientCertVerifier for AnyCertificate {
+    /// Whether a finished handshake has proved that the client has this certificate's key. See [`Self::with_key`].
+    pub(super) fn is_proved(certificate: &CertificateDer<'_>) -> bool {
+        PublicKey::of_certificate(certificate).is_some()
+    }
+
+    const fn required(&self) -> Option<&Required> {
+        match &self.demand {
+            Demand::Off | Demand::Optional => None,
+            Demand::Required(required) => Some(required),
+        }
+    }
+
+    /// Verifies the handshake's signature with the certificate's key.
+    ///
+    /// If that key is not supported and certificates are optional, the handshake goes on, because the client may have a
+    /// password. It then counts as a client without a certificate.
+    fn with_key(
+        &self,
+        certificate: &CertificateDer<'_>,
+        verify: impl FnOnce(PublicKey<'_>) -> Result<HandshakeSignatureValid, Error>,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        match (PublicKey::of_certificate(certificate), self.required()) {
+            (Some(key), _) => verify(key),
+            (None, None) => Ok(HandshakeSignatureValid::assertion()),
+            (None, Some(_)) => Err(refusal(Untrusted::Certificate(
+                proofs::CertificateError::Invalid(
+                    "its key is too weak, or of an unsupported kind".into(),
+                ),
+            ))),
+        }
+    }
+}
+
+impl ClientCertVerifier for Clients {
+    fn offer_client_auth(&self) -> bool {
+        !matches!(self.demand, Demand::Off)
+    }
+
     fn client_auth_mandatory(&self) -> bool {
-        false
+        self.required().is_some()
     }
 
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        &[]
+        self.required().map_or(&[], |required| &required.hints)
     }
 
     fn verify_client_cert(
         &self,
-        _certificate: &CertificateDer<'_>,
-        _others: &[CertificateDer<'_>],
-        _now: UnixTime,
+        certificate: &CertificateDer<'_>,
+        others: &[CertificateDer<'_>],
+        now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        if let Some(Required { authorities, .. }) = self.required() {
+            let verified = authorities.verify(certificate, others, now.as_secs());
+            verified.map_err(refusal)?;
+        }
         Ok(ClientCertVerified::assertion())
     }
 
@@ -111,8 +171,16 @@ impl ClientCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.0.signature_verification_algorithms;
-        verify_tls12_signature(message, certificate, signed, algorithms)
+        self.with_key(certificate, |key| {
+            let mut offered = self.algorithms.mapping.iter();
+            let (_, algorithms) = offered
+                .find(|(scheme, _)| *scheme == signed.scheme)
+                .ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
+            if !key.has_signed(message, signed.signature(), algorithms.iter().copied()) {
+                return Err(Alert::BadSignature.into());
+            }
+            Ok(HandshakeSignatureValid::assertion())
+        })
     }
 
     fn verify_tls13_signature(
@@ -121,11 +189,32 @@ impl ClientCertVerifier for AnyCertificate {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.0.signature_verification_algorithms;
-        verify_tls13_signature(message, certificate, signed, algorithms)
+        self.with_key(certificate, |key| {
+            verify_tls13_signature_with_raw_key(
+                message,
+                &key.info().into(),
+                signed,
+                &self.algorithms,
+            )
+        })
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
+        self.algorithms.supported_schemes()
     }
+}
+
+/// The error that makes rustls send the alert that says most.
+fn refusal(untrusted: Untrusted) -> Error {
+    use proofs::CertificateError::{Expired, Issuer, NotYetValid, Usage};
+    Error::InvalidCertificate(match untrusted {
+        Untrusted::Revoked => Alert::Revoked,
+        Untrusted::Certificate(Expired { .. }) => Alert::Expired,
+        Untrusted::Certificate(NotYetValid { .. }) => Alert::NotValidYet,
+        Untrusted::Certificate(Issuer) => Alert::UnknownIssuer,
+        Untrusted::Certificate(Usage) => Alert::InvalidPurpose,
+        Untrusted::Certificate(_) | Untrusted::UnverifiedList => {
+            Alert::Other(OtherError(Arc::new(untrusted)))
+        }
+    })
 }

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use tessera_frontend::DeviceStream;
-use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 
@@ -25,6 +25,11 @@ impl TlsDevice {
             // The client's first bytes may have come with the end of its handshake.
             may_have_input: true,
         }
+    }
+
+    /// Waits for the client's next bytes, and leaves them to be read. None: it has closed the connection.
+    pub(crate) async fn peek(&mut self) -> io::Result<&[u8]> {
+        self.stream.fill_buf().await
     }
 }
 

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use tessera_pem::PemError;
 use tokio_rustls::rustls;
 
 /// Why a certificate cannot be used.
@@ -17,12 +18,12 @@ pub enum CertificateError {
         reason: io::ErrorKind,
     },
     /// A file has nothing that fits.
-    #[error("{} has no {wanted} in PEM form", path.display())]
-    Missing {
+    #[error("{} {fault}", path.display())]
+    Pem {
         /// Which one.
         path: PathBuf,
-        /// What should be in it.
-        wanted: &'static str,
+        /// What is wrong with it.
+        fault: PemError,
     },
     /// What is in the files cannot be used together, or not at all.
     #[error("{files} cannot be used: {reason}")]
@@ -38,10 +39,10 @@ pub enum CertificateError {
 }
 
 impl CertificateError {
-    pub(super) fn missing(path: &Path, wanted: &'static str) -> Self {
-        Self::Missing {
+    pub(super) fn pem(path: &Path, fault: PemError) -> Self {
+        Self::Pem {
             path: path.to_owned(),
-            wanted,
+            fault,
         }
     }
 

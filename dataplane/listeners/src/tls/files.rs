@@ -38,6 +38,10 @@ impl<T> FromFiles<T> {
         &self.value
     }
 
+    pub(super) fn paths(&self) -> &[PathBuf] {
+        &self.paths
+    }
+
     /// Takes over what has changed. `true`: the value is new. If the files cannot be used, the value stays, and a
     /// warning says so once.
     pub(super) fn read_again(&mut self) -> bool {

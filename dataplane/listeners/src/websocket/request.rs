@@ -3,6 +3,7 @@
 use std::io;
 use std::time::Duration;
 
+use ipnet::IpNet;
 use tessera_frontend::Peer;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio_tungstenite::tungstenite::Error;
@@ -13,10 +14,9 @@ use tokio_tungstenite::tungstenite::handshake::server::{
 use tokio_tungstenite::tungstenite::http::uri::Authority;
 use tokio_tungstenite::tungstenite::http::{HeaderValue, StatusCode, header};
 
+use super::forwarded;
 use crate::peer;
 
-/// The path that clients connect to.
-pub const WEBSOCKET_PATH: &str = "/mqtt";
 /// Subprotocols that are taken: the standard's, and the one of clients from before MQTT 3.1.1.
 const SUBPROTOCOLS: [&str; 2] = ["mqtt", "mqttv3.1"];
 /// Bytes of a request. Browsers send their cookies with it.
@@ -45,15 +45,22 @@ impl WebSocketError {
     }
 }
 
-/// Reads the request and answers it. Returns the bytes that came after it. Notes in `peer` which host it names.
+/// Reads the request and answers it. Returns the bytes that came after it. Notes in `peer` which host it names
+/// and, unless `proxies` is empty, for whom the proxy sends it.
 pub(super) async fn answer(
     stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
     peer: &mut Peer,
+    proxies: &[IpNet],
 ) -> Result<Vec<u8>, WebSocketError> {
-    let judged = match read(stream).await {
-        Ok((request, rest)) => judge(&request).map(|response| (request, response, rest)),
-        Err(error) => Err(error),
-    };
+    let judged = read(stream).await.and_then(|(request, rest)| {
+        let response = judge(&request)?;
+        if !proxies.is_empty() {
+            peer.address = forwarded::client(request.headers(), proxies).ok_or_else(|| {
+                bad_request("a proxy must name the client's address in the header X-Forwarded-For")
+            })?;
+        }
+        Ok((request, response, rest))
+    });
     let mut bytes = Vec::new();
     let (request, response, rest) = match judged {
         Ok(judged) => judged,
@@ -114,12 +121,9 @@ fn bad_request(text: impl Into<String>) -> WebSocketError {
     WebSocketError::refused(StatusCode::BAD_REQUEST, text)
 }
 
-/// Accepts a request for MQTT, and tells every other one what is wrong.
+/// Accepts a request for MQTT, and tells every other one what is wrong. The path does not matter: clients differ in their
+/// defaults.
 fn judge(request: &Request) -> Result<Response, WebSocketError> {
-    if request.uri().path() != WEBSOCKET_PATH {
-        let text = format!("MQTT over WebSocket is served at {WEBSOCKET_PATH}");
-        return Err(WebSocketError::refused(StatusCode::NOT_FOUND, text));
-    }
     if request.headers().get_all(header::HOST).iter().count() > 1 {
         return Err(bad_request("there must be one header Host"));
     }

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
+use std::process::Command;
 
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, IsCa, Issuer,
@@ -42,6 +43,7 @@ impl Authority {
         let certificate = params.self_signed(&key).unwrap();
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("ca.pem"), certificate.pem()).unwrap();
+        fs::write(folder.path().join("ca.key"), key.serialize_pem()).unwrap();
         Self {
             issuer: Issuer::new(params, key),
             certificate: certificate.der().clone(),
@@ -51,7 +53,57 @@ impl Authority {
 
     /// Where the authority's certificate is.
     pub(crate) fn file(&self) -> PathBuf {
-        self.folder.path().join("ca.pem")
+        self.path("ca.pem")
+    }
+
+    /// Where a file in the authority's folder is.
+    pub(crate) fn path(&self, file: &str) -> PathBuf {
+        self.folder.path().join(file)
+    }
+
+    /// A certificate as tutorials make it. `key` is the argument of `openssl req -newkey`.
+    pub(crate) fn issue_version_1(&self, serial: u64, key: &str) -> Identity {
+        let request = format!("req -new -newkey {key} -nodes -subj /CN=old -keyout old.key");
+        assert!(self.openssl(&format!("{request} -out old.csr")));
+        let rest =
+            format!("-in old.csr -CA ca.pem -CAkey ca.key -set_serial {serial} -out old.pem");
+        // From OpenSSL 3.2 on, version 1 needs an option that older ones do not know.
+        assert!(
+            self.openssl(&format!("req -x509v1 {rest}"))
+                || self.openssl(&format!("x509 -req {rest}"))
+        );
+        let read = |file| fs::read(self.path(file)).unwrap();
+        let certificate = tessera_pem::certificates(&read("old.pem"))
+            .unwrap()
+            .remove(0);
+        let read_as_version_3 = webpki::EndEntityCert::try_from(&certificate).err();
+        assert_eq!(
+            read_as_version_3,
+            Some(webpki::Error::UnsupportedCertVersion)
+        );
+        let key = tessera_pem::private_key(&read("old.key")).unwrap();
+        Identity { certificate, key }
+    }
+
+    /// Writes a list as `openssl ca` makes it without further settings.
+    pub(crate) fn revoke_with_version_1(&self, serial: u8) -> PathBuf {
+        let entry = format!("R\t491231000000Z\t210101000000Z\t{serial:02X}\tunknown\t/CN=old\n");
+        fs::write(self.path("index"), entry).unwrap();
+        fs::write(
+            self.path("ca.cnf"),
+            "[ca]\ndefault_ca=own\n[own]\ndatabase=index\n",
+        )
+        .unwrap();
+        let files = "-config ca.cnf -cert ca.pem -keyfile ca.key -out old.crl";
+        assert!(self.openssl(&format!("ca -gencrl -md sha256 -crldays 30 {files}")));
+        self.path("old.crl")
+    }
+
+    /// Whether the command has succeeded.
+    fn openssl(&self, arguments: &str) -> bool {
+        let mut command = Command::new("openssl");
+        command.args(arguments.split(' ')).current_dir(&self.folder);
+        command.output().unwrap().status.success()
     }
 
     /// A certificate that is valid until the end of a year.
@@ -86,6 +138,11 @@ impl Authority {
 
     /// Writes the list of revoked certificates.
     pub(crate) fn revoke(&self, serials: &[u64]) -> PathBuf {
+        self.revoke_until(serials, 4_000)
+    }
+
+    /// The same with a next update at the beginning of a year.
+    pub(crate) fn revoke_until(&self, serials: &[u64], year: i32) -> PathBuf {
         let revoked = serials.iter().map(|serial| RevokedCertParams {
             serial_number: SerialNumber::from(*serial),
             revocation_time: date_time_ymd(2_021, 1, 1),
@@ -94,7 +151,7 @@ impl Authority {
         });
         let list = CertificateRevocationListParams {
             this_update: date_time_ymd(2_021, 1, 1),
-            next_update: date_time_ymd(4_000, 1, 1),
+            next_update: date_time_ymd(year, 1, 1),
             crl_number: SerialNumber::from(1),
             issuing_distribution_point: None,
             revoked_certs: revoked.collect(),

@@ -7,7 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use tempfile::TempDir;
 use tessera_config::{Config, MemoryDisk, PushStream};
 use tessera_frontend::{Events, Frontend, LoginOptions, Seams, Services, Stores};
-use tessera_listeners::{Carrier, Listener, ListenerOptions};
+use tessera_listeners::{Carrier, Listener, ListenerOptions, TlsFailures};
 use tessera_mqtt::{ClientId, Connect, MqttString, Password, ProtocolVersion};
 use tessera_shard::{Engine, EngineOptions, Workers};
 use tessera_tenancy::secret::RANDOM_LEN;
@@ -44,6 +44,9 @@ pub(crate) struct Broker {
     stop: CancellationToken,
     /// A client that trusts the server.
     pub(crate) client: Client,
+    /// Has issued the server's certificate.
+    pub(crate) authority: Authority,
+    tls_failures: Arc<TlsFailures>,
     _folder: TempDir,
 }
 
@@ -55,6 +58,11 @@ struct Port {
 
 impl Broker {
     pub(crate) async fn start() -> Self {
+        Self::start_with(|_| {}).await
+    }
+
+    /// The same with other options for each port.
+    pub(crate) async fn start_with(adjust: impl Fn(&mut ListenerOptions)) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut options = EngineOptions::new(
             folder.path(),
@@ -77,10 +85,15 @@ impl Broker {
         let frontend = Frontend::start(services, Seams::default());
         configure(&config);
         let (authority, stop) = (Authority::new("servers"), CancellationToken::new());
-        let (files, _) = authority.write("server.pem", &["localhost"]);
+        // The long name makes the certificate larger than the smallest record of TLS.
+        let long = "a-long-name.".repeat(20) + "test";
+        let (files, _) = authority.write("server.pem", &["localhost", &long]);
+        let tls_failures = Arc::<TlsFailures>::default();
         let open = |carrier| {
-            let options = ListenerOptions::new(on(carrier), vec![files.clone()]);
+            let mut options = ListenerOptions::new(on(carrier), vec![files.clone()]);
+            adjust(&mut options);
             let listener = Listener::open(options).unwrap();
+            let listener = listener.count_in(Arc::clone(&tls_failures));
             let address = listener.on().address;
             let serving = tokio::spawn(listener.serve(frontend.clone(), stop.clone()));
             Port {
@@ -95,6 +108,8 @@ impl Broker {
             engine,
             stop,
             client: Client::new(&authority, None),
+            authority,
+            tls_failures,
             _folder: folder,
         }
     }
@@ -103,6 +118,10 @@ impl Broker {
         let mut ports = self.ports.iter();
         let port = ports.find(|port| port.carrier == carrier);
         port.unwrap().address
+    }
+
+    pub(crate) fn tls_failures(&self) -> &TlsFailures {
+        &self.tls_failures
     }
 
     pub(crate) async fn stop(self) {

@@ -12,6 +12,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{
     ClientConfig, HandshakeKind, RootCertStore, SupportedProtocolVersion, version,
 };
@@ -44,12 +45,21 @@ impl Client {
             .with_root_certificates(roots);
         let config = match own {
             Some(Identity { certificate, key }) => {
-                let config = config.with_client_auth_cert(vec![certificate], key);
-                config.unwrap()
+                // Nothing checks here that the certificate is valid, or that it is this key's.
+                let key = aws_lc_rs::sign::any_supported_type(&key).unwrap();
+                let own = SingleCertAndKey::from(CertifiedKey::new(vec![certificate], key));
+                config.with_client_cert_resolver(Arc::new(own))
             }
             None => config.with_no_client_auth(),
         };
         Self(Arc::new(config))
+    }
+
+    /// The same client with these names in ALPN.
+    pub(crate) fn offering(mut self, names: &[&str]) -> Self {
+        let names = names.iter().map(|name| name.as_bytes().to_vec());
+        Arc::make_mut(&mut self.0).alpn_protocols = names.collect();
+        self
     }
 
     pub(crate) async fn connect(

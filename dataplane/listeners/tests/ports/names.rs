@@ -8,6 +8,10 @@ use tokio::time::timeout;
 use crate::authority::Authority;
 use crate::client::{Client, Device, TIMEOUT};
 use crate::harness::Port;
+use crate::line::Stream;
+
+/// The first line of the answer to a WebSocket request that is accepted.
+pub(crate) const SWITCHING: &str = "HTTP/1.1 101 Switching Protocols";
 
 pub(crate) fn on(carrier: Carrier) -> ListenOn {
     let address = "127.0.0.1:0".parse().unwrap();
@@ -19,8 +23,17 @@ pub(crate) async fn request(
     stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
     host: &str,
 ) -> String {
+    request_with(stream, "/mqtt", &format!("Host: {host}")).await
+}
+
+/// The same with a path, and with headers beside those of WebSocket.
+pub(crate) async fn request_with(
+    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    path: &str,
+    headers: &str,
+) -> String {
     let request = format!(
-        "GET /mqtt HTTP/1.1\r\nHost: {host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
+        "GET {path} HTTP/1.1\r\n{headers}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
          Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\
          Sec-WebSocket-Protocol: mqtt\r\n\r\n"
     );
@@ -117,4 +130,45 @@ async fn a_proxy_says_for_whom_it_connects_and_nobody_else_can() {
         assert!(Device(stream).exchange().await.is_err());
         port.close().await;
     }
+}
+
+#[tokio::test]
+async fn x_forwarded_for_counts_only_from_a_proxy_that_sends_no_proxy_header() {
+    const HEADERS: &str = "Host: localhost\r\nX-Forwarded-For: 203.0.113.9, 192.0.2.7";
+    let authority = Authority::new("servers");
+    let (files, _) = authority.write("server.pem", &["localhost"]);
+    let client = Client::new(&authority, None);
+    let open = |carrier, proxy: &str| {
+        let mut options = ListenerOptions::new(on(carrier), vec![files.clone()]);
+        options.proxies = vec![proxy.parse().unwrap()];
+        Port::open(options)
+    };
+    let header = "PROXY TCP4 127.0.0.9 127.0.0.1 12345 80\r\n";
+    for (proxy, first, expected) in [
+        ("127.0.0.0/8", "", "192.0.2.7"),
+        ("127.0.0.0/8", header, "127.0.0.9"),
+        ("10.0.0.0/8", "", "127.0.0.1"),
+    ] {
+        for carrier in [Carrier::WebSocket, Carrier::SecureWebSocket, Carrier::Tls] {
+            let mut port = open(carrier, proxy);
+            let mut stream = TcpStream::connect(port.address).await.unwrap();
+            stream.write_all(first.as_bytes()).await.unwrap();
+            let mut stream: Box<dyn Stream> = match carrier.is_encrypted() {
+                true => Box::new(client.handshake(stream, "localhost").await.unwrap().0),
+                false => Box::new(stream),
+            };
+            assert_eq!(request_with(&mut stream, "/", HEADERS).await, SWITCHING);
+            assert_eq!(port.peer().await.address.ip().to_string(), expected);
+            port.close().await;
+        }
+    }
+
+    // A proxy must name the device in one of the two ways.
+    let port = open(Carrier::SecureWebSocket, "127.0.0.0/8");
+    assert!(client.connect(port.address, "localhost").await.is_err());
+    let stream = TcpStream::connect(port.address).await.unwrap();
+    let mut device = client.handshake(stream, "localhost").await.unwrap();
+    let answer = request(&mut device.0, "localhost").await;
+    assert_eq!(answer, "HTTP/1.1 400 Bad Request");
+    port.close().await;
 }

@@ -32,3 +32,21 @@ async fn a_continued_session_has_the_same_name_and_certificate() {
     }
     port.close().await;
 }
+
+#[tokio::test]
+async fn without_tickets_only_tls_1_2_continues_a_session() {
+    let authority = Authority::new("servers");
+    let (files, _) = authority.write("server.pem", &["localhost"]);
+    let mut options = ListenerOptions::new(on(Carrier::Tls), vec![files]);
+    options.session_tickets = false;
+    let mut port = Port::open(options);
+    for (version, continues) in [(&version::TLS12, true), (&version::TLS13, false)] {
+        let client = Client::with_version(&authority, None, version);
+        for is_resumed in [false, continues] {
+            let device = client.connect(port.address, "localhost").await.unwrap();
+            assert_eq!(device.has_resumed(), is_resumed, "{version:?}");
+            port.peer().await;
+        }
+    }
+    port.close().await;
+}

@@ -23,10 +23,10 @@ async fn each_phase_has_a_time_limit() {
     proxied.proxies = vec!["127.0.0.1/32".parse().unwrap()];
     for (options, sent, seconds) in [
         (open(Carrier::Tcp), &b""[..], 10),
-        (open(Carrier::Tls), b"", 10),
+        (open(Carrier::Tls), b"", 30),
         (open(Carrier::WebSocket), b"", 10),
-        (open(Carrier::SecureWebSocket), b"", 10),
-        (open(Carrier::Tls), b"\x16\x03\x01", 10),
+        (open(Carrier::SecureWebSocket), b"", 30),
+        (open(Carrier::Tls), b"\x16\x03\x01", 60),
         (open(Carrier::WebSocket), b"GET /mqtt HTTP/1.1\r\n", 10),
         (proxied, b"PROXY TCP4 192.0.2.1 ", 5),
     ] {
@@ -48,6 +48,16 @@ async fn each_phase_has_a_time_limit() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_client_that_says_nothing_after_its_tls_handshake_is_closed() {
+    let broker = Broker::start().await;
+    let mut line = Line::open(&broker, Carrier::Tls).await;
+    let begin = Instant::now();
+    assert!(line.receive().await.is_empty());
+    assert!(begin.elapsed() < Duration::from_secs(11));
+    broker.stop().await;
+}
+
 /// Pause of a client that sends byte by byte.
 const DRIP_PAUSE: Duration = Duration::from_secs(3);
 
@@ -56,9 +66,18 @@ async fn single_bytes_do_not_lengthen_a_phase() {
     let broker = Broker::start().await;
     let hello = [&b"\x16\x03\x01\x02\0\x01\0\x01\xfc\x03\x03"[..], &[7; 32]].concat();
     let request = b"GET /mqtt HTTP/1.1\r\nHost: localhost\r\n";
-    for (carrier, bytes) in [(Carrier::Tls, &hello[..]), (Carrier::WebSocket, request)] {
+    for (carrier, bytes, seconds) in [
+        (Carrier::Tls, &hello[..], 60),
+        (Carrier::WebSocket, request, 10),
+    ] {
         let stream = TcpStream::connect(broker.address(carrier)).await.unwrap();
-        ends_in_time(stream, bytes.iter().map(|byte| vec![*byte]), carrier).await;
+        ends_in_time(
+            stream,
+            bytes.iter().map(|byte| vec![*byte]),
+            carrier,
+            seconds,
+        )
+        .await;
     }
     let connect = connect(ProtocolVersion::V5, "slow");
     let connect = bytes_of(&Packet::Connect(Box::new(connect)), ProtocolVersion::V5);
@@ -70,17 +89,18 @@ async fn single_bytes_do_not_lengthen_a_phase() {
             true => frame(BINARY, &[*byte]),
             false => vec![*byte],
         });
-        ends_in_time(line.stream, pieces, carrier).await;
+        ends_in_time(line.stream, pieces, carrier, 10).await;
         neighbour.exchange().await;
     }
     broker.stop().await;
 }
 
-/// Sends piece by piece with pauses. The server closes the connection ten seconds after the first one.
+/// Sends piece by piece with pauses. The server closes the connection `seconds` after the first one.
 async fn ends_in_time(
     stream: impl AsyncRead + AsyncWrite,
     pieces: impl Iterator<Item = Vec<u8>>,
     carrier: Carrier,
+    seconds: u64,
 ) {
     let begin = Instant::now();
     let (mut reader, mut writer) = tokio::io::split(stream);
@@ -98,6 +118,12 @@ async fn ends_in_time(
         _end = reader.read_to_end(&mut said) => {}
     }
     let waited = begin.elapsed();
-    assert!(waited >= Duration::from_secs(10), "{carrier:?}: {waited:?}");
-    assert!(waited < Duration::from_secs(12), "{carrier:?}: {waited:?}");
+    assert!(
+        waited >= Duration::from_secs(seconds),
+        "{carrier:?}: {waited:?}"
+    );
+    assert!(
+        waited < Duration::from_secs(seconds + 2),
+        "{carrier:?}: {waited:?}"
+    );
 }

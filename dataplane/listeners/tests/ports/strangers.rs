@@ -70,7 +70,10 @@ async fn a_request_that_is_not_for_mqtt_is_told_what_is_wrong() {
     let without = |line| REQUEST.replace(line, "");
     let long = format!("\r\nCookie: {}\r\n\r\n", "x".repeat(1 << 20));
     let cases = [
-        (REQUEST.replace("/mqtt", "/"), "404"),
+        (
+            "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".to_owned(),
+            "400",
+        ),
         (without("Sec-WebSocket-Protocol: mqtt\r\n"), "400"),
         (REQUEST.replace("Protocol: mqtt", "Protocol: chat"), "400"),
         (without("Sec-WebSocket-Version: 13\r\n"), "400"),

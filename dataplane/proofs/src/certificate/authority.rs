@@ -1,15 +1,14 @@
 //! An authority that a tenant registered, and the certificates that it issued.
 
-use std::time::Duration;
-
-use rustls_pki_types::{CertificateDer, TrustAnchor, UnixTime};
+use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{CertificateFingerprint, DeviceUsername};
-use webpki::{EndEntityCert, KeyUsage};
 use x509_parser::certificate::X509Certificate;
 
+use super::key::PublicKey;
 use super::{
-    CHAIN_LEN_MAX, CertificateError, PEM_BYTES_MAX, names, only_certificate, parse, sha256,
+    CHAIN_LEN_MAX, CertificateError, InvalidPem, certificates, end_entity, names, parse, path,
+    sha256,
 };
 
 /// A certificate that issues others.
@@ -23,13 +22,11 @@ pub struct Authority {
 }
 
 /// Why a text is not the certificate of an authority.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidAuthority {
-    /// Not one certificate in PEM form.
-    #[error(
-        "expected one certificate in PEM form (`-----BEGIN CERTIFICATE-----`), at most {PEM_BYTES_MAX} bytes"
-    )]
-    Form,
+    /// No certificate in PEM form.
+    #[error(transparent)]
+    Form(#[from] InvalidPem),
     /// A private key is there too.
     #[error(
         "there is a private key beside the certificate; it is secret: send the certificate alone"
@@ -41,16 +38,20 @@ pub enum InvalidAuthority {
     /// Its key usage excludes certificates.
     #[error("the certificate's key usage does not allow it to sign certificates (`keyCertSign`)")]
     KeyUsage,
+    /// No signature of it could be verified.
+    #[error(
+        "the authority's key is not supported: it must be RSA with 2048 to 8192 bits, ECDSA with P-256, P-384 or P-521, \
+         or Ed25519"
+    )]
+    Key,
 }
 
 /// Why a certificate does not prove that its sender has the authority's key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoPossession {
-    /// Not one certificate in PEM form.
-    #[error(
-        "expected one certificate in PEM form (`-----BEGIN CERTIFICATE-----`), at most {PEM_BYTES_MAX} bytes"
-    )]
-    Form,
+    /// No certificate in PEM form.
+    #[error(transparent)]
+    Form(#[from] InvalidPem),
     /// Not signed by the authority.
     #[error("the certificate was not issued by the authority")]
     Issuer,
@@ -60,13 +61,25 @@ pub enum NoPossession {
 }
 
 impl Authority {
-    /// Reads the authority's certificate in PEM form.
+    /// Reads the certificate of a registered authority, which is the first one of its text in PEM form.
     pub fn read(pem: &str) -> Result<Self, InvalidAuthority> {
+        Self::from_der(certificates(pem)?.first().ok_or(InvalidPem::Form)?)
+    }
+
+    /// Reads the authorities in a text that is to be registered. It may be a chain in any order. There is at least one.
+    pub fn read_all(pem: &str) -> Result<Vec<Self>, InvalidAuthority> {
         if pem.contains("PRIVATE KEY-----") {
             return Err(InvalidAuthority::PrivateKey);
         }
-        let der = only_certificate(pem).ok_or(InvalidAuthority::Form)?;
-        let certificate = parse(&der).ok_or(InvalidAuthority::Form)?;
+        let all: Vec<_> = certificates(pem)?.iter().map(Self::from_der).collect();
+        if all.iter().any(Result::is_ok) {
+            return Ok(all.into_iter().flatten().collect());
+        }
+        all.into_iter().collect()
+    }
+
+    fn from_der(der: &CertificateDer<'static>) -> Result<Self, InvalidAuthority> {
+        let certificate = parse(der).ok_or(InvalidPem::Form)?;
         if !certificate.is_ca() {
             return Err(InvalidAuthority::NoAuthority);
         }
@@ -75,9 +88,10 @@ impl Authority {
                 return Err(InvalidAuthority::KeyUsage);
             }
             Ok(_) => {}
-            Err(_) => return Err(InvalidAuthority::Form),
+            Err(_) => return Err(InvalidPem::Form.into()),
         }
-        let anchor = webpki::anchor_from_trusted_cert(&der).map_err(|_| InvalidAuthority::Form)?;
+        PublicKey::of_certificate(der).ok_or(InvalidAuthority::Key)?;
+        let anchor = webpki::anchor_from_trusted_cert(der).map_err(|_| InvalidPem::Form)?;
         let (not_before, not_after) = validity(&certificate);
         Ok(Self {
             anchor: anchor.to_owned(),
@@ -86,6 +100,22 @@ impl Authority {
             not_after,
             der: der.clone(),
         })
+    }
+
+    /// Its certificate in DER form.
+    pub const fn der(&self) -> &CertificateDer<'static> {
+        &self.der
+    }
+
+    /// The text to store for it: the one that was `given`, if nodes of all versions read this authority from it.
+    pub fn text_to_store(&self, given: String) -> String {
+        let own = std::slice::from_ref(&self.der);
+        let without_mark = given.trim_start_matches('\u{feff}');
+        let is_first = Self::read(&given).is_ok_and(|first| first.der == self.der);
+        if is_first && tessera_pem::is_strict(without_mark.as_bytes(), own) {
+            return given;
+        }
+        tessera_pem::encode_certificates(own)
     }
 
     /// SHA-256 of its name in DER form: the [`super::DeviceCertificate::issuer`] of what it issues.
@@ -115,23 +145,8 @@ impl Authority {
         }
         let certificate = parse(device).ok_or(CertificateError::Form)?;
         let between: Vec<_> = between.iter().map(|der| der.as_slice().into()).collect();
-        let device = CertificateDer::from(device.as_slice());
-        let verified = EndEntityCert::try_from(&device).and_then(|device| {
-            let anchors = std::slice::from_ref(&self.anchor);
-            let now = UnixTime::since_unix_epoch(Duration::from_secs(now_seconds));
-            device
-                .verify_for_usage(
-                    webpki::ALL_VERIFICATION_ALGS,
-                    anchors,
-                    &between,
-                    now,
-                    KeyUsage::client_auth(),
-                    None,
-                    None,
-                )
-                .map(drop)
-        });
-        verified.map_err(explain)?;
+        let anchors = std::slice::from_ref(&self.anchor);
+        path::verify(device, &between, anchors, now_seconds, &|_| Ok(())).map_err(path::explain)?;
         names::username(&certificate, field)
     }
 
@@ -143,12 +158,15 @@ impl Authority {
         code: &str,
         verification_pem: &str,
     ) -> Result<(), NoPossession> {
-        let der = only_certificate(verification_pem).ok_or(NoPossession::Form)?;
-        let certificate = parse(&der).ok_or(NoPossession::Form)?;
+        let der = end_entity(verification_pem)?;
+        let certificate = parse(&der).ok_or(InvalidPem::Form)?;
         let own = parse(&self.der).ok_or(NoPossession::Issuer)?;
         let is_named = certificate.issuer().as_raw() == own.subject().as_raw();
-        let signed = certificate.verify_signature(Some(own.public_key()));
-        if !is_named || signed.is_err() {
+        // The parser also verifies SHA-1, which is enough for a new code, but not P-521.
+        let is_signed = PublicKey::of_certificate(&self.der)
+            .is_some_and(|key| key.has_issued(&der))
+            || certificate.verify_signature(Some(own.public_key())).is_ok();
+        if !is_named || !is_signed {
             return Err(NoPossession::Issuer);
         }
         let is_code = names::common_name(&certificate) == Some(code);
@@ -164,31 +182,4 @@ fn validity(certificate: &X509Certificate<'_>) -> (u64, u64) {
         seconds(validity.not_before.timestamp()),
         seconds(validity.not_after.timestamp()),
     )
-}
-
-#[expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "the library may have new errors"
-)]
-fn explain(error: webpki::Error) -> CertificateError {
-    use webpki::Error;
-    match error {
-        Error::BadDer | Error::TrailingData(_) => CertificateError::Form,
-        Error::UnsupportedCertVersion => CertificateError::Version,
-        Error::CertExpired { time, not_after } => CertificateError::Expired {
-            at: not_after.as_secs(),
-            now: time.as_secs(),
-        },
-        Error::CertNotValidYet { time, not_before } => CertificateError::NotYetValid {
-            from: not_before.as_secs(),
-            now: time.as_secs(),
-        },
-        Error::UnknownIssuer
-        | Error::InvalidSignatureForPublicKey
-        | Error::EndEntityUsedAsCa
-        | Error::UnsupportedSignatureAlgorithmForPublicKeyContext(_) => CertificateError::Issuer,
-        Error::RequiredEkuNotFoundContext(_) => CertificateError::Usage,
-        Error::CaUsedAsEndEntity => CertificateError::IsAuthority,
-        other => CertificateError::Invalid(format!("{other:?}")),
-    }
 }

@@ -1,10 +1,11 @@
 use proptest::prelude::*;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
-    KeyPair, KeyUsagePurpose, SanType, date_time_ymd,
+    KeyPair, KeyUsagePurpose, SanType, SigningKey as _, date_time_ymd,
 };
 use tessera_tenancy::object::CertificateField::{self, CommonName, DnsName, Uri};
 
+use super::der::{Signed, sequence};
 use super::*;
 
 /// In 2027.
@@ -23,7 +24,7 @@ fn params(common_name: &str) -> CertificateParams {
 fn authority_params(common_name: &str) -> CertificateParams {
     let mut params = params(common_name);
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params
 }
 
@@ -34,6 +35,33 @@ fn authority(common_name: &str) -> Issuer {
 fn issue(issuer: &Issuer, params: &CertificateParams) -> Vec<u8> {
     let key = KeyPair::generate().unwrap();
     params.signed_by(&key, issuer).unwrap().der().to_vec()
+}
+
+/// A certificate without extensions, issued again as version 1.
+fn version_1(issuer: &Issuer, der: &[u8]) -> Vec<u8> {
+    let signed = Signed::read(der).unwrap();
+    let [_version, fields @ ..] = signed.body.members::<7>().unwrap();
+    let body = sequence(&fields.map(|field| field.whole));
+    let signature = issuer.key().sign(&body).unwrap();
+    let bit_string = [3, u8::try_from(signature.len() + 1).unwrap(), 0];
+    sequence(&[&body, signed.algorithm.whole, &bit_string, &signature])
+}
+
+fn revocation_list(issuer: &Issuer, serial: u64) -> Vec<u8> {
+    let list = rcgen::CertificateRevocationListParams {
+        this_update: date_time_ymd(2021, 1, 1),
+        next_update: date_time_ymd(2030, 1, 1),
+        crl_number: 1.into(),
+        issuing_distribution_point: None,
+        revoked_certs: vec![rcgen::RevokedCertParams {
+            serial_number: serial.into(),
+            revocation_time: date_time_ymd(2021, 1, 1),
+            reason_code: None,
+            invalidity_date: None,
+        }],
+        key_identifier_method: rcgen::KeyIdMethod::Sha256,
+    };
+    list.signed_by(issuer).unwrap().der().to_vec()
 }
 
 fn registered(issuer: &Issuer) -> Authority {
@@ -122,6 +150,106 @@ fn a_device_certificate_issues_nothing() {
 }
 
 #[test]
+fn version_1_is_verified_like_version_3() {
+    let root = authority("Acme");
+    let key = KeyPair::generate().unwrap();
+    let between = Issuer::signed_by(authority_params("Acme devices"), key, &root).unwrap();
+    let old = |issuer: &Issuer, params| version_1(issuer, &issue(issuer, &params));
+    for chain in [
+        vec![old(&root, params("sensor-7"))],
+        vec![old(&between, params("sensor-7")), between.der().to_vec()],
+    ] {
+        assert_eq!(verify(&root, &chain, CommonName).as_deref(), Ok("sensor-7"));
+        assert!(PublicKey::of_certificate(&chain[0]).is_some());
+    }
+    let foreign = old(&authority("Acme"), params("sensor-7"));
+    let refusal = verify(&root, &[foreign], CommonName);
+    assert_eq!(refusal, Err(CertificateError::Issuer));
+    let mut expired = params("sensor-7");
+    expired.not_after = date_time_ymd(2020, 1, 1);
+    let refusal = verify(&root, &[old(&root, expired)], CommonName);
+    assert!(matches!(refusal, Err(CertificateError::Expired { .. })));
+}
+
+#[test]
+fn version_1_issues_nothing() {
+    let root = authority("Acme");
+    let device =
+        Issuer::signed_by(params("sensor-7"), KeyPair::generate().unwrap(), &root).unwrap();
+    let forged = issue(&device, &params("admin"));
+    for forged in [version_1(&device, &forged), forged] {
+        let refusal = verify(&root, &[forged, version_1(&root, device.der())], CommonName);
+        assert_eq!(refusal, Err(CertificateError::Version));
+    }
+}
+
+#[test]
+fn a_revocation_list_counts_for_the_key_that_signed_it() {
+    let numbered = |mut params: CertificateParams, serial: u64| {
+        params.serial_number = Some(serial.into());
+        params
+    };
+    let (root, twin) = (authority("Acme"), authority("Acme"));
+    let between = numbered(authority_params("Acme devices"), 5);
+    let between = Issuer::signed_by(between, KeyPair::generate().unwrap(), &root).unwrap();
+    let verify = |lists: &[(&Issuer, u64)], issuer: &Issuer| {
+        let mut port = PortAuthorities::new(&[root.der().clone(), twin.der().clone()]).unwrap();
+        for (signer, serial) in lists {
+            port.add_revocation_list(&revocation_list(signer, *serial))
+                .unwrap();
+        }
+        let device = issue(issuer, &numbered(params("sensor"), 7));
+        port.verify(&device, &[between.der().clone()], NOW)
+    };
+    let (revoked, stranger) = (Err(Untrusted::Revoked), authority("Acme devices"));
+    assert_eq!(verify(&[(&root, 1), (&root, 7)], &root), revoked);
+    assert_eq!(verify(&[(&twin, 1), (&root, 7)], &root), revoked);
+    assert_eq!(verify(&[(&twin, 7)], &root), Ok(()));
+    assert_eq!(verify(&[(&root, 7), (&between, 5)], &between), Ok(()));
+    assert_eq!(verify(&[(&between, 1), (&between, 7)], &between), revoked);
+    assert_eq!(verify(&[(&root, 1), (&root, 5)], &between), revoked);
+    assert_eq!(
+        verify(&[(&stranger, 1)], &between),
+        Err(Untrusted::UnverifiedList)
+    );
+
+    let mut port = PortAuthorities::new(&[root.der().clone()]).unwrap();
+    let foreign = port.add_revocation_list(&revocation_list(&twin, 7));
+    assert_eq!(foreign, Err(InvalidList::Signature("CN=Acme".into())));
+}
+
+#[test]
+fn a_text_may_hold_a_chain_in_any_order() {
+    let root = authority("Acme");
+    let key = KeyPair::generate().unwrap();
+    let between = Issuer::signed_by(authority_params("Acme devices"), key, &root).unwrap();
+    let device = params("code")
+        .signed_by(&KeyPair::generate().unwrap(), &between)
+        .unwrap();
+    let joined = [root.pem(), device.pem(), between.pem()]
+        .map(|pem| pem.trim().to_owned())
+        .concat();
+    let expected = DeviceCertificate::read(device.der()).unwrap();
+    assert_eq!(DeviceCertificate::read_pem(&joined), Ok(expected));
+    let unrelated = DeviceCertificate::read_pem(&(root.pem() + &device.pem()));
+    assert_eq!(unrelated, Err(InvalidPem::Several(2)));
+
+    let [first, second] = &Authority::read_all(&joined).unwrap()[..] else {
+        panic!("expected the two authorities");
+    };
+    assert_eq!(second.proves_possession("code", &joined), Ok(()));
+    assert_eq!(Authority::read(&joined).unwrap().der(), first.der());
+    // Released nodes read only the first certificate of a text, and only with its line ends.
+    assert_eq!(second.text_to_store(joined), between.pem());
+    assert_eq!(
+        first.text_to_store(root.pem().replace('\n', " ")),
+        root.pem()
+    );
+    let saved = format!("\u{feff}{}", root.pem().replace('\n', "\r\n"));
+    assert_eq!(first.text_to_store(saved.clone()), saved);
+}
+
+#[test]
 fn an_authority_is_no_device() {
     let root = authority("sensor-7");
     let refusal = verify(&root, &[root.der().to_vec()], CommonName);
@@ -202,7 +330,7 @@ fn a_chain_has_bounds() {
 #[test]
 fn only_the_certificate_of_an_authority_can_be_registered() {
     let issuer = authority("Acme");
-    let read = |text: &str| Authority::read(text).map(drop);
+    let read = |text: &str| Authority::read_all(text).map(drop);
     assert_eq!(read(&issuer.pem()), Ok(()));
     let saved = format!(
         "\u{feff}Subject: CN=Acme\r\n{}",
@@ -219,10 +347,14 @@ fn only_the_certificate_of_an_authority_can_be_registered() {
     assert_eq!(read(&signs_nothing), Err(InvalidAuthority::KeyUsage));
     let with_key = format!("{}{}", issuer.pem(), key.serialize_pem());
     assert_eq!(read(&with_key), Err(InvalidAuthority::PrivateKey));
-    let two = issuer.pem().repeat(2);
     let long = format!("{}{}", " ".repeat(PEM_BYTES_MAX), issuer.pem());
-    for wrong in ["", "certificate", &issuer.pem()[..200], &two, &long] {
-        assert_eq!(read(wrong), Err(InvalidAuthority::Form));
+    for (wrong, says) in [
+        ("", "has no certificate in PEM form"),
+        (&issuer.pem()[..200], "is cut off"),
+        (&long, "at most 8192"),
+    ] {
+        let error = read(wrong).unwrap_err().to_string();
+        assert!(error.contains(says), "{error}");
     }
 }
 
@@ -251,10 +383,8 @@ fn the_authority_signs_the_verification_code() {
         let refusal = registered.proves_possession("code-1", &forged);
         assert_eq!(refusal, Err(NoPossession::Issuer));
     }
-    assert_eq!(
-        registered.proves_possession("code-1", "code-1"),
-        Err(NoPossession::Form)
-    );
+    let refusal = registered.proves_possession("code-1", "code-1");
+    assert!(matches!(refusal, Err(NoPossession::Form(_))), "{refusal:?}");
 }
 
 #[test]
@@ -262,7 +392,11 @@ fn a_changed_certificate_neither_panics_nor_verifies() {
     let issuer = authority("Acme");
     let registered = registered(&issuer);
     let device = issue(&issuer, &params("sensor-7"));
-    for at in 0..device.len() {
+    let both = [version_1(&issuer, &device), device];
+    let places = both
+        .iter()
+        .flat_map(|one| (0..one.len()).map(move |at| (one, at)));
+    for (device, at) in places {
         let mut changed = device.clone();
         changed[at] ^= 0x11;
         let _is_read = DeviceCertificate::read(&changed).is_ok();

@@ -1,0 +1,98 @@
+//! The outer structure of certificates and revocation lists, as raw bytes.
+//!
+//! Signatures are over bytes, and the parsers do not give all of them out.
+
+use x509_parser::asn1_rs::{Any, FromDer as _};
+
+/// The tag of a SEQUENCE.
+const SEQUENCE: u8 = 0x30;
+/// The tag of a certificate's version. Version 1 leaves the field out.
+const VERSION: u8 = 0xA0;
+
+/// One DER element.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Element<'a> {
+    /// With tag and length.
+    pub(super) whole: &'a [u8],
+    pub(super) content: &'a [u8],
+}
+
+/// A certificate or a revocation list.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Signed<'a> {
+    /// What is signed.
+    pub(super) body: Element<'a>,
+    pub(super) algorithm: Element<'a>,
+    pub(super) signature: Element<'a>,
+}
+
+impl<'a> Element<'a> {
+    /// The element, if nothing follows it.
+    pub(super) fn read(der: &'a [u8]) -> Option<Self> {
+        let [only] = exactly(der)?;
+        Some(only)
+    }
+
+    /// The members of a SEQUENCE, if it has exactly `N`.
+    pub(super) fn members<const N: usize>(self) -> Option<[Self; N]> {
+        exactly(self.content).filter(|_| self.whole.starts_with(&[SEQUENCE]))
+    }
+
+    /// The bytes of a BIT STRING without unused bits.
+    pub(super) fn bits(self) -> Option<&'a [u8]> {
+        self.content.strip_prefix(&[0])
+    }
+}
+
+impl<'a> Signed<'a> {
+    pub(super) fn read(der: &'a [u8]) -> Option<Self> {
+        let [body, algorithm, signature] = Element::read(der)?.members()?;
+        Some(Self {
+            body,
+            algorithm,
+            signature,
+        })
+    }
+
+    /// The `SubjectPublicKeyInfo` of a certificate of any version.
+    pub(super) fn public_key(&self) -> Option<Element<'a>> {
+        let mut rest = self.body.content;
+        if rest.starts_with(&[VERSION]) {
+            next(&mut rest)?;
+        }
+        // Serial number, signature algorithm, issuer, validity and subject come before it.
+        std::iter::from_fn(|| next(&mut rest)).nth(5)
+    }
+}
+
+/// Encodes a SEQUENCE with this content.
+pub(super) fn sequence(content: &[&[u8]]) -> Vec<u8> {
+    let content = content.concat();
+    let length = content.len().to_be_bytes();
+    let length = &length[length.iter().take_while(|byte| **byte == 0).count()..];
+    let mut der = vec![SEQUENCE];
+    match length {
+        [short @ ..0x80] => der.push(*short),
+        long => {
+            der.push(0x80 | long.len().to_le_bytes()[0]);
+            der.extend(long);
+        }
+    }
+    der.extend(content);
+    der
+}
+
+fn exactly<const N: usize>(mut rest: &[u8]) -> Option<[Element<'_>; N]> {
+    let found: Vec<_> = std::iter::from_fn(|| next(&mut rest)).take(N).collect();
+    found.try_into().ok().filter(|_| rest.is_empty())
+}
+
+fn next<'a>(bytes: &mut &'a [u8]) -> Option<Element<'a>> {
+    let (rest, element) = Any::from_der(bytes).ok()?;
+    let whole = bytes.get(..bytes.len() - rest.len())?;
+    *bytes = rest;
+    Some(Element {
+        whole,
+        content: element.data,
+    })
+}
