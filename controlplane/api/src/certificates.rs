@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use tessera_pem::{CertifiedKeyError, PemError, Validity};
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::pki_types::UnixTime;
 use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert, ServerConfig};
 use tokio_rustls::rustls::sign::CertifiedKey;
 use tokio_util::sync::CancellationToken;
@@ -20,9 +20,9 @@ const READ_AGAIN_EVERY: Duration = Duration::from_secs(5);
 /// Where the certificate is. Both files are in PEM form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificateFiles {
-    /// The server's certificate first, then those between it and the root.
+    /// The server's certificate and those between it and the root, in any order.
     pub chain: PathBuf,
-    /// The private key of the first one.
+    /// The server's private key.
     pub key: PathBuf,
 }
 
@@ -38,12 +38,12 @@ pub(crate) enum CertificateError {
         source: io::Error,
     },
     /// A file has nothing that fits.
-    #[error("{} has no {wanted} in PEM form", path.display())]
-    Missing {
+    #[error("{} {fault}", path.display())]
+    Pem {
         /// Which one.
         path: PathBuf,
-        /// What should be in it.
-        wanted: &'static str,
+        /// What is wrong with it.
+        fault: PemError,
     },
     /// Certificate and key cannot be used together, or not at all.
     #[error("{} and {} cannot be used: {source}", files.chain.display(), files.key.display())]
@@ -51,7 +51,7 @@ pub(crate) enum CertificateError {
         /// Both files.
         files: CertificateFiles,
         /// Why.
-        source: rustls::Error,
+        source: CertifiedKeyError,
     },
 }
 
@@ -82,17 +82,33 @@ impl Certificates {
     /// Takes over files that have changed, until `stop`. If the new ones cannot be used, the certificate of
     /// before stays, and a warning says why.
     pub(crate) async fn keep_up_to_date(self, stop: CancellationToken) {
-        let mut seen = None;
+        let (mut seen, mut warned) = (None, Vec::new());
         loop {
             let current = Arc::clone(&self.0);
             let before = seen.clone();
             let looked = tokio::task::spawn_blocking(move || current.read_again(before.as_ref()));
             seen = looked.await.unwrap_or(seen);
+            let faults = self.faults(UnixTime::now().as_secs());
+            for fault in faults.iter().filter(|fault| !warned.contains(*fault)) {
+                tracing::warn!("{fault}");
+            }
+            warned = faults;
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = tokio::time::sleep(READ_AGAIN_EVERY) => {}
             }
         }
+    }
+
+    /// The certificates of the chain that are not valid now, each in a sentence. They are used all the same, so that the
+    /// port without TLS stays open.
+    fn faults(&self, now_seconds: u64) -> Vec<String> {
+        let (key, path) = (self.0.key.load(), self.0.files.chain.display());
+        let faults = key.cert.iter();
+        let faults = faults.filter_map(|der| Validity::of(der)?.fault(now_seconds));
+        faults
+            .map(|fault| format!("{path}: {fault}; clients will refuse it"))
+            .collect()
     }
 
     /// What the port needs for TLS.
@@ -165,22 +181,20 @@ impl Pem {
         files: &CertificateFiles,
         provider: &CryptoProvider,
     ) -> Result<CertifiedKey, CertificateError> {
-        let missing = |path: &Path, wanted| CertificateError::Missing {
+        let in_file = |path: &Path, fault| CertificateError::Pem {
             path: path.to_owned(),
-            wanted,
+            fault,
         };
-        let chain: Vec<_> = CertificateDer::pem_slice_iter(&self.chain)
-            .collect::<Result<_, _>>()
-            .map_err(|_not_pem| missing(&files.chain, "certificate"))?;
-        if chain.is_empty() {
-            return Err(missing(&files.chain, "certificate"));
-        }
-        let key = PrivateKeyDer::from_pem_slice(&self.key)
-            .map_err(|_not_pem| missing(&files.key, "private key"))?;
-        CertifiedKey::from_der(chain, key, provider).map_err(|source| CertificateError::Unusable {
-            files: files.clone(),
-            source,
-        })
+        tessera_pem::certified_key(&self.chain, &self.key, provider).map_err(
+            |source| match source {
+                CertifiedKeyError::Chain(fault) => in_file(&files.chain, fault),
+                CertifiedKeyError::Key(fault) => in_file(&files.key, fault),
+                CertifiedKeyError::UnsupportedKey | CertifiedKeyError::Mismatch => {
+                    let files = files.clone();
+                    CertificateError::Unusable { files, source }
+                }
+            },
+        )
     }
 }
 
@@ -209,6 +223,12 @@ mod tests {
         let shown = || certificates.0.key.load().cert[0].to_vec();
         let seen = certificates.0.read_again(None);
         assert_eq!(shown(), first);
+        assert!(certificates.faults(1_800_000_000).is_empty());
+        let late = certificates.faults(u64::MAX).concat();
+        assert!(
+            late.contains("server.pem: ") && late.contains("expired on"),
+            "{late}"
+        );
         let second = write(&files);
         let seen = certificates.0.read_again(seen.as_ref());
         assert_eq!(shown(), second);
@@ -234,6 +254,9 @@ mod tests {
         let error = || Certificates::load(files.clone()).unwrap_err().to_string();
         assert!(error().contains("server.pem: "), "{}", error());
         write(&files);
+        let key = fs::read_to_string(&files.key).unwrap();
+        fs::write(&files.key, key.replace("PRIVATE", "ENCRYPTED PRIVATE")).unwrap();
+        assert!(error().contains("server.key has an encrypted private key"));
         fs::write(&files.key, "no key").unwrap();
         assert!(error().ends_with("server.key has no private key in PEM form"));
         fs::write(&files.chain, "").unwrap();

@@ -324,12 +324,14 @@ fn build(builder: ClientBuilder, lookup: impl Resolve + 'static) -> Result<Clien
 
 fn read_authorities(pem: &[u8]) -> Result<Vec<Certificate>, AuthoritiesError> {
     let unreadable = |error| AuthoritiesError::Unreadable(last_reason(&error));
-    // Editors on Windows begin a file with a byte-order mark, and `cat` glues files that lack a last line end.
-    let text = String::from_utf8_lossy(pem).replace("-----BEGIN ", "\n-----BEGIN ");
-    let authorities = Certificate::from_pem_bundle(text.as_bytes()).map_err(unreadable)?;
-    if authorities.is_empty() {
-        return Err(AuthoritiesError::Empty);
-    }
+    let found = tessera_pem::certificates(pem).map_err(|fault| {
+        if let tessera_pem::PemError::NotPem { .. } = fault {
+            return AuthoritiesError::Empty;
+        }
+        AuthoritiesError::Unreadable(format!("the file {fault}"))
+    })?;
+    let authorities = found.iter().map(|der| Certificate::from_der(der));
+    let authorities: Vec<_> = authorities.collect::<Result<_, _>>().map_err(unreadable)?;
     // Certificates are parsed only when a client is built.
     let trial = Client::builder().tls_certs_only(authorities.clone());
     trial.build().map_err(unreadable)?;

@@ -82,7 +82,8 @@ impl RefusedCause {
             }
             Self::NothingShown => format!(
                 "The device sent no password, and no certificate that the tenant accepts. Store a secret in the device: \
-                 `tessera credential rotate {tenant} {word}` creates one."
+                 `tessera credential rotate {tenant} {word}` creates one. If the device has a certificate: the port must \
+                 ask for one, and its key must be RSA with 2048 to 8192 bits, ECDSA with P-256, P-384 or P-521, or Ed25519."
             ),
             Self::Suspended => format!(
                 "The tenant is suspended. Devices can connect after `tessera tenant resume {tenant}`."

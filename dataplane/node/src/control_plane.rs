@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use reqwest::{Certificate, ClientBuilder, Url};
+use tessera_pem::PemError;
 
 /// Why the control plane's address cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -23,8 +24,8 @@ pub enum ControlPlaneError {
         source: io::Error,
     },
     /// The file has no certificate.
-    #[error("{} has no certificate in PEM form", .0.display())]
-    NoAuthorities(PathBuf),
+    #[error("{} {}", .0.display(), .1)]
+    NoAuthorities(PathBuf, PemError),
 }
 
 /// The control plane's address. Cheap to clone.
@@ -98,11 +99,13 @@ fn read_authorities(path: &Path) -> Result<Vec<Certificate>, ControlPlaneError> 
         path: path.to_owned(),
         source,
     })?;
-    let found = Certificate::from_pem_bundle(&pem).unwrap_or_default();
-    if found.is_empty() {
-        return Err(ControlPlaneError::NoAuthorities(path.to_owned()));
-    }
-    Ok(found)
+    let found = tessera_pem::certificates(&pem);
+    let found = found.map_err(|fault| ControlPlaneError::NoAuthorities(path.to_owned(), fault))?;
+    // With rustls, this only copies the bytes.
+    Ok(found
+        .iter()
+        .flat_map(|der| Certificate::from_der(der))
+        .collect())
 }
 
 fn is_this_machine(host: &str) -> bool {

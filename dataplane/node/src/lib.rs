@@ -59,7 +59,8 @@ pub use run::run;
 pub use tenant_settings::SettingsSource;
 pub use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder};
 pub use tessera_listeners::{
-    Carrier, CertificateFiles, ClientCertificates, IpNet, ListenOn, ListenerOptions, OpenError,
+    Carrier, CertificateFiles, CertificateIssuer, ClientCertificates, IpNet, ListenOn,
+    ListenerOptions, OpenError,
 };
 pub use tessera_settings::WebhookOptions;
 pub use tessera_shard::{Lost, Missing, Recovered, Role};

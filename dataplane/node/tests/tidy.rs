@@ -25,7 +25,7 @@ const LONG_FILES: [(&str, &str); 0] = [];
 /// The row of each crate: it may use only rows below its own (ARCHITECTURE.md, "Crates and dependencies").
 const ROWS: [(&str, u8); 29] = [
     ("tessera-tenancy", 0),
-    ("tessera-egress", 0),
+    ("tessera-egress", 1),
     ("tessera-pem", 0),
     ("tessera-proofs", 1),
     ("tessera-mqtt", 1),

@@ -7,7 +7,8 @@
 //! - [`certificates`], [`private_key`], [`revocation_lists`]: what a file holds. `sections` finds it.
 //! - [`certified_key`]: a certificate chain in any order, with its key. [`end_entity`]: the same without a key.
 //! - [`Validity`]: when a certificate is valid.
-//! - [`encode_certificates`], [`encode_private_key`], [`is_strict`]: for readers that follow RFC 7468 to the letter.
+//! - [`encode_certificates`], [`encode_private_key`], [`is_strict`], [`is_strict_key`]: for readers that follow RFC 7468
+//!   to the letter.
 //!
 //! # Invariants
 //! - No I/O and no clock. No input panics.
@@ -25,5 +26,6 @@ mod tests;
 pub use chain::{CertifiedKeyError, Validity, certified_key, end_entity};
 pub use error::PemError;
 pub use sections::{
-    certificates, encode_certificates, encode_private_key, is_strict, private_key, revocation_lists,
+    certificates, encode_certificates, encode_private_key, is_strict, is_strict_key, private_key,
+    revocation_lists,
 };

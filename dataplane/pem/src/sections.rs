@@ -63,6 +63,11 @@ pub fn is_strict(file: &[u8], certificates: &[CertificateDer<'_>]) -> bool {
     found.is_ok_and(|found| found == certificates)
 }
 
+/// Whether such a reader finds a private key in a file.
+pub fn is_strict_key(file: &[u8]) -> bool {
+    PrivateKeyDer::from_pem_slice(file).is_ok()
+}
+
 /// Certificates in the PEM form that every reader accepts.
 pub fn encode_certificates(certificates: &[CertificateDer<'_>]) -> String {
     let encoded = certificates.iter().map(|der| encode("CERTIFICATE", der));

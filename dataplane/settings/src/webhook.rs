@@ -58,8 +58,8 @@ pub enum WebhookError {
     #[error("{}: expected `whsec_` and Base64", .0.display())]
     Secret(PathBuf),
     /// It has no certificate.
-    #[error("{} has no certificate in PEM form", .0.display())]
-    Authorities(PathBuf),
+    #[error("{} {}", .0.display(), .1)]
+    Authorities(PathBuf, tessera_pem::PemError),
     /// This machine cannot send requests.
     #[error("requests for tenant settings cannot be sent: {0}")]
     Client(String),
@@ -240,11 +240,13 @@ fn read(path: &Path) -> Result<Vec<u8>, WebhookError> {
 }
 
 fn authorities(path: &Path) -> Result<Vec<Certificate>, WebhookError> {
-    let found = Certificate::from_pem_bundle(&read(path)?).unwrap_or_default();
-    if found.is_empty() {
-        return Err(WebhookError::Authorities(path.to_owned()));
-    }
-    Ok(found)
+    let found = tessera_pem::certificates(&read(path)?);
+    let found = found.map_err(|fault| WebhookError::Authorities(path.to_owned(), fault))?;
+    // With rustls, this only copies the bytes.
+    Ok(found
+        .iter()
+        .flat_map(|der| Certificate::from_der(der))
+        .collect())
 }
 
 /// Says what went wrong. The errors above it name the address with all its secrets.

@@ -42,6 +42,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 
+pub(crate) use certificates::TenantNames;
 use folder::DataFolder;
 use ready::ReadyFile;
 use session::Session;

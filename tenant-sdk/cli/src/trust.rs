@@ -1,9 +1,9 @@
 //! Which certificates a command trusts, and when a secret would cross a network in plain text.
 
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 
 use crate::context::Context;
 use crate::output::note;
@@ -20,7 +20,7 @@ pub(crate) struct TrustArgs {
 impl TrustArgs {
     /// Whether the authority may be in the context file.
     pub(crate) fn needs_context(&self, host: &str) -> bool {
-        self.ca_file.is_none() && is_this_machine(host)
+        self.ca_file.is_none() && is_name_of_dev(host)
     }
 
     /// The only authorities to trust for `host`, in PEM form. `None`: those of the system.
@@ -33,13 +33,21 @@ impl TrustArgs {
         let path = match &self.ca_file {
             Some(path) => path,
             None => match of_context() {
-                Some(path) if is_this_machine(host) => path,
+                Some(path) if is_name_of_dev(host) => path,
                 Some(_) | None => return Ok(None),
             },
         };
         let pem = std::fs::read(path).with_context(|| format!("reading {}", path.display()))?;
         Ok(Some(pem))
     }
+}
+
+/// The certificates of a file, as a text for the REST API. A private key beside them stays on this machine.
+pub(crate) fn certificates_in(path: &Path) -> anyhow::Result<String> {
+    let name = path.display();
+    let file = std::fs::read(path).with_context(|| format!("reading the certificate {name}"))?;
+    let found = tessera_pem::certificates(&file).map_err(|fault| anyhow!("{name} {fault}"))?;
+    Ok(tessera_pem::encode_certificates(&found))
 }
 
 /// Warns if others on the network can read the secrets of a command.
@@ -61,6 +69,11 @@ pub(crate) fn host_of(url: &str) -> &str {
     }
 }
 
+/// Whether `tessera dev` has a certificate for the host.
+fn is_name_of_dev(host: &str) -> bool {
+    is_this_machine(host) || host.ends_with(".localhost")
+}
+
 fn is_this_machine(host: &str) -> bool {
     let address = host.parse::<IpAddr>();
     host == "localhost" || address.is_ok_and(|address| address.is_loopback())
@@ -69,6 +82,21 @@ fn is_this_machine(host: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_certificates_of_a_file_are_sent() {
+        let made = rcgen::generate_simple_self_signed(["sensor".to_owned()]).unwrap();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let key = made.signing_key.serialize_pem();
+        std::fs::write(&file, format!("\u{feff}{}{}", key.trim(), made.cert.pem())).unwrap();
+        assert_eq!(certificates_in(file.path()).unwrap(), made.cert.pem());
+        std::fs::write(&file, key).unwrap();
+        let error = certificates_in(file.path()).unwrap_err().to_string();
+        assert!(
+            error.ends_with("has no certificate in PEM form, but `PRIVATE KEY`"),
+            "{error}"
+        );
+    }
 
     #[test]
     fn the_authority_of_the_context_is_trusted_for_this_machine_only() {
@@ -87,6 +115,7 @@ mod tests {
         for url in [
             "https://localhost:7443/v1",
             "https://127.0.0.1",
+            "mqtts://demo.localhost:8883",
             "wss://[::1]:8084/mqtt",
         ] {
             assert_eq!(trusted(None, url).unwrap(), b"dev.pem", "{url}");

@@ -18,6 +18,8 @@
 
 #![warn(missing_docs)]
 
+#[cfg(feature = "tls")]
+mod authorities;
 pub mod mqtt;
 pub mod rest;
 

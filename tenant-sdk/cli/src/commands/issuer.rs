@@ -11,6 +11,7 @@ use super::objects::{ObjectAction, Printed, SetArgs};
 use super::policy_args::{PolicyArgs, policy_text};
 use crate::access::ApiArgs;
 use crate::output::{Table, print};
+use crate::trust::certificates_in;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct TokenIssuerArgs {
@@ -158,8 +159,11 @@ impl CertificateAuthorityArgs {
             } => {
                 let mut put = CertificateAuthorityPut::default();
                 (put.policy, put.policy_name) = policy.choice();
-                put.certificate = read(&certificate_file)?;
-                put.verification = verification_file.as_deref().map(read).transpose()?;
+                put.certificate = certificates_in(&certificate_file)?;
+                put.verification = verification_file
+                    .as_deref()
+                    .map(certificates_in)
+                    .transpose()?;
                 put.username_from = username_from;
                 set.put::<CertificateAuthority>(&client, format, &put).await
             }

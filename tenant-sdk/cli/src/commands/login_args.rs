@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use tessera_api_types::{CredentialChange, NewCredential, Secret, SecretForm};
 
+use crate::trust::certificates_in;
+
 /// Passwords come from files: everybody on the machine can read the arguments of a process.
 #[derive(Debug, clap::Args)]
 pub(crate) struct LoginArgs {
@@ -75,7 +77,7 @@ impl LoginArgs {
     }
 }
 
-/// A fingerprint as it is, or the content of a file.
+/// A fingerprint as it is, or the certificates of a file.
 fn certificate(given: &str) -> anyhow::Result<String> {
     if given
         .parse::<tessera_tenancy::CertificateFingerprint>()
@@ -83,7 +85,7 @@ fn certificate(given: &str) -> anyhow::Result<String> {
     {
         return Ok(given.to_owned());
     }
-    std::fs::read_to_string(given).with_context(|| format!("reading the certificate {given}"))
+    certificates_in(Path::new(given))
 }
 
 /// The first line of a file, or of standard input.

@@ -1,16 +1,18 @@
 //! Creates a certificate authority for a data folder, and the node's certificate.
 //!
 //! The authority is created once, so that clients need to trust it only once. The node gets a new certificate at
-//! each start.
+//! each start. The certificates for `TENANT.localhost` are issued during the handshake: see [`TenantNames`].
 
 use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use anyhow::Context as _;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose,
 };
+use tessera_node::CertificateIssuer;
 use time::{Duration, OffsetDateTime};
 
 use super::folder::DataFolder;
@@ -28,22 +30,51 @@ const NODE_DAYS: i64 = 800;
 pub(crate) struct CertificateFiles {
     /// The certificate that clients must trust.
     pub(crate) authority: PathBuf,
+    /// The authority's private key.
+    pub(crate) authority_key: PathBuf,
     /// The node's certificate.
     pub(crate) node: PathBuf,
     /// The private key of the node's certificate.
     pub(crate) node_key: PathBuf,
 }
 
+/// Issues a certificate for each `TENANT.localhost` that a client asks for.
+///
+/// One certificate cannot cover these names: tenants come while the node runs, and OpenSSL and rustls refuse a wildcard
+/// that only one label follows, as in `*.localhost`.
+#[derive(Debug)]
+pub(crate) struct TenantNames(Issuer<'static, KeyPair>);
+
+impl TenantNames {
+    /// Reads the key of the authority that [`make`] has created.
+    pub(crate) fn read(key_file: &Path) -> anyhow::Result<Self> {
+        let reading = || format!("reading the key {}", key_file.display());
+        let pem = fs::read_to_string(key_file).with_context(reading)?;
+        let key = KeyPair::from_pem(&pem).with_context(reading)?;
+        Ok(Self(Issuer::new(authority_params(), key)))
+    }
+}
+
+impl CertificateIssuer for TenantNames {
+    fn issue(&self, server_name: &str) -> Option<String> {
+        server_name.strip_suffix(".localhost")?;
+        let key = KeyPair::generate().ok()?;
+        let certificate = node_certificate(&[server_name], &key, &self.0).ok()?;
+        Some(certificate + &key.serialize_pem())
+    }
+}
+
 /// Creates the authority if it is missing, and a new certificate for the node.
 pub(crate) fn make(folder: &DataFolder) -> io::Result<CertificateFiles> {
     let files = CertificateFiles {
         authority: folder.place("ca.pem"),
+        authority_key: folder.key("ca.key"),
         node: folder.place("node.pem"),
         node_key: folder.key("node-tls.key"),
     };
-    let issuer = authority(folder, &files).map_err(io::Error::other)?;
+    let issuer = authority(&files).map_err(io::Error::other)?;
     let key = KeyPair::generate().map_err(io::Error::other)?;
-    let certificate = node_certificate(&key, &issuer).map_err(io::Error::other)?;
+    let certificate = node_certificate(&NAMES, &key, &issuer).map_err(io::Error::other)?;
     private_file::replace(&files.node_key, key.serialize_pem().as_bytes())?;
     private_file::replace(&files.node, certificate.as_bytes())?;
     Ok(files)
@@ -60,13 +91,10 @@ enum AuthorityError {
     Certificate(#[from] rcgen::Error),
 }
 
-fn authority(
-    folder: &DataFolder,
-    files: &CertificateFiles,
-) -> Result<Issuer<'static, KeyPair>, AuthorityError> {
-    let key_file = folder.key("ca.key");
+fn authority(files: &CertificateFiles) -> Result<Issuer<'static, KeyPair>, AuthorityError> {
+    let key_file = &files.authority_key;
     let params = authority_params();
-    match fs::read_to_string(&key_file) {
+    match fs::read_to_string(key_file) {
         Ok(pem) if files.authority.exists() => {
             let key = KeyPair::from_pem(&pem).map_err(|source| AuthorityError::Key {
                 path: key_file.display().to_string(),
@@ -79,7 +107,7 @@ fn authority(
     }
     let key = KeyPair::generate()?;
     let certificate = params.self_signed(&key)?;
-    private_file::replace(&key_file, key.serialize_pem().as_bytes())?;
+    private_file::replace(key_file, key.serialize_pem().as_bytes())?;
     private_file::replace(&files.authority, certificate.pem().as_bytes())?;
     Ok(Issuer::new(params, key))
 }
@@ -93,8 +121,13 @@ fn authority_params() -> CertificateParams {
     params
 }
 
-fn node_certificate(key: &KeyPair, issuer: &Issuer<'_, KeyPair>) -> Result<String, rcgen::Error> {
-    let names = CertificateParams::new(NAMES.map(str::to_owned))?.subject_alt_names;
+fn node_certificate(
+    names: &[&str],
+    key: &KeyPair,
+    issuer: &Issuer<'_, KeyPair>,
+) -> Result<String, rcgen::Error> {
+    let names: Vec<_> = names.iter().copied().map(str::to_owned).collect();
+    let names = CertificateParams::new(names)?.subject_alt_names;
     let mut params = valid_for(NODE_DAYS);
     params.subject_alt_names = names;
     params.use_authority_key_identifier_extension = true;

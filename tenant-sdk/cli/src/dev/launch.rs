@@ -61,6 +61,7 @@ impl Launch<'_> {
         own.option("--device-domain", "localhost");
         own.option("--tls-certificate-file", &self.certificates.node);
         own.option("--tls-key-file", &self.certificates.node_key);
+        own.option("--dev-ca-key-file", &self.certificates.authority_key);
         own.flag("--ask-client-certificates");
         own.flag("--init-cluster");
         if let Some(port) = self.ports.cluster {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::parser::ValueSource;
@@ -15,6 +16,7 @@ use tessera_node::{
 
 use super::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text, network};
 use super::process::{ProcessArgs, notify_ready, read_key};
+use crate::dev::TenantNames;
 
 /// Stands below the options in the help.
 pub(super) const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
@@ -29,8 +31,10 @@ on = "mqtts://0.0.0.0:8883"
 certificates = [{ certificate-file = "mqtt.pem", key-file = "mqtt.key" }]
 # "off", "optional" (the tenant's authorities decide at login) or "required".
 client-certificates = { demand = "required", ca-file = "ca.pem", revocation-files = ["revoked.pem"] }
-# These addresses must send a header of the PROXY protocol.
-proxies = ["10.0.0.0/8"]"#;
+# These addresses must name the device: in a header of the PROXY protocol or, for WebSocket, in X-Forwarded-For.
+proxies = ["10.0.0.0/8"]
+# false: no device gets a TLS session ticket.
+session-tickets = true"#;
 
 /// The options as the command line has them.
 #[derive(Debug, clap::Args)]
@@ -50,15 +54,19 @@ struct Flags {
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:1883")]
     mqtt_listen: SocketAddr,
     /// A further address for MQTT: mqtt://, mqtts://, ws:// or wss://, then an IP address and a port. May be
-    /// given several times. WebSocket clients use the path /mqtt.
+    /// given several times. mqtts:// and wss:// both serve MQTT and WebSocket. WebSocket clients may use any path.
     #[arg(long, value_name = "URL")]
     listen: Vec<ListenOn>,
-    /// The node's certificate, followed by its intermediate certificates (PEM). Read again when the file changes.
+    /// The node's certificate and its intermediate certificates (PEM). Read again when the file changes.
     #[arg(long, value_name = "FILE", requires = "tls_key_file")]
     tls_certificate_file: Option<PathBuf>,
     /// The private key of the certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     tls_key_file: Option<PathBuf>,
+    /// For `tessera dev`: the key of its authority. The node issues a certificate with it for each name under .localhost
+    /// that a client asks for.
+    #[arg(long, value_name = "FILE")]
+    dev_ca_key_file: Option<PathBuf>,
     /// Asks devices on mqtts:// ports for a certificate. They may have none. Who issued it is judged at login, by the
     /// tenant's authorities. Not on wss:// ports: browsers without a certificate would not connect.
     #[arg(long)]
@@ -224,6 +232,7 @@ impl NodeArgs {
         held.data_dir = flags.data_dir.or(held.data_dir);
         held.tls_certificate_file = flags.tls_certificate_file.or(held.tls_certificate_file);
         held.tls_key_file = flags.tls_key_file.or(held.tls_key_file);
+        held.dev_ca_key_file = flags.dev_ca_key_file.or(held.dev_ca_key_file);
         held.device_domain = flags.device_domain.or(held.device_domain);
         if !flags.egress_allow.is_empty() {
             held.egress_allow = flags.egress_allow.into_iter().map(Text).collect();
@@ -269,11 +278,19 @@ fn node_options(holding: NodeFile) -> anyhow::Result<NodeOptions> {
         on,
         certificates: Vec::new(),
         proxies: Vec::new(),
+        session_tickets: None,
     });
     let tables = without_table.chain(holding.listener);
+    let mut listeners: Vec<_> = tables.map(|table| table.options(&certificates)).collect();
+    if let Some(key_file) = &holding.dev_ca_key_file {
+        let issuer = Arc::new(TenantNames::read(key_file)?);
+        for listener in &mut listeners {
+            listener.issuer = Some(Arc::clone(&issuer) as _);
+        }
+    }
     Ok(NodeOptions {
         data_dir,
-        listeners: tables.map(|table| table.options(&certificates)).collect(),
+        listeners,
         device_domain: holding.device_domain,
         egress: EgressOptions {
             networks: holding
@@ -412,6 +429,7 @@ mod tests {
             [[listener]]
             on = "wss://[::]:8084"
             client-certificates = {{ demand = "optional" }}
+            session-tickets = false
             "#
         );
         let held = holding(&file, &[]);
@@ -429,6 +447,7 @@ mod tests {
             panic!("{options:?}")
         };
         assert_eq!(first.proxies.len(), 2);
+        assert!(first.session_tickets && !second.session_tickets);
         assert_eq!(first.certificates[0].chain.to_str(), Some("a.pem"));
         assert_eq!(second.certificates[0].chain.to_str(), Some("node.pem"));
         // A port on the command line is one more.

@@ -25,6 +25,7 @@ pub(super) struct NodeFile {
     pub(super) listen: Vec<Text<ListenOn>>,
     pub(super) tls_certificate_file: Option<PathBuf>,
     pub(super) tls_key_file: Option<PathBuf>,
+    pub(super) dev_ca_key_file: Option<PathBuf>,
     pub(super) ask_client_certificates: Option<bool>,
     pub(super) device_domain: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -68,6 +69,8 @@ pub(super) struct ListenerTable {
     pub(super) client_certificates: ClientCertificatesTable,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) proxies: Vec<Text<IpNet>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) session_tickets: Option<bool>,
 }
 
 #[derive(Debug, Clone, PartialEq, Deserialize, Serialize)]
@@ -168,6 +171,7 @@ impl ListenerTable {
                 revocation_lists,
             },
         };
+        options.session_tickets = self.session_tickets.unwrap_or(options.session_tickets);
         options.proxies = self.proxies.into_iter().map(|proxy| proxy.0).collect();
         options
     }

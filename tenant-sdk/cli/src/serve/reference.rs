@@ -23,7 +23,13 @@ const SET_FOR_NODE: [(&str, &str); 5] = [
     ("server-key-file", "/etc/tessera/server.key"),
 ];
 /// Options that are no keys, or that must not stay in the file of a service.
-const NOT_FOR_NODE: [&str; 4] = ["config", "print-config", "init-cluster", "exit-with-parent"];
+const NOT_FOR_NODE: [&str; 5] = [
+    "config",
+    "print-config",
+    "init-cluster",
+    "exit-with-parent",
+    "dev-ca-key-file",
+];
 /// The unit or `DATABASE_URL` gives these, or they are not for a service.
 const NOT_FOR_CONTROL: [&str; 4] = [
     "data-dir",

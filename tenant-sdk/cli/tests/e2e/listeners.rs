@@ -51,6 +51,22 @@ async fn clients_publish_and_subscribe_on_every_port() {
         .await
         .unwrap();
     assert!(published.status.success(), "{}", text(&published.stderr));
+
+    // Each port with TLS serves both protocols.
+    round_trip(tls(&ready, "wss_port").await, &login, usize::MAX).await;
+    let secure = websocket(tls(&ready, "mqtts_port").await, "/", "mqtt").await;
+    round_trip(secure.unwrap(), &login, usize::MAX).await;
+
+    // The server name of a tenant is verified, and names the tenant. So is that of a tenant that does not exist yet.
+    let (tenant, username) = login.username.split_once('.').unwrap();
+    let mut without_tenant = Login::of(&ready, 0);
+    username.clone_into(&mut without_tenant.username);
+    let named =
+        async |name: &str| handshake_with(tcp(&ready, "mqtts_port").await, &ready, name).await;
+    let own = named(&format!("{tenant}.localhost")).await.unwrap();
+    round_trip(own, &without_tenant, usize::MAX).await;
+    named("later.localhost").await.unwrap();
+    assert!(named("example.com").await.is_err());
     dev.stop().await;
 }
 
@@ -61,13 +77,11 @@ async fn other_protocols_are_refused_and_do_not_disturb_mqtt_clients() {
     let ready = dev.ready.clone();
     let login = Login::of(&ready, 0);
 
-    for (path, protocol, expected) in [("/", "mqtt", 404), ("/mqtt", "chat", 400)] {
-        let refused = websocket(tcp(&ready, "ws_port").await, path, protocol).await;
-        let Err(Error::Http(response)) = refused else {
-            panic!("{refused:?}");
-        };
-        assert_eq!(response.status().as_u16(), expected);
-    }
+    let refused = websocket(tcp(&ready, "ws_port").await, "/mqtt", "chat").await;
+    let Err(Error::Http(response)) = refused else {
+        panic!("{refused:?}");
+    };
+    assert_eq!(response.status().as_u16(), 400);
     let mut texting = websocket(tcp(&ready, "ws_port").await, "/mqtt", "mqtt")
         .await
         .unwrap();
@@ -104,7 +118,15 @@ async fn tls(ready: &Value, port: &str) -> TlsStream<TcpStream> {
 }
 
 async fn handshake(stream: TcpStream, ready: &Value) -> std::io::Result<TlsStream<TcpStream>> {
-    let name = ServerName::try_from("localhost").unwrap();
+    handshake_with(stream, ready, "localhost").await
+}
+
+async fn handshake_with(
+    stream: TcpStream,
+    ready: &Value,
+    name: &str,
+) -> std::io::Result<TlsStream<TcpStream>> {
+    let name = ServerName::try_from(name.to_owned()).unwrap();
     let connecting = TlsConnector::from(Arc::new(trust(ready))).connect(name, stream);
     timeout(TIMEOUT, connecting).await.unwrap()
 }

@@ -8,8 +8,8 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::sign::SingleCertAndKey;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// Options for TLS. Cheap to clone.
@@ -69,7 +69,7 @@ impl Tls {
         let builder = match &self.authorities {
             Some(pem) => builder.with_root_certificates(roots(pem)?),
             None => {
-                let verifier = Verifier::new(provider).map_err(invalid)?;
+                let verifier = Verifier::new(Arc::clone(&provider)).map_err(invalid)?;
                 builder
                     .dangerous()
                     .with_custom_certificate_verifier(Arc::new(verifier))
@@ -77,11 +77,11 @@ impl Tls {
         };
         let mut config = match &self.identity {
             Some(identity) => {
-                let chain = certificates(&identity.chain, "the client's certificate")?;
-                let key = PrivateKeyDer::from_pem_slice(&identity.key).map_err(|_not_pem| {
-                    invalid("the client's key has no private key in PEM form")
+                let own = tessera_pem::certified_key(&identity.chain, &identity.key, &provider);
+                let own = own.map_err(|error| {
+                    invalid(format!("the client's certificate cannot be used: {error}"))
                 })?;
-                builder.with_client_auth_cert(chain, key).map_err(invalid)?
+                builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own)))
             }
             None => builder.with_no_client_auth(),
         };
@@ -92,18 +92,10 @@ impl Tls {
 
 fn roots(pem: &[u8]) -> io::Result<RootCertStore> {
     let mut roots = RootCertStore::empty();
-    for certificate in certificates(pem, "the authority's certificate")? {
+    for certificate in crate::authorities::read(pem).map_err(invalid)? {
         roots.add(certificate).map_err(invalid)?;
     }
     Ok(roots)
-}
-
-fn certificates(pem: &[u8], what: &str) -> io::Result<Vec<CertificateDer<'static>>> {
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-    match found {
-        Ok(found) if !found.is_empty() => Ok(found),
-        Ok(_) | Err(_) => Err(invalid(format!("{what} is not in PEM form"))),
-    }
 }
 
 fn invalid(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {

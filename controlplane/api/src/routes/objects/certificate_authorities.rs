@@ -6,7 +6,8 @@ use tessera_api_types::{
 };
 use tessera_domain::possession::{accepted_codes, verification_code};
 use tessera_domain::{Scope, Violation};
-use tessera_proofs::certificate::Authority;
+use tessera_pem::Validity;
+use tessera_proofs::certificate::{Authority, NoPossession};
 use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use time::OffsetDateTime;
@@ -47,24 +48,30 @@ impl ObjectResource for CertificateAuthority {
     const WORD: &'static str = "certificate authority";
 
     fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
-        let authority = Authority::read(&put.certificate).map_err(|error| {
-            Violation::new("/certificate", "invalid_authority", error.to_string())
-        })?;
-        let is_known = match at.former {
+        let offered = Authority::read_all(&put.certificate).map_err(invalid_authority)?;
+        let former = match at.former {
             Some(TenantObject::CertificateAuthority(former)) => {
-                former.certificate == put.certificate
+                Authority::read(&former.certificate).ok()
             }
-            _ => false,
+            _ => None,
         };
-        if !is_known {
-            check_possession(&authority, put.verification.as_deref(), at)?;
-        }
+        let known = offered.iter().find(|one| {
+            former
+                .as_ref()
+                .is_some_and(|former| former.der() == one.der())
+        });
+        let authority = match (proved(&offered, put.verification.as_deref(), at), known) {
+            (Ok(proved), None) => unexpired(proved)?,
+            (Ok(proved), Some(known)) if proved.der() != known.der() => unexpired(proved)?,
+            (Ok(_) | Err(_), Some(known)) => known,
+            (Err(violation), None) => return Err(violation.into()),
+        };
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         Ok(TenantObject::CertificateAuthority(
             stored::CertificateAuthority {
                 name,
                 subject: authority.subject(),
-                certificate: put.certificate,
+                certificate: authority.text_to_store(put.certificate),
                 username_from: put.username_from.unwrap_or(CertificateField::CommonName),
                 policy: at.policies.find(choice)?,
             },
@@ -83,23 +90,44 @@ impl ObjectResource for CertificateAuthority {
     }
 }
 
-/// Refuses an authority unless its key has signed a certificate for a code of this tenant.
-fn check_possession(
-    authority: &Authority,
+/// The authority whose key has signed a certificate for a code of this tenant.
+fn proved<'a>(
+    offered: &'a [Authority],
     verification: Option<&str>,
     at: &Place<'_>,
-) -> Result<(), Violation> {
+) -> Result<&'a Authority, Violation> {
     let refused = |detail: String| Violation::new("/verification", "possession_not_proven", detail);
     let Some(verification) = verification else {
         let detail = "is required: a certificate that the authority issued, whose common name is a verification code";
         return Err(refused(detail.to_owned()));
     };
     let codes = accepted_codes(&at.app.server_key, at.tenant, unix_now());
-    let proofs = codes.map(|code| authority.proves_possession(&code, verification));
-    match proofs {
-        [Ok(()), _] | [_, Ok(())] => Ok(()),
-        [Err(error), _] => Err(refused(error.to_string())),
+    let mut fault = NoPossession::Issuer;
+    for authority in offered {
+        match codes
+            .each_ref()
+            .map(|code| authority.proves_possession(code, verification))
+        {
+            [Ok(()), _] | [_, Ok(())] => return Ok(authority),
+            [Err(NoPossession::Issuer), _] => {}
+            [Err(error), _] => fault = error,
+        }
     }
+    Err(refused(fault.to_string()))
+}
+
+/// No device could ever log in with an authority that has expired.
+fn unexpired(authority: &Authority) -> Result<&Authority, Violation> {
+    let now = unix_now();
+    let fault = Validity::of(authority.der()).and_then(|validity| validity.fault(now));
+    match fault {
+        Some(fault) if authority.not_after() < now => Err(invalid_authority(fault)),
+        Some(_) | None => Ok(authority),
+    }
+}
+
+fn invalid_authority(fault: impl std::fmt::Display) -> Violation {
+    Violation::new("/certificate", "invalid_authority", fault.to_string())
 }
 
 /// Creates a code that shows whom a certificate authority belongs to.

@@ -17,7 +17,6 @@ use tokio_rustls::rustls::client::danger::{
 use tokio_rustls::rustls::crypto::{
     CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
 };
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{
     self, ClientConfig, DigitallySignedStruct, ProtocolVersion, RootCertStore, SignatureScheme,
@@ -183,8 +182,10 @@ fn verify(host: &str, shown: &Shown, authorities: Option<&[u8]>) -> Result<(), r
         None => Arc::new(rustls_platform_verifier::Verifier::new(provider)?),
         Some(pem) => {
             let mut roots = RootCertStore::empty();
-            for authority in CertificateDer::pem_slice_iter(pem) {
-                roots.add(authority.map_err(|error| general(&error))?)?;
+            for authority in tessera_pem::certificates(pem)
+                .map_err(|fault| general(&format!("the CA file {fault}")))?
+            {
+                roots.add(authority)?;
             }
             let builder = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider);
             builder.build().map_err(|error| general(&error))?
