@@ -87,7 +87,8 @@ pub use platform::{
     UnknownTenantAdopt,
 };
 pub use policies::{
-    DeviceAction, Policy, PolicyAction, PolicyEffect, PolicyRule, PolicyRules, PolicyStatement,
+    DeviceAction, Policy, PolicyAction, PolicyEffect, PolicyRename, PolicyRule, PolicyRules,
+    PolicyStatement,
 };
 pub use policy_tests::{PolicyDecision, PolicyTest};
 pub use problem::{ErrorCode, FieldError, Problem};

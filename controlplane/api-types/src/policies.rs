@@ -195,6 +195,24 @@ fn known_actions<'de, T: DeserializeOwned, D: Deserializer<'de>>(
     Ok(known.collect())
 }
 
+/// `POST /v1/tenants/{tenant}/policies/{policy}/rename`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"name": "sensors"})))]
+#[non_exhaustive]
+pub struct PolicyRename {
+    /// The new name: a-z, 0-9 and -, a letter first, no - last.
+    #[schema(pattern = "^[a-z]([a-z0-9-]*[a-z0-9])?$", max_length = 63)]
+    pub name: String,
+}
+
+impl PolicyRename {
+    /// A request for this name.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self { name: name.into() }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

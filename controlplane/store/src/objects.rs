@@ -127,8 +127,8 @@ impl Tx {
         Ok(self.announce_object(tenant, id, object).await?)
     }
 
-    /// Gives an object another content, and records the change for the nodes. Its type and name stay. The transaction
-    /// has locked the tenant.
+    /// Gives an object another content, and records the change for the nodes. Its type stays. The transaction has
+    /// locked the tenant and, if the name is new, found no other object of this type with it.
     pub async fn replace_object(
         &mut self,
         tenant: TenantId,
@@ -137,11 +137,12 @@ impl Tx {
     ) -> Result<ObjectRow, StoreError> {
         self.run(sqlx::query!(
             r#"update tenant_objects
-            set body = $3, revision = nextval('resource_revisions'), updated_at = now()
+            set body = $3, name = $4, revision = nextval('resource_revisions'), updated_at = now()
             where tenant_id = $1 and object_id = $2"#,
             tenant.as_bytes(),
             id.as_bytes(),
-            to_json(object)?
+            to_json(object)?,
+            object.name().as_str()
         ))
         .await?;
         self.announce_object(tenant, id, object).await

@@ -86,6 +86,35 @@ async fn credentials_follow_the_policy_that_they_share() {
 }
 
 #[tokio::test]
+async fn a_renamed_policy_keeps_its_id_and_its_users() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let policy = |name: &str| format!("{TENANT}/policies/{name}");
+    let created = rig.put(&policy("old"), &rules("a")).expect(201).await;
+    rig.put(&policy("other"), &rules("b")).expect(201).await;
+    let credentials = format!("{TENANT}/credentials");
+    let body = json!({"username": "a", "policy_name": "old"});
+    rig.post(&credentials, &body).expect(201).await;
+
+    let rename = |name: &str| rig.post(&policy("old/rename"), &json!({"name": name}));
+    rename("other").refused(409, "slug_taken").await;
+    rename("No name").refused(422, "validation_failed").await;
+    rename("new")
+        .header("if-match", "\"r0\"")
+        .refused(412, "stale_revision")
+        .await;
+    rename("old").expect(200).await;
+    rename("new").expect(200).await;
+    rename("newer").refused(404, "not_found").await;
+
+    let renamed = rig.get(&policy("new")).expect(200).await;
+    assert_eq!(renamed.field("/id"), created.field("/id"));
+    let user = rig.get(&format!("{credentials}/a")).expect(200).await;
+    assert_eq!(user.field("/policy_name"), "new");
+    assert_eq!(user.json()["policy"], rules("a"));
+}
+
+#[tokio::test]
 async fn objects_are_bounded_and_their_names_checked() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;

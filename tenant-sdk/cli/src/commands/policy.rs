@@ -1,10 +1,13 @@
 //! `tessera policy`: policies that credentials share, and what a policy decides.
 
 use anyhow::Context as _;
-use tessera_api_types::{DeviceAction, ObjectInfo, PolicyPut, PolicyTest, SharedPolicy};
+use tessera_api_types::{
+    DeviceAction, ObjectInfo, PolicyPut, PolicyRename, PolicyTest, SharedPolicy,
+};
 use tessera_sdk::rest::Client;
 
-use super::objects::{ObjectAction, Printed, SetArgs};
+use super::WaitArgs;
+use super::objects::{ObjectAction, Printed, SetArgs, show_written};
 use super::policy_args::{RuleArgs, statements_text};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, print};
@@ -27,6 +30,17 @@ enum Action {
         set: SetArgs,
         #[command(flatten)]
         rules: RuleArgs,
+    },
+    /// Gives a shared policy another name. The logins that use it go on using it.
+    Rename {
+        /// The tenant's id or slug.
+        tenant: String,
+        /// Its name.
+        name: String,
+        /// Its new name: lower-case letters, digits and hyphens.
+        new_name: String,
+        #[command(flatten)]
+        wait: WaitArgs,
     },
     /// Tells whether a device may do something, and by which statement. Nothing is changed.
     Test(TestArgs),
@@ -82,6 +96,22 @@ impl PolicyCommandArgs {
                 let mut put = PolicyPut::default();
                 put.statements = rules.policy().unwrap_or_default().statements;
                 set.put::<SharedPolicy>(&client, format, &put).await
+            }
+            Action::Rename {
+                tenant,
+                name,
+                new_name,
+                wait,
+            } => {
+                let (policies, rename) = (
+                    client.tenant(tenant).policies(),
+                    PolicyRename::new(new_name),
+                );
+                let renamed = policies.rename(&name, &rename, wait.wait()).await;
+                show_written(
+                    format,
+                    renamed.with_context(|| format!("renaming policy {name}"))?,
+                )
             }
             Action::Test(test) => test.run(&client, format).await,
         }

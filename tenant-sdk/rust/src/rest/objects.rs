@@ -6,8 +6,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_api_types::{
     CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut, LoginWebhook,
-    LoginWebhookPut, PolicyPut, SharedPolicy, TokenIssuer, TokenIssuerPut, VerificationCode,
-    WriteAccepted,
+    LoginWebhookPut, PolicyPut, PolicyRename, SharedPolicy, TokenIssuer, TokenIssuerPut,
+    VerificationCode, WriteAccepted,
 };
 
 use super::client::Request;
@@ -143,6 +143,20 @@ impl<T: TenantObject> Objects<T> {
 
     fn path(&self, name: &str) -> PathAndQuery {
         self.tenant.path(&[T::PATH, name])
+    }
+}
+
+impl Objects<SharedPolicy> {
+    /// `POST …/{name}/rename`: the logins that use the policy go on using it.
+    pub async fn rename(
+        &self,
+        name: &str,
+        rename: &PolicyRename,
+        wait: Wait,
+    ) -> Result<Versioned<SharedPolicy>, Error> {
+        let path = self.tenant.path(&[SharedPolicy::PATH, name, "rename"]);
+        let request = Request::post(path.waiting(wait))?.json(rename)?;
+        self.tenant.client.send(request).await?.versioned()
     }
 }
 

@@ -1,20 +1,24 @@
 //! `/v1/tenants/{tenant}/policies`
 
-use tessera_api_types::{ObjectInfo, PolicyPut, SharedPolicy};
-use tessera_domain::policy;
-use tessera_tenancy::{ObjectName, ObjectType, Statement, TenantObject, object};
+use axum::response::Response;
+use tessera_api_types::{ErrorCode, ObjectInfo, PolicyPut, PolicyRename, SharedPolicy};
+use tessera_domain::{Violation, policy};
+use tessera_tenancy::{NameError, ObjectName, ObjectType, Statement, TenantObject, object};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::{ObjectResource, Place, Shown, name_schema, object_operations};
+use super::{ObjectResource, Place, Shown, found, name_schema, object_operations, store};
 use crate::error::ApiError;
+use crate::extract::{At, Body};
 use crate::resource::Resource;
 use crate::shape;
+use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_policies))
-        .routes(routes!(get_policy, put_policy, delete_policy));
+        .routes(routes!(get_policy, put_policy, delete_policy))
+        .routes(routes!(rename_policy));
     Resource::new(operations).with_path_part("policy", name_schema())
 }
 
@@ -46,4 +50,52 @@ impl ObjectResource for SharedPolicy {
         put.statements = shape::statements_of(&object.statements);
         Some(Self::new(info, put))
     }
+}
+
+/// Gives a shared policy another name.
+///
+/// Credentials, token issuers, certificate authorities and login webhooks go on using it, and show the new name.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/policies/{policy}/rename", tag = "policies",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("policy" = String, Path, description = "Its name"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    request_body = PolicyRename,
+    responses((status = 200, body = SharedPolicy, description = "Renamed"),
+    (status = 202, body = SharedPolicy, description = "Renamed; some node has not applied it yet")))]
+async fn rename_policy(
+    write: Write,
+    At((tenant, name)): At<(String, String)>,
+    body: Body<PolicyRename>,
+) -> Result<Response, ApiError> {
+    let precondition = write.precondition();
+    let invalid = |error: NameError| Violation::new("/name", "invalid_name", error.to_string());
+    let new_name: ObjectName = body.value.name.parse().map_err(invalid)?;
+    write
+        .in_tenant(
+            &[SharedPolicy::WRITE],
+            &tenant,
+            &body.bytes,
+            |tx, tenant| {
+                Box::pin(async move {
+                    let row = found::<SharedPolicy>(tx, tenant.id, &name).await?;
+                    precondition.check(row.revision)?;
+                    let holder = tx
+                        .object(tenant.id, ObjectType::Policy, new_name.as_str())
+                        .await?;
+                    if holder.is_some_and(|holder| holder.id != row.id) {
+                        return Err(ApiError::taken(
+                            ErrorCode::SlugTaken,
+                            "/name",
+                            "another policy",
+                        ));
+                    }
+                    let mut renamed = row.object.clone();
+                    if let TenantObject::Policy(policy) = &mut renamed {
+                        policy.name = new_name;
+                    }
+                    store::<SharedPolicy>(tx, tenant.id, Some(row), renamed).await
+                })
+            },
+        )
+        .await
 }
