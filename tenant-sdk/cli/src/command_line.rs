@@ -24,6 +24,7 @@ use crate::commands::subscribe::SubscribeArgs;
 use crate::commands::tenant::TenantArgs;
 use crate::commands::unknown_tenant::UnknownTenantArgs;
 use crate::commands::webhook::{EventWebhookArgs, LoginWebhookArgs};
+use crate::exit::LineBreaks;
 use crate::import::ImportArgs;
 
 /// Tessera: a multi-tenant MQTT cloud.
@@ -112,6 +113,17 @@ enum Command {
 }
 
 impl CommandLine {
+    pub(crate) const fn line_breaks_of_errors(&self) -> LineBreaks {
+        #[cfg(feature = "server")]
+        if matches!(
+            self.command,
+            Command::Dev(_) | Command::Node(_) | Command::Control(_)
+        ) {
+            return LineBreaks::Own;
+        }
+        LineBreaks::Foreign
+    }
+
     pub(crate) fn run(self) -> anyhow::Result<()> {
         match self.command {
             Command::Tenant(args) => on_this_thread(args.run()),
@@ -470,6 +482,10 @@ mod tests {
         (
             "DELETE /v1/tenants/{tenant}/policies/{policy}",
             "tessera policy delete t p",
+        ),
+        (
+            "POST /v1/tenants/{tenant}/policies/{policy}/rename",
+            "tessera policy rename t p q",
         ),
         (
             "POST /v1/tenants/{tenant}/policies/test",

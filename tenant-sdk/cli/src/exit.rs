@@ -6,6 +6,8 @@ use std::process::ExitCode;
 use tessera_sdk::mqtt::{ConnectError, ReasonCode, RequestError};
 use tessera_sdk::rest;
 
+use crate::output::{escape, escape_lines, note};
+
 /// The text about exit codes in `--help`.
 pub(crate) const CODES_HELP: &str = "Exit codes: 0 success, 1 other error, 2 wrong arguments, \
     3 not authorised, 4 not found, 5 conflict, 7 throttled or over a quota.";
@@ -20,8 +22,21 @@ pub(crate) enum Code {
     Throttled = 7,
 }
 
+/// What a line break in the error of a command is.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum LineBreaks {
+    /// The command's own: a server that does not start shows the end of a log, or the wrong line of its file.
+    #[cfg_attr(
+        not(feature = "server"),
+        expect(dead_code, reason = "only servers have such errors")
+    )]
+    Own,
+    /// Part of what a device, a server or a file has said.
+    Foreign,
+}
+
 /// Prints an error to standard error and returns its exit code.
-pub(crate) fn report(outcome: anyhow::Result<()>) -> ExitCode {
+pub(crate) fn report(outcome: anyhow::Result<()>, line_breaks: LineBreaks) -> ExitCode {
     let Err(error) = outcome else {
         return ExitCode::SUCCESS;
     };
@@ -30,15 +45,19 @@ pub(crate) fn report(outcome: anyhow::Result<()>) -> ExitCode {
         return ExitCode::SUCCESS;
     }
     // If standard error is closed, the message cannot be shown.
-    writeln!(io::stderr(), "tessera: {error:#}").unwrap_or_default();
+    writeln!(io::stderr(), "{}", message(&error, line_breaks)).unwrap_or_default();
     if is_connection_refused(&error) {
-        writeln!(
-            io::stderr(),
-            "no server listens at this address: is `tessera dev` running?"
-        )
-        .unwrap_or_default();
+        note("no server listens at this address: is `tessera dev` running?");
     }
     ExitCode::from(code_of(&error) as u8)
+}
+
+fn message(error: &anyhow::Error, line_breaks: LineBreaks) -> String {
+    let text = format!("tessera: {error:#}");
+    match line_breaks {
+        LineBreaks::Own => escape_lines(&text),
+        LineBreaks::Foreign => escape(&text),
+    }
 }
 
 pub(crate) fn code_of(error: &anyhow::Error) -> Code {
@@ -115,6 +134,15 @@ fn is_closed_pipe(error: &anyhow::Error) -> bool {
 mod tests {
     use super::*;
     use anyhow::Context as _;
+
+    #[test]
+    fn the_words_of_a_server_stay_text() {
+        let error = anyhow::anyhow!("a\x1b[2J\nb").context("connecting");
+        let foreign = message(&error, LineBreaks::Foreign);
+        assert_eq!(foreign, r"tessera: connecting: a\u{1b}[2J\nb");
+        let own = message(&error, LineBreaks::Own);
+        assert_eq!(own, "tessera: connecting: a\\u{1b}[2J\nb");
+    }
 
     #[test]
     fn errors_give_the_codes_that_scripts_rely_on() {

@@ -48,5 +48,7 @@ fn main() -> ExitCode {
     // The parser itself ends the process after `--help` and `--version`, and with code 2 after a wrong argument.
     let command = command_line::CommandLine::command();
     let arguments = early_options::move_behind_command(&command, std::env::args_os());
-    exit::report(command_line::CommandLine::parse_from(arguments).run())
+    let line = command_line::CommandLine::parse_from(arguments);
+    let line_breaks = line.line_breaks_of_errors();
+    exit::report(line.run(), line_breaks)
 }

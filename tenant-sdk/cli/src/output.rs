@@ -1,8 +1,12 @@
 //! Prints the results of commands: as a table for people, or as JSON for programs.
+//!
+//! Devices, servers and files choose much of what is printed. So all text for people passes through [`escape`]: it
+//! can neither steer a terminal nor begin a line of its own.
 
 use std::io::{self, Write as _};
 
 use serde::Serialize;
+use tessera_tenancy::names::is_invisible;
 
 /// How results are printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -31,7 +35,7 @@ impl Table {
 
     pub(crate) fn row<const N: usize>(&mut self, cells: [String; N]) {
         debug_assert_eq!(N, self.headings.len());
-        self.rows.push(cells.into());
+        self.rows.push(cells.map(|cell| escape(&cell)).into());
     }
 
     fn text(&self) -> String {
@@ -50,7 +54,7 @@ impl Table {
             let cells = row
                 .iter()
                 .zip(&widths)
-                .map(|(cell, width)| format!("{cell:<width$}"));
+                .map(|(cell, width)| cell.clone() + &" ".repeat(width - cell.chars().count()));
             text.push_str(cells.collect::<Vec<_>>().join("  ").trim_end());
             text.push('\n');
         }
@@ -68,18 +72,53 @@ pub(crate) fn print(
         Format::Table => table().text(),
         Format::Json => serde_json::to_string_pretty(result)? + "\n",
     };
-    print_text(&text)
+    Ok(io::stdout().lock().write_all(text.as_bytes())?)
 }
 
-/// Prints a result that has only one format.
+/// Prints a result that has only one format, and lines of its own.
 pub(crate) fn print_text(text: &str) -> anyhow::Result<()> {
-    Ok(io::stdout().lock().write_all(text.as_bytes())?)
+    Ok(io::stdout()
+        .lock()
+        .write_all(escape_lines(text).as_bytes())?)
 }
 
 /// Prints a line for people to standard error.
 pub(crate) fn note(line: &str) {
     // If standard error is closed, the line is lost.
-    writeln!(io::stderr(), "{line}").unwrap_or_default();
+    writeln!(io::stderr(), "{}", escape(line)).unwrap_or_default();
+}
+
+/// The text with control characters, direction marks and other invisible characters spelled out: `\n`, `\u{1b}`.
+/// Backslashes stay, so that text that is escaped already does not change.
+pub(crate) fn escape(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        if is_invisible(character) {
+            escaped.extend(character.escape_default());
+        } else {
+            escaped.push(character);
+        }
+    }
+    escaped
+}
+
+/// [`escape`] for a text whose line breaks are its own.
+pub(crate) fn escape_lines(text: &str) -> String {
+    text.split('\n').map(escape).collect::<Vec<_>>().join("\n")
+}
+
+/// [`escape`] for bytes. Those that are not UTF-8 are spelled out too: `\xff`.
+pub(crate) fn escape_bytes(bytes: &[u8]) -> String {
+    let chunks = bytes.utf8_chunks();
+    chunks
+        .map(|chunk| {
+            format!(
+                "{}{}",
+                escape(chunk.valid()),
+                chunk.invalid().escape_ascii()
+            )
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -93,5 +132,25 @@ mod tests {
         table.row(["ümläut-long".into(), "free".into()]);
         let expected = "SLUG         PLAN\ndemo         dev\nümläut-long  free\n";
         assert_eq!(table.text(), expected);
+    }
+
+    #[test]
+    fn a_cell_can_neither_steer_the_terminal_nor_forge_a_row() {
+        let mut table = Table::new(&["id", "n"]);
+        table.row(["\x1b[2J\nb\u{202e}".into(), "1".into()]);
+        let expected = "ID                    N\n\\u{1b}[2J\\nb\\u{202e}  1\n";
+        assert_eq!(table.text(), expected);
+    }
+
+    #[test]
+    fn only_what_cannot_be_seen_is_escaped() {
+        let visible = r#"Küche 水 {"a": "b\n"}"#;
+        assert_eq!(escape(visible), visible);
+        assert_eq!(
+            escape("\r\t\x7f\u{9b}\u{2028}"),
+            r"\r\t\u{7f}\u{9b}\u{2028}"
+        );
+        assert_eq!(escape_lines("a\r\nb\n"), "a\\r\nb\n");
+        assert_eq!(escape_bytes(b"\xc3\xa4\x9b\x07"), r"ä\x9b\u{7}");
     }
 }

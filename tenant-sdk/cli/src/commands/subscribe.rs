@@ -1,6 +1,6 @@
 //! `tessera sub`: subscribes and prints the messages.
 
-use std::io::{self, Write as _};
+use std::io::{self, IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, bail};
 use serde::Serialize;
@@ -8,7 +8,7 @@ use tessera_sdk::mqtt::{Closed, Message};
 use tessera_tenancy::encode_hex;
 
 use super::mqtt_target::MqttArgs;
-use crate::output::{Format, note};
+use crate::output::{Format, escape, escape_bytes, note};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SubscribeArgs {
@@ -21,7 +21,8 @@ pub(crate) struct SubscribeArgs {
     /// new messages for this many seconds. Needs --client-id.
     #[arg(long, value_name = "SECONDS", requires = "client_id")]
     session: Option<u32>,
-    /// How messages are printed: one line each, with topic and payload or with a JSON object.
+    /// How messages are printed: one line each, with topic and payload or with a JSON object. Invisible characters are
+    /// spelled out in the topic, and on a terminal also in the payload.
     #[arg(short, long, value_enum, default_value_t)]
     output: Format,
     /// Topic filters, for example sensors/+/temp or '#'.
@@ -87,14 +88,24 @@ impl SubscribeArgs {
     }
 
     fn print(&self, message: &Message) -> io::Result<()> {
+        let mut out = io::stdout().lock();
         let mut line = match self.output {
             Format::Json => serde_json::to_vec(&Line::of(message))?,
-            Format::Table => [message.topic.as_bytes(), b" ", &message.payload].concat(),
+            Format::Table => plain_line(message, out.is_terminal()),
         };
         line.push(b'\n');
         // Without a flush, a program that reads this through a pipe would get the messages late.
-        let mut out = io::stdout().lock();
         out.write_all(&line).and_then(|()| out.flush())
+    }
+}
+
+/// Topic and payload. A program behind a pipe gets the payload as it was published.
+fn plain_line(message: &Message, is_for_terminal: bool) -> Vec<u8> {
+    let topic = escape(message.topic.as_str());
+    if is_for_terminal {
+        format!("{topic} {}", escape_bytes(&message.payload)).into_bytes()
+    } else {
+        [topic.as_bytes(), b" ", &message.payload].concat()
     }
 }
 
@@ -115,6 +126,14 @@ impl<'a> Line<'a> {
 mod tests {
     use super::*;
     use tessera_sdk::mqtt::TopicName;
+
+    #[test]
+    fn only_a_payload_in_a_pipe_keeps_its_bytes() {
+        let payload: &[u8] = b"\x1b[2J\n\xff";
+        let message = Message::new(TopicName::try_from("a\u{202e}b").unwrap(), payload);
+        assert_eq!(plain_line(&message, true), br"a\u{202e}b \u{1b}[2J\n\xff");
+        assert_eq!(plain_line(&message, false), b"a\\u{202e}b \x1b[2J\n\xff");
+    }
 
     #[test]
     fn a_payload_is_printed_as_text_if_it_is_utf_8() {

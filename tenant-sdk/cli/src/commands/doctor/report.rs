@@ -1,11 +1,9 @@
 //! What the checks found.
 
-use std::io::{self, Write as _};
-
 use serde::Serialize;
 use tessera_sdk::mqtt::ServerUrl;
 
-use crate::output::{Format, Table};
+use crate::output::{Format, Table, escape, print_text};
 
 /// What is wrong, in three plain sentences.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -94,28 +92,39 @@ impl Report {
     pub(super) fn print(&self, format: Format) -> anyhow::Result<()> {
         match format {
             Format::Json => crate::output::print(format, self, || Table::new(&[])),
-            Format::Table => Ok(io::stdout().lock().write_all(self.text().as_bytes())?),
+            Format::Table => print_text(&self.text()),
         }
     }
 
+    /// What a check found may quote a certificate or the words of a server.
     fn text(&self) -> String {
-        let mut text = format!("{}\n", self.server);
+        let mut lines = vec![self.server.clone()];
         for Check { name, result } in &self.checks {
-            text += &match result {
-                CheckResult::Ok { found } => format!("  ok       {name}: {found}\n"),
-                CheckResult::Skipped { to_do } => format!("  skipped  {name}: {to_do}\n"),
-                CheckResult::Failed(problem) => {
-                    let Problem {
-                        found,
-                        expected,
-                        to_do,
-                    } = problem;
-                    format!(
-                        "  FAILED   {name}: {found}\n           expected: {expected}\n           to do: {to_do}\n"
-                    )
-                }
-            };
+            match result {
+                CheckResult::Ok { found } => lines.push(format!("  ok       {name}: {found}")),
+                CheckResult::Skipped { to_do } => lines.push(format!("  skipped  {name}: {to_do}")),
+                CheckResult::Failed(problem) => lines.extend([
+                    format!("  FAILED   {name}: {}", problem.found),
+                    format!("           expected: {}", problem.expected),
+                    format!("           to do: {}", problem.to_do),
+                ]),
+            }
         }
-        text
+        lines.iter().map(|line| escape(line) + "\n").collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_cannot_forge_the_result_of_a_check() {
+        let mut report = Report::new(&"mqtt://example.com".parse().unwrap());
+        let problem = Problem::new("refused\n  ok       login", "a", "b");
+        report.add::<()>("login", Err(problem));
+        let text = report.text();
+        assert_eq!(text.lines().count(), 4, "{text}");
+        assert!(text.contains(r"refused\n  ok"), "{text}");
     }
 }
