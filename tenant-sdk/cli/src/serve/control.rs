@@ -16,8 +16,8 @@ use super::process::{ProcessArgs, notify_ready};
 #[derive(Debug, clap::Args)]
 pub(crate) struct ControlArgs {
     /// The folder with push.key and server.key, if the options for these files are not given.
-    #[arg(long, value_name = "FOLDER")]
-    data_dir: PathBuf,
+    #[arg(long, value_name = "FOLDER", required_unless_present_all = ["push_key_file", "server_key_file"])]
+    data_dir: Option<PathBuf>,
     /// The address of the API. Nodes connect to it too.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7880")]
     listen: SocketAddr,
@@ -59,8 +59,10 @@ pub(crate) struct ControlArgs {
 impl ControlArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let (_traces, shutdown) = self.process.begin("tessera-control")?;
+        // Without the folder, both files are named.
+        let data_dir = self.data_dir.unwrap_or_default();
         let key_file =
-            |named: Option<PathBuf>, usual| named.unwrap_or_else(|| self.data_dir.join(usual));
+            |named: Option<PathBuf>, usual| named.unwrap_or_else(|| data_dir.join(usual));
         let certificate = self.tls_certificate_file.zip(self.tls_key_file);
         let tls = self.tls_listen.zip(certificate);
         let options = ControlOptions {
@@ -93,7 +95,24 @@ fn endpoint(text: &str) -> anyhow::Result<Endpoint> {
 
 #[cfg(test)]
 mod tests {
+    use clap::Args as _;
+
     use super::*;
+
+    #[test]
+    fn the_folder_is_needed_only_for_a_key_file_that_is_not_named() {
+        for (options, is_accepted) in [
+            ("--push-key-file p --server-key-file s", true),
+            ("--data-dir d --push-key-file p", true),
+            ("--push-key-file p", false),
+            ("--server-key-file s", false),
+        ] {
+            let command = ControlArgs::augment_args(clap::Command::new("control"));
+            let line = format!("control --database-url u {options}");
+            let parsed = command.try_get_matches_from(line.split(' '));
+            assert_eq!(parsed.is_ok(), is_accepted, "{options}");
+        }
+    }
 
     #[test]
     fn the_host_of_a_device_url_may_name_the_tenant() {

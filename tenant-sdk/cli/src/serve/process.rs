@@ -8,7 +8,7 @@ use std::str::FromStr;
 use anyhow::Context as _;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tessera_tenancy::KeyFileError;
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -71,6 +71,8 @@ impl ProcessArgs {
         disable_huge_pages();
         let mut interrupt = signal(SignalKind::interrupt()).context("listening for SIGINT")?;
         let mut terminate = signal(SignalKind::terminate()).context("listening for SIGTERM")?;
+        let hangup = signal(SignalKind::hangup()).context("listening for SIGHUP")?;
+        tokio::spawn(ignore_hangups(hangup));
         let parent = self.exit_with_parent.then(watch_parent).transpose()?;
         let shutdown = async move {
             tokio::select! {
@@ -80,6 +82,15 @@ impl ProcessArgs {
             }
         };
         Ok((traces, shutdown))
+    }
+}
+
+/// Other servers read their files again at SIGHUP, so tools for certificates and logs send it. It must not end this one.
+async fn ignore_hangups(mut hangup: Signal) {
+    while hangup.recv().await.is_some() {
+        tracing::info!(
+            "SIGHUP is ignored: changed certificates are read within seconds, and changed options need a restart"
+        );
     }
 }
 

@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use tokio::process::{Child, Command};
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, TESSERA, arguments_of, kill, text, until};
+use crate::dev::{Place, TESSERA, arguments_of, is_running, kill, text, until};
 
 /// Starts only the node of an installation.
 pub(crate) async fn start_node(arguments: &[String], log: &Path, port: u16) -> Child {
@@ -53,6 +53,32 @@ async fn devices_exchange_messages_while_control_plane_and_postgres_are_paused()
     assert_eq!(text(&before.next().await.payload), "yes");
     kill(postgres, Signal::CONT);
     kill(control, Signal::CONT);
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn node_and_control_plane_outlive_sighup() {
+    let place = Place::new();
+    let mut dev = place.start().await;
+    let [node, control, _postgres] = dev.pids();
+    let mut device = v311::Client::connect(&Login::of(&dev.ready, 0), "device", true).await;
+    device.subscribe("still/#", QoS::AtLeastOnce).await;
+    for (pid, log) in [(node, "logs/node.log"), (control, "logs/control.log")] {
+        kill(pid, Signal::HUP);
+        let log = place.data().join(log);
+        let is_logged = || async {
+            fs::read_to_string(&log)
+                .unwrap()
+                .contains("SIGHUP is ignored")
+        };
+        until("the server has got the signal", is_logged).await;
+    }
+    device
+        .publish("still/here", QoS::AtLeastOnce, false, "yes")
+        .await;
+    assert_eq!(text(&device.next().await.payload), "yes");
+    assert!(place.tessera("whoami").await.status.success());
+    assert!(is_running(node) && is_running(control));
     dev.stop().await;
 }
 
