@@ -1,11 +1,12 @@
 //! Where a backup is: a folder, or a prefix in a bucket of S3-compatible storage. A file is there whole or not at all.
 
 use std::fs::{self, DirBuilder};
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use object_store::aws::AmazonS3Builder;
+use object_store::aws::{AmazonS3Builder, Checksum};
 use object_store::local::LocalFileSystem;
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
@@ -15,8 +16,8 @@ use crate::trust::{host_of, warn_of_plain_text};
 
 /// The largest file that is read: the index of a million tenants.
 const FILE_BYTES_MAX: u64 = 512 << 20;
-/// How long one request to S3 may take, and how long a failed one is repeated.
-const S3_TIME_MAX: Duration = Duration::from_mins(1);
+/// How often a request to S3 is sent if it runs into its time-out each time.
+const S3_STALLED_ATTEMPTS: u32 = 3;
 
 /// How to reach S3-compatible storage.
 #[derive(Debug, clap::Args)]
@@ -54,6 +55,16 @@ pub(super) struct S3Args {
     /// Trusts the storage only if its certificate comes from an authority in this file (PEM).
     #[arg(long, value_name = "FILE", env = "AWS_CA_BUNDLE")]
     s3_ca_file: Option<PathBuf>,
+    /// Names the bucket in the host, `BUCKET.HOST`, instead of in the path. Some providers accept nothing else.
+    #[arg(long)]
+    s3_virtual_hosted: bool,
+    /// Sends no checksum with a file, for storage that refuses the header. Buckets with Object Lock need it.
+    #[arg(long)]
+    s3_no_checksum: bool,
+    /// How long one request may take before it is sent again, up to 300. Most files have 4 MiB.
+    // Each attempt has the signature of the first, which holds for 15 minutes.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=300))]
+    s3_timeout: u64,
 }
 
 /// See the module.
@@ -118,23 +129,49 @@ impl S3Args {
     /// `place` is `BUCKET/PREFIX`.
     fn open(&self, place: &str) -> anyhow::Result<Box<dyn ObjectStore>> {
         let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
+        let store = self
+            .builder(plain_name("the name of the bucket", bucket)?)?
+            .build()?;
+        Ok(Box::new(PrefixStore::new(store, Path::parse(prefix)?)))
+    }
+
+    fn builder(&self, bucket: &str) -> anyhow::Result<AmazonS3Builder> {
+        let timeout = Duration::from_secs(self.s3_timeout);
         let retry = RetryConfig {
-            retry_timeout: S3_TIME_MAX,
+            // It counts from the first attempt, so it must be longer than one.
+            retry_timeout: timeout * S3_STALLED_ATTEMPTS,
             ..RetryConfig::default()
         };
         let mut builder = self
             .builder_with_keys()?
-            .with_bucket_name(plain_name("the name of the bucket", bucket)?)
+            .with_bucket_name(bucket)
             .with_region(plain_name("--s3-region", &self.s3_region)?)
+            .with_virtual_hosted_style_request(self.s3_virtual_hosted)
             .with_retry(retry);
-        if let Some(endpoint) = given(self.s3_endpoint.as_deref()) {
-            builder = builder.with_endpoint(check_endpoint(endpoint)?);
+        if !self.s3_no_checksum {
+            builder = builder.with_checksum_algorithm(Checksum::SHA256);
         }
-        let builder = builder.with_client_options(self.client_options()?);
-        Ok(Box::new(PrefixStore::new(
-            builder.build()?,
-            Path::parse(prefix)?,
-        )))
+        if let Some(endpoint) = given(self.s3_endpoint.as_deref()) {
+            builder = builder.with_endpoint(self.endpoint_for(bucket, check_endpoint(endpoint)?)?);
+        }
+        Ok(builder.with_client_options(self.client_options()?.with_timeout(timeout)))
+    }
+
+    /// The library adds the bucket to the path of an endpoint, but not to its host.
+    fn endpoint_for(&self, bucket: &str, endpoint: &str) -> anyhow::Result<String> {
+        if !self.s3_virtual_hosted {
+            return Ok(endpoint.to_owned());
+        }
+        let host = host_of(endpoint);
+        ensure!(
+            host.parse::<IpAddr>().is_err(),
+            "--s3-virtual-hosted needs an endpoint with a host name, not the address {host}"
+        );
+        let endpoint = endpoint
+            .trim_end_matches('/')
+            .replacen("://", &format!("://{bucket}."), 1);
+        check_endpoint(&endpoint)?;
+        Ok(endpoint)
     }
 
     /// Without keys the library would ask the metadata service of a cloud for some. Nobody has told it to.
@@ -156,7 +193,7 @@ impl S3Args {
     }
 
     fn client_options(&self) -> anyhow::Result<ClientOptions> {
-        let options = ClientOptions::new().with_timeout(S3_TIME_MAX);
+        let options = ClientOptions::new();
         let endpoint = self.s3_endpoint.as_deref().unwrap_or_default();
         if endpoint.starts_with("http://") {
             warn_of_plain_text(host_of(endpoint), "the backup", "https://");
@@ -217,43 +254,4 @@ fn one_line(error: object_store::Error) -> anyhow::Error {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn options(endpoint: &str, id: &str, secret: &str) -> S3Args {
-        S3Args {
-            s3_endpoint: Some(endpoint.to_owned()),
-            s3_region: "here".to_owned(),
-            s3_access_key_id: Some(id.to_owned()),
-            s3_secret_access_key: Some(secret.to_owned()),
-            s3_session_token: None,
-            s3_ca_file: None,
-        }
-    }
-
-    #[test]
-    fn wrong_options_are_refused_before_any_request() {
-        let good = "http://127.0.0.1:1";
-        for (place, options, why) in [
-            ("s3://b/p", options(good, "", ""), "needs an access key"),
-            ("s3://b/p", options(good, "id", ""), "needs an access key"),
-            ("s3://b/p", options(good, "i\nd", "s"), "visible ASCII"),
-            (
-                "s3://b/p",
-                options("http://127.0.0.1:1/<", "id", "s"),
-                "not of the form",
-            ),
-            (
-                "s3://b/p",
-                options("127.0.0.1:1", "id", "s"),
-                "not of the form",
-            ),
-            ("s3:///p", options(good, "id", "s"), "name of the bucket"),
-            ("gs://b/p", options(good, "id", "s"), "neither a folder"),
-        ] {
-            let error = Storage::open(place, &options).unwrap_err().to_string();
-            assert!(error.contains(why), "{error}");
-        }
-        assert!(Storage::open("s3://b/p", &options(good, "id", "s")).is_ok());
-    }
-}
+mod tests;
