@@ -5,7 +5,7 @@
 //! | `$argon2id$v=19$m=19456,t=2,p=1$SALT$HASH` | argon2id, which [`hash_password`] uses |
 //! | `$2b$10$…`, also `$2a$` and `$2y$` | bcrypt |
 //! | `$pbkdf2-sha512$i=101,l=64$SALT$HASH`, also `-sha256` and `-sha1` | PBKDF2; `l` is the length of the hash |
-//! | `$salted-sha512$p=suffix$SALT$HASH`, also `-sha256`, `-sha1` and `-md5` | one digest; `p` says where the salt stands |
+//! | `$salted-sha512$p=suffix$SALT$HASH`, also `-sha256`, `-sha1` and `-md5` | one digest; `p` says where the salt stands: `prefix`, `suffix`, or `any` if that is not known |
 //!
 //! Salt and hash are in Base64 without padding. All but argon2id exist for imports only.
 //!
@@ -97,6 +97,11 @@ pub fn hash_password(password: &[u8], salt: [u8; 16]) -> PasswordHash {
 /// Whether [`password_matches`] can use this hash, and at a cost that is bounded.
 pub fn check_hash(hash: &PasswordHash) -> Result<(), InvalidPasswordHash> {
     StoredHash::read(hash.as_str()).map(drop)
+}
+
+/// Whether nodes below level 4 would refuse every password for this hash: they do not know `p=any`.
+pub fn needs_upgraded_nodes(hash: &PasswordHash) -> bool {
+    StoredHash::read(hash.as_str()).is_ok_and(|hash| hash.has_any_salt_position())
 }
 
 /// Whether this is the password that was hashed. No password matches a hash that [`check_hash`] refuses.

@@ -20,7 +20,7 @@ use crate::outcome::Outcome;
 use crate::random::random_bytes;
 use crate::resource::Resource;
 use crate::routes::collect;
-use crate::routes::credentials::check_nodes_read;
+use crate::routes::credentials::{check_nodes_read, check_nodes_verify};
 use crate::write::{Write, WriteParams};
 
 /// Longest body, in bytes: the longest user name, hash and policy for each credential.
@@ -62,6 +62,7 @@ async fn import_credentials(
                     let new: Vec<CredentialNew> = new.cloned().collect();
                     for one in &new {
                         check_nodes_read(&app, &one.username)?;
+                        check_nodes_verify(&app, one.password.as_ref())?;
                     }
                     let created = tx.create_credentials(tenant.id, &new).await?;
                     let config = match created.last() {

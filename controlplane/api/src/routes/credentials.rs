@@ -13,6 +13,7 @@ use tessera_api_types::{
 use tessera_domain::text::check_username;
 use tessera_domain::text_rule::username_pattern;
 use tessera_domain::{Scope, Violation};
+use tessera_proofs::password;
 use tessera_store::{
     CredentialNew, CredentialRef, CredentialRow, CredentialUpdate, PasswordUpdate, StoredMessages,
     TenantRow, Tx, WriteCredentialError,
@@ -70,6 +71,7 @@ async fn create_credential(
             |tx, tenant| {
                 Box::pin(async move {
                     check_nodes_read(&app, &new.username)?;
+                    check_nodes_verify(&app, new.password.as_ref())?;
                     new.policy = policy.find(tx, tenant.id).await?;
                     let row = tx.create_credential(tenant.id, &new).await?;
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
@@ -124,6 +126,14 @@ pub(crate) fn check_nodes_read(app: &App, username: &DeviceUsername) -> Result<(
         app.require_upgraded_nodes(
             "a user name that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`",
         )?;
+    }
+    Ok(())
+}
+
+/// Refuses a hash while a node would refuse every password for it.
+pub(crate) fn check_nodes_verify(app: &App, hash: Option<&PasswordHash>) -> Result<(), ApiError> {
+    if hash.is_some_and(password::needs_upgraded_nodes) {
+        app.require_upgraded_nodes("a password hash that does not say where its salt stands")?;
     }
     Ok(())
 }
@@ -295,6 +305,9 @@ impl PasswordChange {
         app: &App,
         old: &CredentialRow,
     ) -> Result<Option<PasswordUpdate>, ApiError> {
+        if let Self::Set(_, hash) = &self {
+            check_nodes_verify(app, Some(hash))?;
+        }
         let newest = old.passwords.first().map(|password| &password.hash);
         let is_known = match (&self, newest) {
             (Self::End, newest) => newest.is_none(),

@@ -23,7 +23,7 @@ const HASH_LEN_MIN: usize = 16;
 const ARGON2_FORM: &str = "`$argon2id$v=19$m=…,t=…,p=…$SALT$HASH`";
 const BCRYPT_FORM: &str = "`$2b$10$…`, in all 60 characters";
 const PBKDF2_FORM: &str = "`$pbkdf2-…$i=…,l=…$SALT$HASH`, where `l` is the length of the hash";
-const SALTED_FORM: &str = "`$salted-…$p=prefix$SALT$HASH` or `…$p=suffix$…`";
+const SALTED_FORM: &str = "`$salted-…$p=prefix$SALT$HASH`, `…$p=suffix$…` or `…$p=any$…`";
 
 /// Fills the last argument from password, salt and rounds.
 type Pbkdf2 = fn(&[u8], &[u8], u32, &mut [u8]);
@@ -47,8 +47,16 @@ enum Method<'a> {
     },
     Salted {
         digest: TwoPartDigest,
-        salt_first: bool,
+        position: SaltPosition,
     },
+}
+
+#[derive(PartialEq, Eq)]
+enum SaltPosition {
+    Prefix,
+    Suffix,
+    /// Not known: in front of the password, behind it, or unused.
+    Any,
 }
 
 impl<'a> StoredHash<'a> {
@@ -87,12 +95,23 @@ impl<'a> StoredHash<'a> {
                 derive(password, &self.salt, *rounds, &mut hash);
                 self.is_hash(&hash)
             }
-            Method::Salted { digest, salt_first } => self.is_hash(&if *salt_first {
-                digest(&self.salt, password)
-            } else {
-                digest(password, &self.salt)
-            }),
+            Method::Salted { digest, position } => {
+                let is_hash_of = |one: &[u8], other: &[u8]| self.is_hash(&digest(one, other));
+                match position {
+                    SaltPosition::Prefix => is_hash_of(&self.salt, password),
+                    SaltPosition::Suffix => is_hash_of(password, &self.salt),
+                    SaltPosition::Any => {
+                        is_hash_of(&self.salt, password)
+                            || is_hash_of(password, &self.salt)
+                            || is_hash_of(password, b"")
+                    }
+                }
+            }
         }
+    }
+
+    pub(super) fn has_any_salt_position(&self) -> bool {
+        matches!(&self.method, Method::Salted { position, .. } if *position == SaltPosition::Any)
     }
 
     fn is_hash(&self, hash: &[u8]) -> bool {
@@ -164,9 +183,10 @@ fn read_salted<'a>(
     digest: TwoPartDigest,
 ) -> Result<StoredHash<'a>, InvalidPasswordHash> {
     let form = InvalidPasswordHash::Form { form: SALTED_FORM };
-    let (salt_first, salt, hash) = match fields {
-        ["p=prefix", salt, hash] => (true, salt, hash),
-        ["p=suffix", salt, hash] => (false, salt, hash),
+    let (position, salt, hash) = match fields {
+        ["p=prefix", salt, hash] => (SaltPosition::Prefix, salt, hash),
+        ["p=suffix", salt, hash] => (SaltPosition::Suffix, salt, hash),
+        ["p=any", salt, hash] => (SaltPosition::Any, salt, hash),
         _ => return Err(form),
     };
     let salt = part("salt", salt, 0, &form)?;
@@ -180,7 +200,7 @@ fn read_salted<'a>(
             len: hash.len(),
         });
     }
-    let method = Method::Salted { digest, salt_first };
+    let method = Method::Salted { digest, position };
     Ok(StoredHash { method, salt, hash })
 }
 

@@ -46,6 +46,25 @@ fn hashes_of_other_programs_match_their_password_only() {
 }
 
 #[test]
+fn a_salt_whose_position_is_not_known_is_tried_at_each() {
+    let unused_salt =
+        "$salted-sha256$p=prefix$cGVwcGVyMTI$QQTTb42iwlQ0n4WDZ5Pr4CngyVcGOjTJHC6SAxh7VjE";
+    let salted = HASHES
+        .into_iter()
+        .filter(|text| text.starts_with("$salted-"));
+    for text in salted.chain([unused_salt]) {
+        let any = hash(
+            &text
+                .replace("p=prefix", "p=any")
+                .replace("p=suffix", "p=any"),
+        );
+        assert!(password_matches(&any, PASSWORD), "{text}");
+        assert!(!password_matches(&any, b"correct hors"), "{text}");
+        assert!(needs_upgraded_nodes(&any) && !needs_upgraded_nodes(&hash(text)));
+    }
+}
+
+#[test]
 fn hashes_of_mosquitto_passwd_match() {
     // `$7$101$…` and `$6$…`, as an import writes them.
     let pbkdf2 = "$pbkdf2-sha512$i=101,l=64$o47h7qJIoNeFhYo7\

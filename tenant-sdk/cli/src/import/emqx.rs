@@ -1,63 +1,202 @@
-//! Reads the user files of EMQX's built-in database: CSV with a header line, or JSON.
+//! Reads the user files of EMQX's built-in database: CSV with a header line, JSON, or the export of version 4.
 //!
-//! The columns are `user_id`, `password_hash` and `salt`, or `password`; and `is_superuser`. Spreadsheets save CSV with
-//! other separators and more lines above the header, which is found nevertheless.
+//! Spreadsheets save CSV with other separators and more lines above the header, which is found nevertheless.
 
+mod export;
 mod hash;
 mod records;
 
 #[cfg(test)]
 mod tests;
 
-use anyhow::bail;
+use std::collections::BTreeSet;
 
-use super::found::{Device, Password, Remark, Rights, without_repetitions};
-pub(super) use hash::HashingArgs;
+use anyhow::{Context as _, bail, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use tessera_proofs::password::password_matches;
+
+use super::found::{
+    Device, Found, Password, Place, Remark, Rights, read_username, without_repetitions,
+};
+use super::text;
+use hash::HashingArgs;
 use records::Record;
 
-/// The logins of a file. `rights` are those of users that are no superusers; superusers may do everything.
-pub(super) fn read_users(
-    text: &str,
-    hashing: &HashingArgs,
-    rights: &Rights,
-    remarks: &mut Vec<Remark>,
-) -> anyhow::Result<Vec<Device>> {
-    let records = if text.trim_start().starts_with(['[', '{']) {
-        records::read_json(text)?
-    } else {
-        records::read_csv(text)?
+/// The columns that are read.
+const COLUMNS: [&str; 7] = [
+    "user_id",
+    "password",
+    "password_hash",
+    "salt",
+    "salt_base64",
+    "is_superuser",
+    "namespace",
+];
+/// What EMQX calls the namespace of users that have none.
+const GLOBAL: &str = "global";
+/// Namespaces or columns that one message lists.
+const NAMES_SHOWN_MAX: usize = 20;
+const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
+
+/// What the file does not say.
+#[derive(Debug, clap::Args)]
+#[group(id = "emqx")]
+pub(super) struct Options {
+    /// The name of a shared policy for users that are no superusers. Without it, they may do everything in the
+    /// tenant.
+    #[arg(long, value_name = "NAME")]
+    policy: Option<String>,
+    /// Imports only the users of this namespace; `global` is for those without one. Needed if the file has several.
+    #[arg(long, value_name = "NAME")]
+    namespace: Option<String>,
+    #[command(flatten)]
+    hashing: HashingArgs,
+    /// A user of the file whose password you know. Nothing is imported unless that password matches its hash.
+    #[arg(long, value_name = "NAME", requires = "test_password")]
+    test_user: Option<String>,
+    /// The password of --test-user.
+    #[arg(
+        long,
+        value_name = "PASSWORD",
+        env = "TESSERA_TEST_PASSWORD",
+        hide_env_values = true
+    )]
+    test_password: Option<String>,
+}
+
+/// What the bytes of a file hold.
+pub(super) fn read(bytes: &[u8], options: &Options) -> anyhow::Result<Found> {
+    ensure!(
+        !bytes.starts_with(&GZIP_MAGIC),
+        "it is compressed. A backup of EMQX 5 or 6 cannot be read: moving.md has a command that writes their users as JSON"
+    );
+    let text = text::decode(bytes);
+    let rights = options
+        .policy
+        .clone()
+        .map_or(Rights::Everything, Rights::ExistingPolicy);
+    let mut found = match text.trim_start().chars().next() {
+        Some('{') => export::read(&text, &rights)?,
+        Some('[') => read_records(records::read_json(&text)?, options, &rights)?,
+        Some(_) | None => read_records(records::read_csv(&text)?, options, &rights)?,
     };
-    if records.is_empty() {
-        bail!("the file names no user");
+    found.devices = without_repetitions(found.devices, &mut found.remarks);
+    if let (Some(name), Some(password)) = (&options.test_user, &options.test_password) {
+        test_login(&found.devices, name, password)?;
+        found.has_untested_hashes = false;
     }
-    let mut devices = Vec::new();
+    Ok(found)
+}
+
+fn read_records(
+    mut records: Vec<Record>,
+    options: &Options,
+    rights: &Rights,
+) -> anyhow::Result<Found> {
+    ensure!(!records.is_empty(), "the file names no user");
+    let mut found = Found::default();
+    found.remarks.extend(unknown_columns(&records));
+    found.remarks.extend(keep_one_namespace(
+        &mut records,
+        options.namespace.as_deref(),
+    )?);
     for record in &records {
-        match read_user(record, hashing, rights) {
-            Ok(device) => devices.push(device),
-            Err(reason) => remarks.push(Remark::loss(record.place, reason)),
+        match read_user(record, &options.hashing, rights) {
+            Ok(device) => found.devices.push(device),
+            Err(reason) => found.remarks.push(Remark::loss(record.place, reason)),
         }
     }
-    Ok(without_repetitions(devices, remarks))
+    let mut hashes = records
+        .iter()
+        .filter_map(|record| record.get("password_hash"));
+    found.has_untested_hashes = hashes.any(|hash| !hash::is_bcrypt(hash));
+    Ok(found)
+}
+
+/// A column such as `disabled` must not be passed over in silence.
+fn unknown_columns(records: &[Record]) -> Option<Remark> {
+    let columns = records.iter().flat_map(Record::columns);
+    let unknown: BTreeSet<&str> = columns.filter(|name| !COLUMNS.contains(name)).collect();
+    let text = format!("these columns are not read: {}", listed(&unknown));
+    (!unknown.is_empty()).then(|| Remark::note(Place::WholeFile, text))
+}
+
+/// Users of different namespaces are strangers to each other, and in one tenant they would share all topics.
+fn keep_one_namespace(
+    records: &mut Vec<Record>,
+    chosen: Option<&str>,
+) -> anyhow::Result<Option<Remark>> {
+    let namespaces: BTreeSet<&str> = records.iter().map(namespace_of).collect();
+    let all = listed(&namespaces);
+    let text = match chosen {
+        None if namespaces.len() > 1 => {
+            bail!(
+                "its users are in the namespaces {all}: import each into a tenant of its own, with --namespace NAME"
+            )
+        }
+        None if namespaces.contains(GLOBAL) => return Ok(None),
+        None => format!("all users are in the namespace {all}, which this tenant replaces"),
+        Some(chosen) => {
+            ensure!(
+                namespaces.contains(chosen),
+                "no user is in the namespace {chosen:?}; the file has {all}"
+            );
+            let before = records.len();
+            records.retain(|record| namespace_of(record) == chosen);
+            format!(
+                "users of other namespaces are skipped: {}",
+                before - records.len()
+            )
+        }
+    };
+    Ok(Some(Remark::note(Place::WholeFile, text)))
+}
+
+fn namespace_of(record: &Record) -> &str {
+    record.get("namespace").unwrap_or(GLOBAL)
+}
+
+fn listed(names: &BTreeSet<&str>) -> String {
+    let shown = names.iter().take(NAMES_SHOWN_MAX);
+    let shown: Vec<String> = shown.map(|name| format!("{name:?}")).collect();
+    let more = if shown.len() < names.len() {
+        ", …"
+    } else {
+        ""
+    };
+    shown.join(", ") + more
+}
+
+fn test_login(devices: &[Device], name: &str, password: &str) -> anyhow::Result<()> {
+    let device = devices
+        .iter()
+        .find(|device| device.username.as_str() == name);
+    let device = device.with_context(|| {
+        format!("--test-user {name:?} is not among the users that can be imported")
+    })?;
+    let matches = match &device.password {
+        Password::Hash(hash) => password_matches(hash, password.as_bytes()),
+        Password::Plain(plain) => plain == password,
+    };
+    ensure!(
+        matches,
+        "--test-password does not match the hash of {name:?}: compare --algorithm, --salt-position and --iterations \
+         with `password_hash_algorithm` in EMQX's configuration"
+    );
+    Ok(())
 }
 
 fn read_user(record: &Record, hashing: &HashingArgs, rights: &Rights) -> Result<Device, String> {
     let name = record.get("user_id").ok_or("there is no `user_id`")?;
-    let username = name
-        .parse()
-        .map_err(|error| format!("the user name {name:?} {error}"))?;
-    let password = match (record.get("password_hash"), record.get("password")) {
-        (Some(hash), _) => {
-            let salt = record.get("salt").unwrap_or_default();
-            let hash = hashing.convert(hash, salt);
-            Password::Hash(hash.map_err(|error| format!("{name:?} cannot log in: {error}"))?)
-        }
-        (None, Some(plain)) => Password::Plain(plain.to_owned()),
-        (None, None) => {
-            return Err(format!(
-                "{name:?} has neither `password_hash` nor `password`"
-            ));
-        }
-    };
+    let username = read_username(name)?;
+    if record.has_extra_fields {
+        return Err(format!(
+            "{name:?} has more fields than the header: put a field with a separator in quotes"
+        ));
+    }
+    let password = read_password(record, hashing)
+        .map_err(|error| format!("{name:?} cannot log in: {error}"))?;
     let is_superuser = match record.get("is_superuser").map(str::to_ascii_lowercase) {
         None => false,
         Some(text) => match text.as_str() {
@@ -76,4 +215,24 @@ fn read_user(record: &Record, hashing: &HashingArgs, rights: &Rights) -> Result<
             rights.clone()
         },
     })
+}
+
+fn read_password(record: &Record, hashing: &HashingArgs) -> Result<Password, String> {
+    let text = |column| match record.get(column) {
+        Some(text) if text.contains(char::REPLACEMENT_CHARACTER) => Err(format!(
+            "`{column}` is not in UTF-8: save the file as UTF-8"
+        )),
+        text => Ok(text),
+    };
+    let Some(hash) = record.get("password_hash") else {
+        let plain = text("password")?.ok_or("there is neither `password_hash` nor `password`")?;
+        return Ok(Password::Plain(plain.to_owned()));
+    };
+    let salt = match record.get("salt_base64") {
+        Some(salt) => BASE64_STANDARD
+            .decode(salt)
+            .map_err(|_| "`salt_base64` is not Base64")?,
+        None => text("salt")?.unwrap_or_default().into(),
+    };
+    hashing.convert(hash.trim(), &salt).map(Password::Hash)
 }

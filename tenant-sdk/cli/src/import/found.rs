@@ -5,6 +5,18 @@ use std::fmt;
 
 use tessera_tenancy::{Action, DeviceUsername, Effect, PasswordHash, Statement, Statements};
 
+/// What is in the files.
+#[derive(Debug, Default)]
+pub(super) struct Found {
+    pub(super) devices: Vec<Device>,
+    /// About the file with the users.
+    pub(super) remarks: Vec<Remark>,
+    /// About the ACL file.
+    pub(super) acl_remarks: Vec<Remark>,
+    /// Whether only the options say how the passwords were hashed. If they are wrong, no device can log in.
+    pub(super) has_untested_hashes: bool,
+}
+
 /// A login of the other broker, as Tessera stores it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Device {
@@ -19,9 +31,15 @@ pub(super) struct Device {
 pub(super) enum Rights {
     /// Everything in its tenant.
     Everything,
+    /// A policy of its own.
     Statements(Statements),
-    /// What the shared policy with this name allows.
-    Shared(String),
+    /// A shared policy that the import creates.
+    NewPolicy {
+        name: String,
+        statements: Statements,
+    },
+    /// A shared policy that the tenant has, by its name.
+    ExistingPolicy(String),
 }
 
 /// Its password.
@@ -35,6 +53,7 @@ pub(super) enum Password {
 /// Where something stands in a file. Counts from 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Place {
+    WholeFile,
     Line(usize),
     /// An entry of a list in JSON.
     Entry(usize),
@@ -71,8 +90,18 @@ impl Remark {
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::WholeFile => f.write_str("whole file"),
             Self::Line(number) => write!(f, "line {number}"),
             Self::Entry(number) => write!(f, "entry {number}"),
+        }
+    }
+}
+
+impl Rights {
+    pub(super) fn policy_name(&self) -> Option<&str> {
+        match self {
+            Self::Everything | Self::Statements(_) => None,
+            Self::NewPolicy { name, .. } | Self::ExistingPolicy(name) => Some(name),
         }
     }
 }
@@ -81,8 +110,8 @@ impl fmt::Display for Rights {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Everything => f.write_str("everything"),
-            Self::Shared(name) => write!(f, "policy {name}"),
-            Self::Statements(statements) => {
+            Self::ExistingPolicy(name) => write!(f, "policy {name}"),
+            Self::Statements(statements) | Self::NewPolicy { statements, .. } => {
                 let texts: Vec<String> = statements.as_slice().iter().map(statement_text).collect();
                 f.write_str(if texts.is_empty() { "nothing" } else { "" })?;
                 f.write_str(&texts.join("; "))
@@ -112,6 +141,17 @@ impl fmt::Debug for Password {
             Self::Plain(_) => f.write_str("Plain(…)"),
         }
     }
+}
+
+/// Reads a user name. The error is the text of a remark.
+pub(super) fn read_username(name: &str) -> Result<DeviceUsername, String> {
+    if name.contains(char::REPLACEMENT_CHARACTER) {
+        return Err(format!(
+            "the user name {name:?} is not in UTF-8: save the file as UTF-8"
+        ));
+    }
+    name.parse()
+        .map_err(|error| format!("the user name {name:?} {error}"))
 }
 
 /// Leaves one login for each user name. The last one in the file counts, as it does for the other broker.

@@ -11,13 +11,31 @@ use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD};
 use tessera_proofs::password::check_hash;
 use tessera_tenancy::PasswordHash;
 
-use super::found::{Device, Password, Place, Remark, Rights, without_repetitions};
+use super::found::{
+    Device, Found, Password, Place, Remark, Rights, read_username, without_repetitions,
+};
+use super::sharing::share_equal_policies;
 use super::text;
+use acl::Acl;
 
-pub(super) use acl::Acl;
+/// What the bytes of a password file and of an ACL file hold.
+pub(super) fn read(passwords: &[u8], acl: Option<&[u8]>) -> Found {
+    let mut found = Found::default();
+    found.devices = read_passwords(&text::decode(passwords), &mut found.remarks);
+    let Some(acl) = acl else { return found };
+    let remarks = &mut found.acl_remarks;
+    let acl = Acl::read(&text::decode(acl), remarks);
+    for device in &mut found.devices {
+        device.rights = Rights::Statements(acl.policy(&device.username, remarks));
+    }
+    let names = found.devices.iter().map(|device| device.username.as_str());
+    acl.check_users(&names.collect(), remarks);
+    share_equal_policies(&mut found.devices);
+    found
+}
 
 /// The logins of a password file: lines with `user:hash`. Without an ACL file, mosquitto allows all topics.
-pub(super) fn read_passwords(text: &str, remarks: &mut Vec<Remark>) -> Vec<Device> {
+fn read_passwords(text: &str, remarks: &mut Vec<Remark>) -> Vec<Device> {
     let mut devices = Vec::new();
     for (number, line) in text::lines(text) {
         let place = Place::Line(number);
@@ -42,10 +60,7 @@ fn read_password(place: Place, line: &str) -> Result<Device, String> {
         format!("the hash of {username:?} has none of the forms $6$…, $7$… and $argon2id$…")
     })?;
     check_hash(&hash).map_err(|error| format!("{username:?} cannot log in: {error}"))?;
-    let username = username
-        .trim()
-        .parse()
-        .map_err(|error| format!("the user name {username:?} {error}"))?;
+    let username = read_username(username.trim())?;
     Ok(Device {
         place,
         username,

@@ -1,7 +1,7 @@
 //! Text files as people and Windows save them.
 
 /// The text of a file: UTF-8, or UTF-16 with its byte order mark, with one kind of line end. What is neither becomes
-/// U+FFFD, which no user name and no topic may hold, so that it is found there.
+/// U+FFFD, which the readers refuse in user names, passwords and topics.
 pub(super) fn decode(bytes: &[u8]) -> String {
     let text = match bytes {
         [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),

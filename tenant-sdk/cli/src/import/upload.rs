@@ -1,22 +1,112 @@
-//! Creates the credentials that an import found.
+//! Changes the tenant as an import needs it: a setting, shared policies, credentials.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
-use tessera_api_types::{CredentialImport, ImportResult, ImportedCredential, Secret};
+use tessera_api_types::{
+    CredentialImport, ErrorCode, ImportResult, ImportedCredential, PolicyPut, PolicyRule, Secret,
+    TenantPatch,
+};
 use tessera_proofs::password::hash_password;
 use tessera_sdk::rest::{TenantClient, Wait};
+use tessera_tenancy::Statements;
 
-use super::found::{Device, Password, Remark, Rights};
+use super::found::{Device, Found, Password, Place, Remark, Rights};
 use crate::output::note;
 
 /// Credentials of one request. The server takes 1,000; smaller ones show earlier that something happens.
 const BATCH_LEN: usize = 500;
 
-/// Creates them in batches. Those that the server refuses become remarks and are left out of the answer.
-pub(super) async fn create(
+/// Lets devices subscribe to more than they may read, as mosquitto does.
+pub(super) async fn filter_wide_subscriptions(
     tenant: &TenantClient,
-    devices: Vec<Device>,
-    remarks: &mut Vec<Remark>,
-) -> anyhow::Result<Vec<Device>> {
+    found: &mut Found,
+) -> anyhow::Result<()> {
+    let setting = ("wide_subscriptions".to_owned(), Some("filter".to_owned()));
+    let patch = TenantPatch {
+        settings: Some([setting].into()),
+        ..TenantPatch::default()
+    };
+    match tenant.update(&patch, None, Wait::Applied).await {
+        Ok(_) => note("the tenant has the setting wide_subscriptions=filter now"),
+        // The installation is older than the setting.
+        Err(error)
+            if matches!(
+                error.code(),
+                Some(ErrorCode::ValidationFailed | ErrorCode::UpgradeNeeded)
+            ) =>
+        {
+            let text =
+                format!("a subscription to more than a device may read will be refused: {error}");
+            found.acl_remarks.push(Remark::loss(Place::WholeFile, text));
+        }
+        Err(error) => return Err(error).context("setting wide_subscriptions=filter"),
+    }
+    Ok(())
+}
+
+/// Creates the shared policies. The users of one that cannot be created get policies of their own.
+pub(super) async fn create_policies(
+    tenant: &TenantClient,
+    found: &mut Found,
+) -> anyhow::Result<()> {
+    let mut policies = BTreeMap::new();
+    for device in &found.devices {
+        if let Rights::NewPolicy { name, statements } = &device.rights {
+            policies.insert(name, statements);
+        }
+    }
+    let mut refused = BTreeSet::new();
+    for (name, statements) in policies {
+        let ensured = ensure_policy(tenant, name, statements).await;
+        if let Err(reason) = ensured.with_context(|| format!("creating the policy {name}"))? {
+            let text = format!("the users of {name} get policies of their own: {reason}");
+            found.acl_remarks.push(Remark::note(Place::WholeFile, text));
+            refused.insert(name.clone());
+        }
+    }
+    for device in &mut found.devices {
+        if let Rights::NewPolicy { name, statements } = &device.rights
+            && refused.contains(name)
+        {
+            device.rights = Rights::Statements(statements.clone());
+        }
+    }
+    Ok(())
+}
+
+/// The inner error says why the tenant cannot have this policy.
+async fn ensure_policy(
+    tenant: &TenantClient,
+    name: &str,
+    statements: &Statements,
+) -> anyhow::Result<Result<(), String>> {
+    let rules: Vec<PolicyRule> = serde_json::from_value(serde_json::to_value(statements)?)?;
+    match tenant.policies().get(name).await {
+        Ok(existing) if existing.value.statements == rules => return Ok(Ok(())),
+        Ok(_) => return Ok(Err("it was changed since an earlier import".to_owned())),
+        Err(error) if error.code() == Some(ErrorCode::NotFound) => {}
+        Err(error) => return Err(error.into()),
+    }
+    let mut put = PolicyPut::default();
+    put.statements = rules;
+    match tenant
+        .policies()
+        .put(name, &put, None, Wait::Committed)
+        .await
+    {
+        Ok(_) => Ok(Ok(())),
+        Err(error) if error.code() == Some(ErrorCode::QuotaExceeded) => Ok(Err(error.to_string())),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Creates them in batches. Those that the server refuses become remarks, and are taken out of `found`.
+pub(super) async fn create_credentials(
+    tenant: &TenantClient,
+    found: &mut Found,
+) -> anyhow::Result<()> {
+    let devices = std::mem::take(&mut found.devices);
     let count = devices.len();
     let mut created = Vec::with_capacity(count);
     let mut devices = devices.into_iter().peekable();
@@ -40,7 +130,7 @@ pub(super) async fn create(
                 None => created.push(device),
                 Some(reason) => {
                     let text = format!("{}: {reason}", device.username);
-                    remarks.push(Remark::loss(device.place, text));
+                    found.remarks.push(Remark::loss(device.place, text));
                 }
             }
         }
@@ -48,7 +138,8 @@ pub(super) async fn create(
             note(&format!("{} of {count} …", created.len()));
         }
     }
-    Ok(created)
+    found.devices = created;
+    Ok(())
 }
 
 fn credential(device: &Device) -> anyhow::Result<ImportedCredential> {
@@ -68,7 +159,9 @@ fn credential(device: &Device) -> anyhow::Result<ImportedCredential> {
             let rules = serde_json::json!({ "statements": statements });
             credential.policy = Some(serde_json::from_value(rules)?);
         }
-        Rights::Shared(name) => credential.policy_name = Some(name.clone()),
+        Rights::NewPolicy { name, .. } | Rights::ExistingPolicy(name) => {
+            credential.policy_name = Some(name.clone());
+        }
     }
     Ok(credential)
 }

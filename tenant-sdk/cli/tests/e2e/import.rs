@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use serde_json::Value;
+
 use crate::clients::Login;
 use crate::dev::{Place, text};
 
@@ -9,12 +11,18 @@ use crate::dev::{Place, text};
 const PASSWORDS: &str = "\
 alice:$7$101$o47h7qJIoNeFhYo7$qzkbnPJXssQliytIop7MWSjeqr3fJcZ7E2uIuZuz2NfAMBYpjbMFRs36D42HhjDB8RI+6rKAJ+yrSQ7orV1dxA==
 bob:$6$l5EBJDkY/NR0Zjdu$+jLDLVk8Tu/GzKW0v92C9DwFPq31gEuffDoKJxlPoxdCxCEhe+OoPUcf5k0XRnE7Gmptm1h1BE8/bZdBj1ntjw==
-site/7:$6$l5EBJDkY/NR0Zjdu$+jLDLVk8Tu/GzKW0v92C9DwFPq31gEuffDoKJxlPoxdCxCEhe+OoPUcf5k0XRnE7Gmptm1h1BE8/bZdBj1ntjw==
+Küche/7:$6$l5EBJDkY/NR0Zjdu$+jLDLVk8Tu/GzKW0v92C9DwFPq31gEuffDoKJxlPoxdCxCEhe+OoPUcf5k0XRnE7Gmptm1h1BE8/bZdBj1ntjw==
+carol:$6$l5EBJDkY/NR0Zjdu$+jLDLVk8Tu/GzKW0v92C9DwFPq31gEuffDoKJxlPoxdCxCEhe+OoPUcf5k0XRnE7Gmptm1h1BE8/bZdBj1ntjw==
+plain:secret
 ";
 const RULES: &str = "user alice\ntopic write up/alice\npattern read down/%u\n";
+/// SHA-256 of the salt and `secret`, which is EMQX's default.
+const EMQX_USERS: &str = "user_id,password_hash,salt
+Pump 4,ef0a1e6d93ba7bdbc7c749a6062377c4d8c7a928fe458a3395a667ecf8f9afcc,de1024f462fb83910fd13151bd4bd235
+";
 
 #[tokio::test]
-async fn users_of_mosquitto_log_in_with_their_passwords() {
+async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
     let place = Place::new();
     let mut dev = place.start().await;
     let (passwords, rules) = (place.path("passwd"), place.path("acl"));
@@ -29,14 +37,22 @@ async fn users_of_mosquitto_log_in_with_their_passwords() {
     let said = text(&done.stderr);
     assert_eq!(done.status.code(), Some(1), "{said}");
     assert!(
-        said.contains("line 3: the user name \"site/7\" may not hold '/'"),
+        said.contains("line 5: the password of \"plain\" is not hashed"),
         "{said}"
     );
-    assert!(said.contains("2 credentials imported"), "{said}");
+    assert!(said.contains("4 credentials imported"), "{said}");
+    let users = place.path("users.csv");
+    fs::write(&users, EMQX_USERS).unwrap();
+    let done = place
+        .tessera(&format!("import emqx demo {}", users.display()))
+        .await;
+    assert!(done.status.success(), "{}", text(&done.stderr));
 
     for (username, password, is_right) in [
         ("demo.alice", "secret one", true),
         ("demo.bob", "secret two", true),
+        ("demo.Küche/7", "secret two", true),
+        ("demo.Pump 4", "secret", true),
         ("demo.alice", "secret two", false),
     ] {
         let login = Login {
@@ -52,5 +68,33 @@ async fn users_of_mosquitto_log_in_with_their_passwords() {
         shown.contains("publish=up/alice") && shown.contains("subscribe=down/{username}"),
         "{shown}"
     );
+    let tenant = json(&place, "tenant get demo").await;
+    assert_eq!(tenant["settings"]["wide_subscriptions"], "filter");
+
+    // A further import uses the shared policy again, unless somebody has changed it.
+    let shared = json(&place, "credential get demo bob").await["policy_name"].clone();
+    let change = format!(
+        "policy set demo {} --allow subscribe=#",
+        shared.as_str().unwrap()
+    );
+    for expected in [&shared, &Value::Null] {
+        for name in ["bob", "carol"] {
+            place
+                .tessera(&format!("credential delete demo {name}"))
+                .await;
+        }
+        place.tessera(&line).await;
+        let carol = json(&place, "credential get demo carol").await;
+        assert_eq!(&carol["policy_name"], expected);
+        assert_eq!(
+            carol["policy"]["statements"][0]["topics"][0],
+            "down/{username}"
+        );
+        assert!(place.tessera(&change).await.status.success());
+    }
     dev.stop().await;
+}
+
+async fn json(place: &Place, line: &str) -> Value {
+    serde_json::from_slice(&place.tessera(&format!("{line} -o json")).await.stdout).unwrap()
 }

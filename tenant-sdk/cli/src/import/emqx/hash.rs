@@ -7,21 +7,21 @@ use tessera_tenancy::{PasswordHash, decode_hex};
 
 /// `password_hash_algorithm` in the configuration of the authenticator.
 #[derive(Debug, Clone, clap::Args)]
-pub(in super::super) struct HashingArgs {
+pub(super) struct HashingArgs {
     /// How EMQX hashed the passwords: `password_hash_algorithm.name` in its configuration. Hashes of bcrypt are
     /// recognised.
     #[arg(long, value_enum, default_value_t = Algorithm::Sha256)]
-    pub(super) algorithm: Algorithm,
+    algorithm: Algorithm,
     /// Where the salt stands: `password_hash_algorithm.salt_position` in its configuration.
-    #[arg(long, value_enum, default_value_t = SaltPosition::Suffix)]
-    pub(super) salt_position: SaltPosition,
+    #[arg(long, value_enum, default_value_t = SaltPosition::Any)]
+    salt_position: SaltPosition,
     /// For pbkdf2: `password_hash_algorithm.iterations` in its configuration.
     #[arg(long, default_value_t = 4_096)]
-    pub(super) iterations: u32,
+    iterations: u32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum Algorithm {
+enum Algorithm {
     Md5,
     Sha,
     Sha256,
@@ -36,17 +36,40 @@ pub(super) enum Algorithm {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum SaltPosition {
+enum SaltPosition {
+    /// Each of the others is tried at a login.
+    Any,
     Prefix,
     Suffix,
     /// There is no salt.
     Disable,
 }
 
+/// Such a hash has its method, its cost and its salt in itself.
+pub(super) fn is_bcrypt(hash: &str) -> bool {
+    hash.trim_start().starts_with("$2")
+}
+
 impl HashingArgs {
-    /// The hash in the form that Tessera stores. EMQX takes the salt as the text that the file has.
-    pub(super) fn convert(&self, hash: &str, salt: &str) -> Result<PasswordHash, String> {
-        let text = if hash.starts_with("$2") {
+    /// How version 4 has made a hash of so many hexadecimal digits. It knows only digests, with the salt in front.
+    pub(super) const fn of_version_4(digits: usize) -> Option<Self> {
+        let algorithm = match digits {
+            32 => Algorithm::Md5,
+            40 => Algorithm::Sha,
+            64 => Algorithm::Sha256,
+            128 => Algorithm::Sha512,
+            _ => return None,
+        };
+        Some(Self {
+            algorithm,
+            salt_position: SaltPosition::Prefix,
+            iterations: 1,
+        })
+    }
+
+    /// The hash in the form that Tessera stores. EMQX does not decode a salt that looks hexadecimal.
+    pub(super) fn convert(&self, hash: &str, salt: &[u8]) -> Result<PasswordHash, String> {
+        let text = if is_bcrypt(hash) {
             hash.to_owned()
         } else {
             self.convert_digits(hash, salt)?
@@ -56,7 +79,7 @@ impl HashingArgs {
         Ok(hash)
     }
 
-    fn convert_digits(&self, hash: &str, salt: &str) -> Result<String, String> {
+    fn convert_digits(&self, hash: &str, salt: &[u8]) -> Result<String, String> {
         let hash = decode_hex(hash).ok_or("`password_hash` must have hexadecimal digits")?;
         let (name, digits) = match self.algorithm {
             Algorithm::Md5 => ("salted-md5", Some(16)),
@@ -74,17 +97,15 @@ impl HashingArgs {
                 2 * hash.len()
             ));
         }
-        let (place, salt) = match self.salt_position {
-            SaltPosition::Prefix => ("prefix", salt),
-            SaltPosition::Suffix => ("suffix", salt),
-            SaltPosition::Disable => ("prefix", ""),
-        };
-        let parameters = match digits {
-            Some(_) => format!("p={place}"),
-            None => format!("i={},l={}", self.iterations, hash.len()),
+        let (parameters, salt) = match self.salt_position {
+            _ if digits.is_none() => (format!("i={},l={}", self.iterations, hash.len()), salt),
+            SaltPosition::Any if !salt.is_empty() => ("p=any".to_owned(), salt),
+            SaltPosition::Any | SaltPosition::Disable => ("p=prefix".to_owned(), [].as_slice()),
+            SaltPosition::Prefix => ("p=prefix".to_owned(), salt),
+            SaltPosition::Suffix => ("p=suffix".to_owned(), salt),
         };
         let encode = |bytes: &[u8]| BASE64_STANDARD_NO_PAD.encode(bytes);
-        let (salt, hash) = (encode(salt.as_bytes()), encode(&hash));
+        let (salt, hash) = (encode(salt), encode(&hash));
         Ok(format!("${name}${parameters}${salt}${hash}"))
     }
 }

@@ -15,6 +15,8 @@ const ROWS_ABOVE_MAX: usize = 20;
 /// One user: texts by the names of their columns.
 pub(super) struct Record {
     pub(super) place: Place,
+    /// A separator inside a field has moved the later ones to other columns.
+    pub(super) has_extra_fields: bool,
     fields: HashMap<String, String>,
 }
 
@@ -27,6 +29,12 @@ impl Record {
         let text = self.fields.get(name)?;
         Some(text.as_str()).filter(|text| !text.is_empty())
     }
+
+    /// The names of the columns that have a text.
+    pub(super) fn columns(&self) -> impl Iterator<Item = &str> {
+        let filled = self.fields.iter().filter(|(_, text)| !text.is_empty());
+        filled.map(|(name, _)| name.as_str())
+    }
 }
 
 pub(super) fn read_csv(text: &str) -> anyhow::Result<Vec<Record>> {
@@ -38,8 +46,16 @@ pub(super) fn read_csv(text: &str) -> anyhow::Result<Vec<Record>> {
         });
         if let Some(header) = header {
             let is_filled = |(_, row): &Row| row.iter().any(|field| !field.is_empty());
-            let users = rows.filter(is_filled).map(|(line, row)| Record {
+            // Files that were joined have their header several times.
+            let is_header = |row: &[String]| {
+                row.iter()
+                    .map(|name| name.to_ascii_lowercase())
+                    .eq(header.iter().cloned())
+            };
+            let rows = rows.filter(is_filled).filter(|(_, row)| !is_header(row));
+            let users = rows.map(|(line, row)| Record {
                 place: Place::Line(line),
+                has_extra_fields: row.iter().skip(header.len()).any(|field| !field.is_empty()),
                 fields: header.iter().cloned().zip(row).collect(),
             });
             return Ok(users.collect());
@@ -69,9 +85,10 @@ pub(super) fn read_json(text: &str) -> anyhow::Result<Vec<Record>> {
         .context("expected a list of objects, `[{\"user_id\": …}, …]`")?;
     let users = entries.into_iter().zip(1..).map(|(entry, number)| Record {
         place: Place::Entry(number),
+        has_extra_fields: false,
         fields: entry
             .into_iter()
-            .filter_map(|(name, value)| Some((name, text_of(&value)?)))
+            .filter_map(|(name, value)| Some((name.to_ascii_lowercase(), text_of(&value)?)))
             .collect(),
     });
     Ok(users.collect())
@@ -80,7 +97,7 @@ pub(super) fn read_json(text: &str) -> anyhow::Result<Vec<Record>> {
 fn text_of(value: &Value) -> Option<String> {
     match value {
         Value::Null => None,
-        Value::String(text) => Some(text.trim().to_owned()),
+        Value::String(text) => Some(text.clone()),
         Value::Bool(_) | Value::Number(_) | Value::Array(_) | Value::Object(_) => {
             Some(value.to_string())
         }

@@ -1,7 +1,5 @@
 use clap::Parser as _;
-use tessera_proofs::password::password_matches;
 
-use super::super::found::Place;
 use super::*;
 
 /// `secret` and this salt, with SHA-256: the salt behind the password, and in front of it.
@@ -13,15 +11,21 @@ const PBKDF2: &str = "ae4c96fadce9b7c5846029b6d11a3930f6dbc4fa43164a31f7f13d961a
 #[derive(clap::Parser)]
 struct Line {
     #[command(flatten)]
-    hashing: HashingArgs,
+    options: Options,
+}
+
+fn try_read(text: &str, options: &str) -> anyhow::Result<Found> {
+    let line = Line::parse_from(format!("x {options}").split_whitespace());
+    super::read(text.as_bytes(), &line.options)
 }
 
 fn read(text: &str, options: &str) -> (Vec<Device>, Vec<Remark>) {
-    let hashing = Line::parse_from(format!("x {options}").split_whitespace()).hashing;
-    let mut remarks = Vec::new();
-    let shared = Rights::Shared("devices".into());
-    let devices = read_users(text, &hashing, &shared, &mut remarks).unwrap();
-    (devices, remarks)
+    let found = try_read(text, &format!("--policy devices {options}")).unwrap();
+    (found.devices, found.remarks)
+}
+
+fn refusal(text: &str, options: &str) -> String {
+    format!("{:#}", try_read(text, options).unwrap_err())
 }
 
 fn matches(device: &Device, password: &str) -> bool {
@@ -39,6 +43,8 @@ fn users_keep_their_passwords() {
     for (text, options, password) in [
         (csv(SUFFIX), "", "secret"),
         (csv(&SUFFIX.to_uppercase()), "", "secret"),
+        (csv(PREFIX), "", "secret"),
+        (csv(SUFFIX), "--salt-position suffix", "secret"),
         (csv(PREFIX), "--salt-position prefix", "secret"),
         (
             csv(PBKDF2),
@@ -95,18 +101,21 @@ fn files_of_spreadsheets_are_read() {
 fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
     let text = format!(
         "user_id,password_hash,salt,is_superuser\n\
-         a b,{SUFFIX},{SALT},false\n\
+         a\u{202e}b,{SUFFIX},{SALT},false\n\
          short,abcd,{SALT},false\n\
          odd,xyz,{SALT},false\n\
          none,,,false\n\
          ,{SUFFIX},{SALT},false\n\
          maybe,{SUFFIX},{SALT},perhaps\n\
-         fine,{SUFFIX},{SALT},false\n"
+         moved,{SUFFIX},{SALT},false,true\n\
+         salt,{SUFFIX},\u{fffd},false\n\
+         user_id,password_hash,salt,is_superuser\n\
+         Küche 1/+#,{SUFFIX},{SALT},false\n"
     );
     let (devices, remarks) = read(&text, "");
     assert_eq!(devices.len(), 1);
     let expected = [
-        (2, "may not hold ' '"),
+        (2, "may not hold"),
         (
             3,
             "4 hexadecimal digits, which is not salted-sha256: give --algorithm",
@@ -115,6 +124,8 @@ fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
         (5, "neither"),
         (6, "no `user_id`"),
         (7, "true or false"),
+        (8, "more fields than the header"),
+        (9, "`salt` is not in UTF-8"),
     ];
     assert_eq!(remarks.len(), expected.len(), "{remarks:?}");
     for (remark, (line, says)) in remarks.iter().zip(expected) {
@@ -128,7 +139,6 @@ fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
 
 #[test]
 fn a_file_of_another_kind_is_refused() {
-    let hashing = Line::parse_from(["x"]).hashing;
     for (text, says) in [
         ("", "header"),
         ("a,b,c\n1,2,3", "user_id"),
@@ -137,8 +147,86 @@ fn a_file_of_another_kind_is_refused() {
         ("{\"data\":[]}", "list of objects"),
         ("[1]", "list of objects"),
     ] {
-        let refusal = read_users(text, &hashing, &Rights::Everything, &mut Vec::new());
-        let refusal = format!("{:#}", refusal.unwrap_err());
+        let refusal = refusal(text, "");
         assert!(refusal.contains(says), "{text}: {refusal}");
     }
+}
+
+#[test]
+fn a_password_in_json_keeps_its_spaces() {
+    let (devices, _) = read(r#"[{"user_id":"a","password":" secret "}]"#, "");
+    assert!(matches(&devices[0], " secret "));
+}
+
+#[test]
+fn a_known_password_shows_wrong_options_before_anything_is_imported() {
+    let text = format!("user_id,password_hash,salt\na,{PBKDF2},{SALT}\n");
+    assert!(try_read(&text, "").unwrap().has_untested_hashes);
+    let test = "--test-user a --test-password secret";
+    assert!(refusal(&text, test).contains("compare --algorithm"));
+    let right = format!("{test} --algorithm pbkdf2-sha256 --iterations 10");
+    assert!(!try_read(&text, &right).unwrap().has_untested_hashes);
+    assert!(refusal(&text, "--test-user b --test-password x").contains("not among the users"));
+}
+
+#[test]
+fn namespaces_are_not_mixed_in_one_tenant() {
+    let text = "user_id,password,namespace\na,one,east\na,two,west\nb,three,\n";
+    let said = refusal(text, "");
+    assert!(
+        said.contains(r#""east", "global", "west""#) && said.contains("--namespace"),
+        "{said}"
+    );
+    assert!(refusal(text, "--namespace north").contains("no user is in"));
+    for (namespace, password) in [("east", "one"), ("west", "two"), ("global", "three")] {
+        let (devices, remarks) = read(text, &format!("--namespace {namespace}"));
+        assert!(devices.len() == 1 && matches(&devices[0], password));
+        assert!(remarks[0].text.ends_with("skipped: 2"), "{remarks:?}");
+    }
+}
+
+#[test]
+fn no_column_is_passed_over_in_silence() {
+    let (devices, remarks) = read("user_id,password,namespace,disabled\na,one,east,true\n", "");
+    assert_eq!((devices.len(), remarks.len()), (1, 2));
+    assert!(remarks[0].text.contains("disabled") && remarks[1].text.contains("east"));
+}
+
+#[test]
+fn the_export_of_version_4_is_read() {
+    // `secret`, with the salt FF 00 9C 21 or with none.
+    let text = r#"{"version": "4.4",
+        "users": [{"username": "admin", "password": "AAAA", "tags": "administrator"}],
+        "auth_mnesia": [
+            {"login": "sha256", "type": "username", "created_at": 1,
+             "password": "/wCcITI2M2U0OGFhZjQ2MzE5MmMyYjQ4OWJkZTVhYjZiNzI2OGEyNzNjOGRhYmI3MGUwOWYzYWNlNjIzZDgyOGE3MjI="},
+            {"login": "unsalted", "password": "e5e9fa1ba31ecd1ae84f75caaa474f3a663f05f4"},
+            {"login": "plain", "type": "username", "password": "c2VjcmV0"},
+            {"login": "pump", "type": "clientid", "password": "/wCcITNhZjQ1ODU3NGU2Y2UyMDNkZjZhODQyNGE5ZDNkM2U3"}],
+        "auth_username": [{"username": "md5", "password": "/wCcITNhZjQ1ODU3NGU2Y2UyMDNkZjZhODQyNGE5ZDNkM2U3"}],
+        "acl_mnesia": [{"type": "all", "topic": "a", "action": "pub", "access": "deny"}]}"#;
+    let found = try_read(text, "").unwrap();
+    let names: Vec<_> = found
+        .devices
+        .iter()
+        .map(|one| one.username.as_str())
+        .collect();
+    assert_eq!(names, ["sha256", "unsalted", "md5"]);
+    assert!(
+        found
+            .devices
+            .iter()
+            .all(|one| matches(one, "secret") && !matches(one, "other"))
+    );
+    let expected = ["is no hash", "by its client identifier", "without --policy"];
+    assert_eq!(found.remarks.len(), expected.len(), "{:?}", found.remarks);
+    for (remark, says) in found.remarks.iter().zip(expected) {
+        assert!(remark.is_loss && remark.text.contains(says), "{remark:?}");
+    }
+}
+
+#[test]
+fn a_salt_that_is_no_text_is_given_in_base64() {
+    let text = r#"[{"user_id": "a", "password_hash": "3af458574e6ce203df6a8424a9d3d3e7", "salt_base64": "/wCcIQ=="}]"#;
+    assert!(matches(&read(text, "--algorithm md5").0[0], "secret"));
 }

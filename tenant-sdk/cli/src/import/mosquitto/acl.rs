@@ -1,9 +1,8 @@
 //! An ACL file, and the policies that follow from it.
 //!
 //! Nothing is allowed here that mosquitto denies. What has no equivalent is not allowed, or denied for more topics.
-//! Three things differ, so that some devices may do less:
+//! Two things differ, so that some devices may do less:
 //! - A `deny` wins over all other lines. In mosquitto, `topic` lines of a user win over `pattern deny`.
-//! - A subscription must lie within what may be read. Mosquitto accepts each, and leaves messages out.
 //! - A policy has a bounded size.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,11 +11,11 @@ use tessera_tenancy::{Action, DeviceUsername, Effect, Statement, Statements};
 
 use super::super::found::{Place, Remark};
 use super::super::text;
-use super::topic::{convert, is_filter};
+use super::topic::{convert, is_filter, with_username};
 
 /// The rules of an ACL file.
 #[derive(Debug, Default)]
-pub(in super::super) struct Acl {
+pub(super) struct Acl {
     users: BTreeMap<String, Section>,
     /// For all users.
     patterns: Vec<Rule>,
@@ -36,11 +35,10 @@ struct Rule {
     actions: &'static [Action],
     /// Empty if a `deny` has no equivalent. No policy can hold it then.
     filter: String,
-    is_pattern: bool,
 }
 
 impl Acl {
-    pub(in super::super) fn read(text: &str, remarks: &mut Vec<Remark>) -> Self {
+    pub(super) fn read(text: &str, remarks: &mut Vec<Remark>) -> Self {
         let mut acl = Self::default();
         let mut user = None;
         for (number, line) in text::lines(text) {
@@ -65,7 +63,7 @@ impl Acl {
             };
             let Some(rule) = rule else { continue };
             match user.and_then(|user| acl.users.get_mut(user)) {
-                _ if rule.is_pattern => acl.patterns.push(rule),
+                _ if keyword == "pattern" => acl.patterns.push(rule),
                 Some(section) => section.rules.push(rule),
                 None => remarks.push(Remark::note(
                     place,
@@ -77,14 +75,15 @@ impl Acl {
     }
 
     /// What the devices of a user may do.
-    pub(in super::super) fn policy(
+    pub(super) fn policy(
         &self,
         username: &DeviceUsername,
         remarks: &mut Vec<Remark>,
     ) -> Statements {
         let own = self.users.get(username.as_str());
         let own = own.into_iter().flat_map(|section| &section.rules);
-        let rules = own.chain(&self.patterns).map(|rule| rule.of(username));
+        let patterns = self.patterns_of(username, remarks);
+        let rules = own.cloned().chain(patterns);
         let (denied, allowed): (Vec<_>, Vec<_>) =
             rules.partition(|rule| rule.effect == Effect::Deny);
         let mut kept = denied;
@@ -98,6 +97,9 @@ impl Acl {
             return Statements::default();
         };
         for rule in allowed {
+            if kept.iter().any(|other| other.key() == rule.key()) {
+                continue;
+            }
             let place = rule.place;
             kept.push(rule);
             if let Ok(longer) = Statements::try_from(statements(&kept)) {
@@ -111,8 +113,36 @@ impl Acl {
         policy
     }
 
+    /// The `pattern` lines as they hold for one user.
+    fn patterns_of(&self, username: &DeviceUsername, remarks: &mut Vec<Remark>) -> Vec<Rule> {
+        let name = username.as_str();
+        if let Some(first) = self.patterns.first()
+            && name.contains(['+', '#'])
+        {
+            let text = format!(
+                "as in mosquitto, no `pattern` line holds for {name:?}, which has `+` or `#`"
+            );
+            remarks.push(Remark::note(first.place, text));
+            return Vec::new();
+        }
+        let mut rules = Vec::new();
+        for pattern in &self.patterns {
+            let filter = with_username(&pattern.filter, name);
+            if filter.is_none() && pattern.effect == Effect::Allow {
+                let text = format!(
+                    "not allowed for {name:?}: a policy cannot hold `{{` and `}}` in a topic"
+                );
+                remarks.push(Remark::loss(pattern.place, text));
+                continue;
+            }
+            let filter = filter.unwrap_or_default();
+            rules.push(Rule { filter, ..*pattern });
+        }
+        rules
+    }
+
     /// Names the users that have rules but no login.
-    pub(in super::super) fn check_users(&self, known: &BTreeSet<&str>, remarks: &mut Vec<Remark>) {
+    pub(super) fn check_users(&self, known: &BTreeSet<&str>, remarks: &mut Vec<Remark>) {
         for (user, section) in &self.users {
             if !known.contains(user.as_str()) {
                 let text =
@@ -165,33 +195,37 @@ impl Rule {
             effect,
             actions,
             filter,
-            is_pattern,
         })
     }
 
-    /// The rule for one user. User names hold no wildcard and no slash.
-    fn of(&self, username: &DeviceUsername) -> Self {
-        let mut rule = self.clone();
-        if self.is_pattern {
-            rule.filter = self.filter.replace("%u", username.as_str());
-        }
-        rule
+    /// Equal for rules that say the same.
+    fn key(&self) -> (bool, bool, bool, &str) {
+        let has = |action| self.actions.contains(&action);
+        let is_denial = self.effect == Effect::Deny;
+        (
+            is_denial,
+            has(Action::Subscribe),
+            has(Action::Publish),
+            &self.filter,
+        )
     }
 }
 
-/// The rules as statements: those that differ in their topics only become one.
+/// The rules as statements: those that differ in their topics only become one. The order of the lines does not show, so
+/// equal rules give equal statements.
 fn statements(rules: &[Rule]) -> Vec<Statement> {
+    let sorted: BTreeMap<_, &Rule> = rules.iter().map(|rule| (rule.key(), rule)).collect();
     let mut statements: Vec<Statement> = Vec::new();
-    for rule in rules {
-        let same = statements.iter_mut().find(|one| {
-            one.effect == rule.effect
-                && one.actions == rule.actions
-                && one.topics.len() < Statements::TOPICS_MAX
-        });
-        match same {
-            Some(statement) if statement.topics.contains(&rule.filter) => {}
-            Some(statement) => statement.topics.push(rule.filter.clone()),
-            None => statements.push(Statement {
+    for rule in sorted.into_values() {
+        match statements.last_mut() {
+            Some(last)
+                if last.effect == rule.effect
+                    && last.actions == rule.actions
+                    && last.topics.len() < Statements::TOPICS_MAX =>
+            {
+                last.topics.push(rule.filter.clone());
+            }
+            Some(_) | None => statements.push(Statement {
                 effect: rule.effect,
                 actions: rule.actions.to_vec(),
                 topics: vec![rule.filter.clone()],

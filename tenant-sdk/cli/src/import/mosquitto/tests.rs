@@ -68,17 +68,17 @@ fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
     let hash = ALICE.split_once(':').unwrap().1;
     let costly = hash.replace("$101$", "$9999999$");
     let text = format!(
-        "# users\n\nplain:secret\nsite/7:{hash}\nnothing\nold:$1$a$b\nslow:{costly}\n{ALICE}\n:{hash}\n"
+        "# users\n\nplain:secret\nk\u{fffd}che:{hash}\nnothing\nold:$1$a$b\nslow:{costly}\n{ALICE}\n:{hash}\n"
     );
     let (devices, remarks) = passwords(&text);
     assert_eq!(devices.len(), 1);
     let expected = [
         (3, "mosquitto_passwd -U"),
-        (4, "may not hold '/' at position 4"),
+        (4, "is not in UTF-8"),
         (5, "expected `user:hash`"),
         (6, "none of the forms"),
         (7, "must be 1 to 250000, not 9999999"),
-        (9, "must have 1 to 128 characters"),
+        (9, "must have 1 to 256 characters"),
     ];
     assert_eq!(remarks.len(), expected.len(), "{remarks:?}");
     for (remark, (line, says)) in remarks.iter().zip(expected) {
@@ -226,4 +226,93 @@ fn users_without_a_login_are_named() {
     acl.check_users(&["alice"].into(), &mut remarks);
     assert_eq!(remarks.len(), 1);
     assert_eq!(remarks[0].place, Place::Line(3));
+}
+
+/// A password file in which each user has the password of alice.
+fn password_file<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<u8> {
+    let lines = names
+        .into_iter()
+        .map(|name| ALICE.replacen("alice", name, 1) + "\n");
+    lines.collect::<String>().into_bytes()
+}
+
+#[test]
+fn any_visible_user_name_is_imported_with_its_rules() {
+    let names = ["Pump Station 4", "küche", "jane+iot", "a#b", "site/7"];
+    let acl = names
+        .map(|name| format!("user {name}\ntopic write a\n"))
+        .concat();
+    let found = read(&password_file(names), Some(acl.as_bytes()));
+    assert_eq!((found.remarks, found.acl_remarks), (vec![], vec![]));
+    assert_eq!(found.devices.len(), names.len());
+    for (device, name) in found.devices.iter().zip(names) {
+        assert_eq!(device.username.as_str(), name);
+        assert_eq!(device.rights.to_string(), "allow publish a");
+    }
+}
+
+#[test]
+fn a_user_name_does_not_widen_a_pattern() {
+    let text = "pattern write up/%u/#\npattern read to-%u\npattern read all\nuser +\ntopic own";
+    let topics = ["up/site/7/x", "up/site/8/x", "to-site/7", "all", "own"];
+    assert_eq!(
+        allowed(text, "site/7", &topics),
+        [
+            "up/site/7/x p",
+            "up/site/8/x ",
+            "to-site/7 s",
+            "all s",
+            "own "
+        ]
+    );
+    for name in ["a/+", "a/#", "a/{client_id}"] {
+        let topics = ["up/a/client/x", "to-a/client"];
+        assert_eq!(
+            allowed(text, name, &topics),
+            ["up/a/client/x ", "to-a/client "]
+        );
+    }
+    assert_eq!(allowed(text, "+", &["all", "own"]), ["all ", "own ps"]);
+    let denying = "pattern #\npattern deny not-%u";
+    assert_eq!(allowed(denying, "{a}", &["not-{a}"]), ["not-{a} "]);
+}
+
+#[test]
+fn users_with_equal_rules_share_one_policy() {
+    let acl = b"pattern write up/%u
+        user a\ntopic read x\ntopic read y
+        user b\ntopic read y\ntopic read x\ntopic read x
+        user c\ntopic read x";
+    let found = read(&password_file(["a", "b", "c", "d", "e"]), Some(acl));
+    let names: Vec<_> = found
+        .devices
+        .iter()
+        .map(|one| one.rights.policy_name())
+        .collect();
+    let [Some(a), Some(b), None, Some(d), Some(e)] = names[..] else {
+        panic!("{names:?}")
+    };
+    assert!(a == b && d == e && a != d, "{names:?}");
+    assert!(a.parse::<tessera_tenancy::ObjectName>().is_ok());
+}
+
+#[test]
+fn the_largest_groups_get_the_shared_policies_that_a_tenant_has_room_for() {
+    let group = |user: usize| (user / 2).min(199);
+    let names: Vec<String> = (0..410).map(|user| format!("u{user}")).collect();
+    let acl = (0..410).map(|user| format!("user u{user}\ntopic t{}\n", group(user)));
+    let acl: String = acl.collect();
+    let found = read(
+        &password_file(names.iter().map(String::as_str)),
+        Some(acl.as_bytes()),
+    );
+    let policies = found
+        .devices
+        .iter()
+        .filter_map(|one| one.rights.policy_name());
+    assert_eq!(
+        policies.collect::<std::collections::BTreeSet<_>>().len(),
+        128
+    );
+    assert!(found.devices[409].rights.policy_name().is_some());
 }

@@ -35,6 +35,18 @@ pub(super) fn convert(topic: &str, is_pattern: bool) -> Converted {
     Converted { filter, widened }
 }
 
+/// The filter of a `pattern` line for one user, whose name has no wildcard. `None`: a policy cannot hold it.
+pub(super) fn with_username(filter: &str, name: &str) -> Option<String> {
+    // In mosquitto a name with `/` spans several levels, which `{username}` never does.
+    let filter = if name.contains('/') {
+        filter.replace("{username}", "%u")
+    } else {
+        filter.to_owned()
+    };
+    let adds_braces = filter.contains("%u") && name.contains(['{', '}']);
+    (!adds_braces).then(|| filter.replace("%u", name))
+}
+
 /// Why a level has no equivalent.
 fn fault(level: &str, is_last: bool, is_pattern: bool) -> Option<&'static str> {
     let is_wildcard = level == "+" || (level == "#" && is_last);

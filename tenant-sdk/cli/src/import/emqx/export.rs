@@ -1,0 +1,112 @@
+//! The file that `emqx_ctl data export` of version 4 writes. Its list `users` has the logins of the dashboard, not those
+//! of devices.
+
+use anyhow::{Context as _, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use tessera_tenancy::PasswordHash;
+
+use super::super::found::{Device, Found, Password, Place, Remark, Rights, read_username};
+use super::hash::HashingArgs;
+
+/// Bytes of the salt, which stands in front of the hash.
+const SALT_LEN: usize = 4;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Export {
+    auth_mnesia: Vec<Login>,
+    /// Before version 4.3.
+    auth_username: Vec<Login>,
+    /// Before version 4.3.
+    auth_clientid: Vec<Login>,
+    acl_mnesia: Vec<IgnoredAny>,
+    blacklist: Vec<IgnoredAny>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Login {
+    #[serde(alias = "username")]
+    login: String,
+    clientid: Option<String>,
+    /// `username` or `clientid`: what `login` is.
+    r#type: Option<String>,
+    password: String,
+}
+
+pub(super) fn read(text: &str, rights: &Rights) -> anyhow::Result<Found> {
+    const EXPECTED: &str = "expected a list of objects, `[{\"user_id\": …}, …]`, or an export of EMQX 4 with users in \
+        `auth_mnesia`. The REST API of EMQX 5 and 6 shows no hashes: moving.md has a command that writes them";
+    let export: Export = serde_json::from_str(text).context(EXPECTED)?;
+    let logins = [
+        &export.auth_mnesia,
+        &export.auth_username,
+        &export.auth_clientid,
+    ];
+    ensure!(logins.iter().any(|list| !list.is_empty()), EXPECTED);
+    let mut found = Found::default();
+    for (login, number) in logins.into_iter().flatten().zip(1..) {
+        let place = Place::Entry(number);
+        match login.device(place, rights) {
+            Ok(device) => found.devices.push(device),
+            Err(reason) => found.remarks.push(Remark::loss(place, reason)),
+        }
+    }
+    if !export.acl_mnesia.is_empty() {
+        let text = "the rules in `acl_mnesia` are not imported";
+        found.remarks.push(match rights.policy_name() {
+            Some(name) => Remark::note(
+                Place::WholeFile,
+                format!("{text}: the policy {name} replaces them"),
+            ),
+            None => Remark::loss(
+                Place::WholeFile,
+                format!("{text}: without --policy, devices may do everything"),
+            ),
+        });
+    }
+    if !export.blacklist.is_empty() {
+        let text =
+            "the bans in `blacklist` are not imported: delete the credentials of banned users";
+        found.remarks.push(Remark::note(Place::WholeFile, text));
+    }
+    Ok(found)
+}
+
+impl Login {
+    fn device(&self, place: Place, rights: &Rights) -> Result<Device, String> {
+        let name = self.clientid.as_ref().unwrap_or(&self.login);
+        if self.clientid.is_some() || self.r#type.as_deref() == Some("clientid") {
+            return Err(format!(
+                "{name:?} logs in by its client identifier, and Tessera needs a user name"
+            ));
+        }
+        let username = read_username(name)?;
+        let hash = read_hash(&self.password).ok_or_else(|| {
+            format!("the password of {name:?} is no hash of md5, sha, sha256 or sha512")
+        })?;
+        Ok(Device {
+            place,
+            username,
+            password: Password::Hash(hash),
+            rights: rights.clone(),
+        })
+    }
+}
+
+/// Base64 of the salt and the hexadecimal digits of the hash. Early versions have no salt, and some no Base64. No two
+/// of these forms have the same length.
+fn read_hash(password: &str) -> Option<PasswordHash> {
+    let convert = |salt: &[u8], digits: &[u8]| {
+        let hashing = HashingArgs::of_version_4(digits.len())?;
+        hashing.convert(str::from_utf8(digits).ok()?, salt).ok()
+    };
+    convert(b"", password.as_bytes()).or_else(|| {
+        let bytes = BASE64_STANDARD.decode(password).ok()?;
+        let (salt, digits) = bytes.split_at_checked(SALT_LEN)?;
+        convert(salt, digits).or_else(|| convert(b"", &bytes))
+    })
+}
