@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, anyhow, bail, ensure};
 use object_store::aws::{AmazonS3Builder, Checksum};
 use object_store::local::LocalFileSystem;
 use object_store::path::Path;
@@ -205,16 +205,12 @@ impl S3Args {
             return Ok(options);
         };
         let pem = fs::read(file).with_context(|| format!("reading {}", file.display()))?;
-        let authorities = Certificate::from_pem_bundle(&pem).unwrap_or_default();
-        ensure!(
-            !authorities.is_empty(),
-            "{} has no certificate in PEM form",
-            file.display()
-        );
-        let options = options.with_no_system_certificates(true);
-        Ok(authorities
-            .into_iter()
-            .fold(options, ClientOptions::with_root_certificate))
+        let authorities = tessera_pem::certificates(&pem);
+        let mut options = options.with_no_system_certificates(true);
+        for der in authorities.map_err(|fault| anyhow!("{} {fault}", file.display()))? {
+            options = options.with_root_certificate(Certificate::from_der(&der)?);
+        }
+        Ok(options)
     }
 }
 
