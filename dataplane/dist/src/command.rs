@@ -127,10 +127,7 @@ impl Command {
 
 impl From<&Command> for Submission {
     fn from(command: &Command) -> Self {
-        Self {
-            command: command.encode().into(),
-            disk_use: command.disk_use(),
-        }
+        Self::new(command.encode().into(), command.disk_use())
     }
 }
 

@@ -24,7 +24,11 @@ const HELD_MESSAGES_MAX: usize = 10_000;
 /// Bytes of those messages.
 const HELD_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// All of these together.
+/// Bytes of large payloads that the clients of one tenant have sent to this node, and that are still in its memory.
+/// Further publishers wait.
+pub(crate) const RECEIVED_PAYLOAD_BYTES_MAX: u32 = 256 * 1024 * 1024;
+
+/// The bounds of one client together.
 pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     window_max: WINDOW_MAX,
     wide_window_bytes: WIDE_WINDOW_BYTES,

@@ -18,6 +18,7 @@ mod events;
 mod fairness;
 mod inbox_delivery;
 mod inbox_session;
+mod large_packets;
 mod orders;
 mod pass_on;
 mod publish;
@@ -142,6 +143,8 @@ enum WritePosition {
     BetweenPackets,
     /// The last packet is written in part.
     WithinPacket,
+    /// The same for a large packet, whose rest is in the outbox. Everything else waits for it.
+    WithinLargePacket,
 }
 
 /// One connection and the state of its task.
@@ -346,10 +349,35 @@ impl Connection {
             return Box::pin(wait_for_lease(&self.shared, session)).await;
         }
         if is_blocked {
-            return Box::pin(wait_blocked(&*self.stream, session, may_read)).await;
+            return Box::pin(self.wait_until_unblocked(may_read)).await;
         }
         // `select!` would need more memory, which each idle connection has to keep.
         poll_fn(move |cx| self.poll_wake(cx, may_read)).await
+    }
+
+    /// Waits while the network takes no more bytes. To be boxed: it has a timer.
+    async fn wait_until_unblocked(&mut self, may_read: bool) -> Result<Wake, End> {
+        let Some(session) = &mut self.session else {
+            return Ok(Wake::Signal);
+        };
+        let interest = if may_read {
+            Interest::READABLE | Interest::WRITABLE
+        } else {
+            Interest::WRITABLE
+        };
+        let wake = tokio::select! {
+            biased;
+            () = session.outbox.woken() => Wake::Signal,
+            completion = session.completions.next() => Wake::Completed(completion),
+            ready = self.stream.ready(interest) => {
+                if ready?.is_readable() { Wake::Readable } else { Wake::Signal }
+            }
+            () = tokio::time::sleep(WRITE_TIMEOUT) => return Err(End::WriteTimeout),
+        };
+        if matches!(wake, Wake::Signal) && self.is_large_packet_due() {
+            self.take_place().await;
+        }
+        Ok(wake)
     }
 
     /// Ready when there is something to do. `may_read`: more of the client's packets may be handled.
@@ -414,28 +442,6 @@ async fn wait_for_lease(shared: &Shared, session: &mut Session) -> Result<Wake, 
         () = session.outbox.woken() => Ok(Wake::Signal),
         completion = session.completions.next() => Ok(Wake::Completed(completion)),
         () = shared.dist.renewed() => Ok(Wake::Signal),
-    }
-}
-
-/// Waits while the network takes no more bytes. To be boxed: it has a timer.
-async fn wait_blocked(
-    stream: &dyn DeviceStream,
-    session: &mut Session,
-    may_read: bool,
-) -> Result<Wake, End> {
-    let interest = if may_read {
-        Interest::READABLE | Interest::WRITABLE
-    } else {
-        Interest::WRITABLE
-    };
-    tokio::select! {
-        biased;
-        () = session.outbox.woken() => Ok(Wake::Signal),
-        completion = session.completions.next() => Ok(Wake::Completed(completion)),
-        ready = stream.ready(interest) => {
-            Ok(if ready?.is_readable() { Wake::Readable } else { Wake::Signal })
-        }
-        () = tokio::time::sleep(WRITE_TIMEOUT) => Err(End::WriteTimeout),
     }
 }
 

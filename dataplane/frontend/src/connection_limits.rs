@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tessera_limits::TenantLimits;
-use tessera_mqtt::{ProtocolVersion, Qos};
+use tessera_mqtt::{DecodeLimits, ProtocolVersion, Qos};
 use tessera_session::ServerLimits;
 use tessera_tenancy::{
     LimitCode, LimitValues, MaximumQos, ProtocolVersions, RetainAvailable,
@@ -28,7 +28,15 @@ impl ConnectionLimits {
     }
 }
 
-/// What holds until the tenant is known: the most that any tenant can have.
+/// The same limits for a cluster in which some node may not know large messages.
+pub(crate) fn without_large_messages(mut limits: Arc<ServerLimits>) -> Arc<ServerLimits> {
+    if limits.packet_bytes_max > DecodeLimits::PACKET_BYTES_MAX {
+        Arc::make_mut(&mut limits).packet_bytes_max = DecodeLimits::PACKET_BYTES_MAX;
+    }
+    limits
+}
+
+/// What holds until the tenant is known: the limits of an unlimited tenant.
 pub(crate) fn before_login() -> ServerLimits {
     server_limits(
         &LimitValues::from_defaults(|_| None),
@@ -79,8 +87,6 @@ fn server_limits(values: &LimitValues, settings: &TenantSettings) -> ServerLimit
 
 #[cfg(test)]
 mod tests {
-    use tessera_mqtt::DecodeLimits;
-
     use super::*;
 
     #[test]

@@ -1,7 +1,7 @@
 //! Starting and stopping the front end.
 
 use std::num::NonZeroU32;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -11,12 +11,13 @@ use tessera_events::Events;
 use tessera_limits::Directory;
 use tessera_login::{Login, LoginOptions, Peer};
 use tessera_mqtt::DecodeLimits;
+use tessera_rows::MemoryBudgets;
 use tessera_tenancy::{ServerKey, TenantId, TenantStatus};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::background::Background;
-use crate::bounds::inbox_bounds;
+use crate::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, inbox_bounds};
 use crate::clock::{Clock, Seams};
 use crate::connection::Connection;
 use crate::counts::{AllCounts, TenantCounts};
@@ -125,6 +126,14 @@ impl Frontend {
         // Boxed, because a task takes memory in steps of 128 bytes.
         let tracked = self.shared.tasks.track_future(connection.run());
         tokio::spawn(Box::pin(tracked));
+    }
+
+    /// All nodes of the cluster can handle large messages. Until this call, a front end with other nodes beside it allows
+    /// new connections no packet above 1 mebibyte, whatever the limit of their tenant is.
+    pub fn allow_large_messages(&self) {
+        self.shared
+            .allows_large_messages
+            .store(true, Ordering::Relaxed);
     }
 
     /// Answers a request of another front end: one of its
@@ -245,6 +254,8 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         dist,
         inbox,
         retain,
+        allows_large_messages: transport.is_none().into(),
+        received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
         other_servers: OnceLock::new(),
         session_limits: Arc::new(connection_limits::before_login()),

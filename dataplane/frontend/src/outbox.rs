@@ -10,6 +10,7 @@ mod burst;
 mod end_reason;
 mod filter;
 mod held;
+mod large;
 mod live_topics;
 mod memory;
 mod own_task;
@@ -195,6 +196,8 @@ pub(crate) struct Outbox {
     wake: Wake,
     /// The client took bytes that had to wait for it: it is still reading.
     reads: AtomicBool,
+    /// Only the connection's task uses it. It is here because that task has no room for it.
+    is_large_packet_due: AtomicBool,
 }
 
 impl Outbox {
@@ -227,6 +230,7 @@ impl Outbox {
             fence: Mutex::default(),
             wake: Wake::default(),
             reads: AtomicBool::new(false),
+            is_large_packet_due: AtomicBool::new(false),
         }
     }
 

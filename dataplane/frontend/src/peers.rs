@@ -5,6 +5,7 @@
 
 mod link;
 mod nodes;
+mod parts;
 mod received;
 mod wire;
 

@@ -1,7 +1,7 @@
 //! The stores and the memory that all connections of this front end use.
 
 use std::future::Future;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use tessera_config::Config;
@@ -12,6 +12,7 @@ use tessera_limits::{Directory, TenantLimits};
 use tessera_login::Login;
 use tessera_mqtt::{DecodeLimits, TopicName};
 use tessera_retain::Retain;
+use tessera_rows::MemoryBudgets;
 use tessera_session::{AuthMethods, ServerLimits};
 use tessera_tenancy::TenantId;
 use tokio_util::sync::CancellationToken;
@@ -48,6 +49,10 @@ pub(crate) struct Shared {
     pub(crate) writers: Writers,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
+    /// Whether all nodes can handle large messages.
+    pub(crate) allows_large_messages: AtomicBool,
+    /// The memory for large payloads that clients send.
+    pub(crate) received_payloads: MemoryBudgets,
     pub(crate) methods: Arc<AuthMethods>,
     pub(crate) tenants: Tenants,
     pub(crate) registry: Registry,

@@ -21,7 +21,7 @@ pub(crate) enum Answer {
     More,
     /// Another connection owns the session, or there is no such session.
     Stale,
-    /// There is no such subscription, message or will.
+    /// There is no such subscription, message, will or large payload.
     Unknown,
     /// A limit of the session is reached.
     Full,

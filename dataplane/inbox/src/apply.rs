@@ -74,7 +74,7 @@ struct Pending {
 pub(crate) struct Effects {
     /// Names of queues that grew.
     pub(crate) grown_queues: Vec<Vec<u8>>,
-    /// When the first session ends of those that were set offline.
+    /// When the first session ends of those that were set offline, or a large payload can be removed.
     pub(crate) due_ms: Option<u64>,
     /// When the first will is due of those that now wait.
     pub(crate) will_due_ms: Option<u64>,
@@ -260,6 +260,11 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, Ro
         Command::Confirm { fence, filters } => subscription::confirm(change, *fence, filters),
         Command::Insert(insert) => insert::insert(change, insert),
         Command::InsertAll(inserts) => insert::insert_all(change, inserts),
+        Command::PutPart(part) => change.payloads().put_part(part).map(|()| Answer::Done),
+        Command::RemoveParts => Ok(match change.payloads().remove_due()? {
+            true => Answer::More,
+            false => Answer::Done,
+        }),
         Command::TakeShared(take) => share::take(change, take),
         Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
         Command::Mark {

@@ -4,10 +4,12 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 
+use tessera_rows::payloads::{PayloadsCheck, is_payload_key};
 use tessera_rows::{OwnedRow, read_page};
 use tessera_shard::RowError;
 
 use crate::batch::Batch;
+use crate::body::large_payload_of;
 use crate::keys::{BlockId, Row, read_filter};
 use crate::query::options_from;
 use crate::rows::{
@@ -42,6 +44,7 @@ pub struct SessionsCheck {
     references: u64,
     /// The sum of the hashes of the blocks, minus those of the rows that count references.
     blocks: u64,
+    payloads: PayloadsCheck,
 }
 
 impl SessionsCheck {
@@ -49,8 +52,12 @@ impl SessionsCheck {
     pub fn add(&mut self, page: &[u8]) -> Result<(), BadSessions> {
         for (rest, value) in read_page(page).ok_or(BadSessions::Row)? {
             let key = [&[0; 16][..], rest].concat();
-            let row = Row::parse(&key).filter(|_| key > self.last_key);
-            row.and_then(|(_, row)| self.add_row(row, value))
+            let checked = match is_payload_key(&key) {
+                true => self.payloads.add_row(&key, value),
+                false => Row::parse(&key).and_then(|(_, row)| self.add_row(row, value)),
+            };
+            checked
+                .filter(|()| key > self.last_key)
                 .ok_or(BadSessions::Row)?;
             self.last_key = key;
         }
@@ -59,10 +66,15 @@ impl SessionsCheck {
 
     /// Checks that the rows of all pages fit together.
     pub const fn finish(&self) -> Result<(), BadSessions> {
-        match (self.references, self.blocks) {
-            (0, 0) => Ok(()),
+        match (self.references, self.blocks, self.payloads.is_complete()) {
+            (0, 0, true) => Ok(()),
             _ => Err(BadSessions::Blocks),
         }
+    }
+
+    /// Whether the pages so far have a large payload.
+    pub const fn has_large_payloads(&self) -> bool {
+        self.payloads.has_rows()
     }
 
     fn add_row(&mut self, row: Row<'_>, value: &[u8]) -> Option<()> {
@@ -86,6 +98,9 @@ impl SessionsCheck {
                 Some(())
             }
             Row::Block(block) => {
+                if block.is_of_large_message() {
+                    self.payloads.add_reference(large_payload_of(value)?);
+                }
                 self.blocks = self.blocks.wrapping_add(self.hash(block)?);
                 Some(())
             }
@@ -110,6 +125,9 @@ impl SessionsCheck {
 
 /// What a row becomes in a backup.
 pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
+    if is_payload_key(key) {
+        return Ok(Some((key.to_vec(), value.to_vec())));
+    }
     let (tenant, row) = Row::parse(key).ok_or_else(|| RowError::undecodable("key"))?;
     let converted = match row {
         Row::Will { .. } | Row::WillDue { .. } | Row::Registration { .. } => return Ok(None),

@@ -5,11 +5,13 @@
 //! flags(1) · writer(16) · [expiry] · len(2) topic · length properties · payload
 //! expiry = expiry seconds(4) · [waited ms · sent at ms(8)]
 //! ```
+//! A large message has a [`PayloadRef`] in place of its payload.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
+use tessera_rows::payloads::PayloadRef;
 use tessera_rows::{Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
@@ -20,6 +22,7 @@ const FLAG_RETAIN: u8 = 0b0000_0100;
 const FLAG_EXPIRY: u8 = 0b0000_1000;
 /// Only together with an expiry.
 const FLAG_AGE: u8 = 0b0001_0000;
+const FLAG_LARGE: u8 = 0b0010_0000;
 
 /// A stored message.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -91,6 +94,33 @@ pub(crate) fn encode_body(message: &Message, writer: PrincipalId, age: Option<Ag
         .blob(message.properties.as_bytes())
         .raw(&message.payload);
     out.finish()
+}
+
+/// The same for a message whose payload is stored in parts.
+pub(crate) fn encode_large_body(
+    message: &Message,
+    payload: PayloadRef,
+    writer: PrincipalId,
+    age: Option<Age>,
+) -> Vec<u8> {
+    let message = Message {
+        payload: payload.encode().into(),
+        ..message.clone()
+    };
+    let mut body = encode_body(&message, writer, age);
+    body[0] |= FLAG_LARGE;
+    body
+}
+
+/// The payload of a body, if it is stored in parts.
+pub(crate) fn large_payload_of(body: &[u8]) -> Option<PayloadRef> {
+    let is_large = body.first()? & FLAG_LARGE != 0;
+    is_large.then(|| PayloadRef::at_end_of(body))?
+}
+
+/// The bytes that a message counts for in a queue.
+pub(crate) fn queued_len(body: &[u8]) -> usize {
+    body.len() + large_payload_of(body).map_or(0, PayloadRef::bytes)
 }
 
 /// Reads what [`encode_body`] wrote. The message shares the bytes.

@@ -14,6 +14,7 @@ mod subscriptions;
 use std::borrow::Cow;
 
 use bytes::Bytes;
+use tessera_rows::payloads::Part;
 use tessera_rows::{NodeSession, Reader, Writer};
 use tessera_shard::{DiskUse, Submission};
 use tessera_tenancy::PrincipalId;
@@ -34,6 +35,9 @@ use subscriptions::{read_some, write_filters, write_remove_ended, write_subscrib
 
 /// The form that this version writes and reads.
 const FORM: u8 = 1;
+
+/// What [`Command::PutPart`] begins with.
+pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, kind::PUT_PART];
 
 /// Who sends the command. If this is not the owner of the session, the command is refused as stale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -95,6 +99,10 @@ pub(crate) enum Command<'a> {
     Insert(Insert<'a>),
     /// The same for messages that came together. None of them has an origin.
     InsertAll(Vec<Insert<'a>>),
+    /// Stores a part of a large payload.
+    PutPart(Part<'a>),
+    /// Removes some parts of a large payload that no message needs.
+    RemoveParts,
     /// Moves messages from a shared queue to the queue of a member.
     TakeShared(TakeShared<'a>),
     /// All messages with a smaller sequence number are acknowledged.
@@ -248,12 +256,15 @@ impl<'a> Command<'a> {
             | Self::PublishReleased { .. }
             | Self::EndWill { .. }
             | Self::ForgetWill { .. }
+            | Self::RemoveParts
             | Self::FinishLoad
             | Self::Erase => DiskUse::Frees,
             Self::Attach(_) | Self::StoreSession(_) | Self::Publishing { .. } => DiskUse::Serves,
-            Self::Subscribe { .. } | Self::Insert(_) | Self::InsertAll(_) | Self::Load { .. } => {
-                DiskUse::Stores
-            }
+            Self::Subscribe { .. }
+            | Self::Insert(_)
+            | Self::InsertAll(_)
+            | Self::PutPart(_)
+            | Self::Load { .. } => DiskUse::Stores,
             Self::Bounded(bounded) => bounded.1.disk_use(),
         }
     }
@@ -314,6 +325,8 @@ impl<'a> Command<'a> {
             }
             Self::Insert(insert) => insert.write(out.u8(kind::INSERT)),
             Self::InsertAll(inserts) => write_inserts(out, inserts),
+            Self::PutPart(part) => part.write(out.u8(kind::PUT_PART)),
+            Self::RemoveParts => write_without_fields(out, kind::REMOVE_PARTS),
             Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
             Self::Acknowledge { fence, below } => {
                 fence.write(out.u8(kind::ACKNOWLEDGE)).varint(*below);
@@ -340,15 +353,11 @@ impl<'a> Command<'a> {
             Self::ForgetWill { client, number } => {
                 out.u8(kind::FORGET_WILL).name(client).varint(*number);
             }
-            Self::Erase => {
-                out.u8(kind::ERASE);
-            }
+            Self::Erase => write_without_fields(out, kind::ERASE),
             Self::Load { page } => {
                 out.u8(kind::LOAD).blob(page);
             }
-            Self::FinishLoad => {
-                out.u8(kind::FINISH_LOAD);
-            }
+            Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
             Self::Bounded(bounded) => {
                 bounded.0.write(out.u8(kind::BOUNDED));
                 bounded.1.write(out);
@@ -359,11 +368,12 @@ impl<'a> Command<'a> {
 
 impl From<&Command<'_>> for Submission {
     fn from(command: &Command<'_>) -> Self {
-        Self {
-            command: command.encode(),
-            disk_use: command.disk_use(),
-        }
+        Self::new(command.encode(), command.disk_use())
     }
+}
+
+fn write_without_fields(out: &mut Writer, kind: u8) {
+    out.u8(kind);
 }
 
 fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
@@ -380,16 +390,20 @@ fn read_seconds(reader: &mut Reader<'_>) -> Option<Option<u32>> {
         .ok()
 }
 
+fn read_detach<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(Command::Detach {
+        fence: Fence::read(reader)?,
+        expiry_seconds: read_seconds(reader)?,
+        sent_below: reader.varint()?,
+        will: read_will_end(reader)?,
+    })
+}
+
 fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
     Some(match kind {
         kind::ATTACH => Command::Attach(Attach::read(reader)?),
         kind::STORE_SESSION => Command::StoreSession(StoreSession::read(reader)?),
-        kind::DETACH => Command::Detach {
-            fence: Fence::read(reader)?,
-            expiry_seconds: read_seconds(reader)?,
-            sent_below: reader.varint()?,
-            will: read_will_end(reader)?,
-        },
+        kind::DETACH => read_detach(reader)?,
         kind::SET_OFFLINE => Command::SetOffline {
             client: reader.name()?,
             registration: reader.optional_varint()?,
@@ -453,6 +467,8 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             client: reader.name()?,
             number: reader.varint()?,
         },
+        kind::PUT_PART => Command::PutPart(Part::read(reader)?),
+        kind::REMOVE_PARTS => Command::RemoveParts,
         kind::ERASE => Command::Erase,
         kind::LOAD => Command::Load {
             page: reader.blob()?,

@@ -108,6 +108,9 @@ pub enum InsertError {
     /// The shard did not accept or answer the command.
     #[error(transparent)]
     Propose(#[from] ProposeError),
+    /// The parts of a large payload were removed before the shard came to the message.
+    #[error("the large message has waited too long for the shard")]
+    PayloadRemoved,
     /// The shard's answer does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
     Answer,

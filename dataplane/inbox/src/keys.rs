@@ -18,6 +18,7 @@
 //! tenant(16) · 09 · len(2) client                             which of several nodes has the client
 //! tenant(16) · 0A · incarnation(8) · 02 to 05 · …             rows of a session, as above
 //! tenant(16) · 0B · incarnation(8)                            a session that has ended, with rows left
+//! tenant(16) · 20 · …                                         large payloads ([`tessera_rows::payloads`])
 //! ```
 //! The rows of a session have its incarnation in their keys (`0A`). So the client's next session
 //! can start while the old rows are being removed. Sessions that an earlier version started have
@@ -60,6 +61,22 @@ const CLIENT_END: u8 = 7;
 pub(crate) struct BlockId {
     pub(crate) index: u64,
     pub(crate) chunk: u32,
+}
+
+impl BlockId {
+    /// Set in the number of a block that is nothing but the body of one large message. So other blocks can be removed
+    /// without being read.
+    const LARGE: u32 = 1 << 31;
+
+    /// The block of the large message that a command stores. `ordinal`: the position of the command in its log entry.
+    pub(crate) const fn of_large_message(index: u64, ordinal: u32) -> Self {
+        let chunk = Self::LARGE | ordinal;
+        Self { index, chunk }
+    }
+
+    pub(crate) const fn is_of_large_message(self) -> bool {
+        self.chunk & Self::LARGE != 0
+    }
 }
 
 /// What the keys of one session's rows begin with.

@@ -52,6 +52,7 @@
 //!   blocks.
 //! - **Blocks are about 8 `KiB`.** Messages of one log entry share a block up to that size. So
 //!   adding a small message rewrites little, and a message that stays keeps little else.
+//! - **The payload of a large message is stored in parts** ([`tessera_rows::payloads`]). Its body is a block of its own.
 //! - **A message for more than 240 queues of a shard is several commands**, each with the message.
 //!   This bounds the rows of one command.
 //! - **Stored QoS 2 publishes are remembered by number**, not by the highest number only. A command

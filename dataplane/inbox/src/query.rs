@@ -11,7 +11,7 @@ use tessera_shard::{RowError, Rows};
 use tessera_tenancy::TenantId;
 
 use crate::batch::{Batch, Reference};
-use crate::body::decode_body;
+use crate::body::{decode_body, large_payload_of};
 use crate::keys::{
     BlockId, Row, SessionPrefix, marks_from, queue_from, read_filter, subscriptions_of, wills_of,
 };
@@ -165,7 +165,8 @@ pub(crate) struct FetchBounds {
     pub(crate) bytes_max: usize,
 }
 
-/// Reads messages of a queue from the sequence number `from` on.
+/// Reads messages of a queue from the sequence number `from` on. It ends with the first large one, which lacks its
+/// payload: [`Fetched::to_load`] names that.
 pub(crate) fn fetch(
     rows: &dyn Rows,
     tenant: TenantId,
@@ -293,7 +294,8 @@ impl Fetch<'_> {
 
     fn has_room(&self, reference: &Reference) -> bool {
         let len = usize::try_from(reference.len).unwrap_or(usize::MAX);
-        self.fetched.messages.len() < self.bounds.messages_max
+        self.fetched.to_load.is_none()
+            && self.fetched.messages.len() < self.bounds.messages_max
             && (self.fetched.messages.is_empty()
                 || self.bytes.saturating_add(len) <= self.bounds.bytes_max)
     }
@@ -304,11 +306,14 @@ impl Fetch<'_> {
         batch: &Batch,
         reference: &Reference,
     ) -> Result<(), RowError> {
-        let block = self.block(BlockId {
-            index: batch.index,
-            chunk: reference.chunk,
-        })?;
-        let body = body_in_block(&block, reference.offset, reference.len);
+        let (index, chunk) = (batch.index, reference.chunk);
+        let id = BlockId { index, chunk };
+        let block = self.block(id)?;
+        let body = match id.is_of_large_message() {
+            true => Some(block),
+            false => body_in_block(&block, reference.offset, reference.len),
+        };
+        let large_payload = body.as_deref().and_then(large_payload_of);
         let body = decoded(body.as_ref().and_then(decode_body), "body")?;
         let left = body.left(batch.stored_at_ms, self.now_ms);
         let is_once = reference.delivery.qos == Qos::ExactlyOnce;
@@ -322,6 +327,7 @@ impl Fetch<'_> {
             return Ok(());
         }
         self.bytes += usize::try_from(reference.len).unwrap_or(usize::MAX);
+        self.fetched.to_load = large_payload;
         self.fetched.messages.push(Queued {
             sequence,
             message: body.message,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionIds};
+use tessera_rows::payloads::PayloadRef;
 use tessera_rows::{PublishOrigin, SessionIncarnation};
 use tessera_tenancy::PrincipalId;
 
@@ -48,6 +49,7 @@ impl InsertRequest {
                 && target.subscription_ids.len() <= SUBSCRIPTION_IDS_MAX
         };
         self.origin.is_none()
+            && !self.message.is_large()
             && self.targets.len() <= SHARED_TARGETS_MAX
             && self.targets.iter().all(is_simple)
     }
@@ -200,8 +202,11 @@ pub struct Fetched {
     pub unsent: Vec<u64>,
     /// How many of `skipped` expired in the queue.
     pub expired: u64,
-    /// Where the next fetch starts. If this equals `from`, the queue has no more messages.
+    /// Where the next fetch starts. If this equals `from` and nothing is to be loaded, the queue has no more messages.
     pub next: u64,
+    /// Set if the message at `next` has a large payload that is not in memory. [Load](crate::Inbox::load_payload) it, and
+    /// keep it until the next fetch.
+    pub to_load: Option<PayloadRef>,
 }
 
 impl Fetched {
@@ -213,6 +218,7 @@ impl Fetched {
             unsent: Vec::new(),
             expired: 0,
             next: from,
+            to_load: None,
         }
     }
 }

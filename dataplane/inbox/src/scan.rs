@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use tessera_mqtt::ClientId;
+use tessera_rows::payloads::first_payload_due;
 use tessera_rows::{SessionIncarnation, first_tenant, next_tenant};
 use tessera_shard::{RowError, Rows};
 use tessera_tenancy::TenantId;
@@ -112,7 +113,7 @@ pub(crate) fn full_scan(
     Ok(scanned)
 }
 
-/// When the first session of a tenant ends.
+/// When the first session of a tenant ends, or its first large payload can be removed.
 pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>, RowError> {
     let mut first = None;
     let (from, until) = due_until(tenant, u64::MAX);
@@ -122,7 +123,10 @@ pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>
         }
         ControlFlow::Break(())
     })?;
-    Ok(first)
+    Ok(first
+        .into_iter()
+        .chain(first_payload_due(rows, tenant)?)
+        .min())
 }
 
 /// When the first will of a tenant is due.

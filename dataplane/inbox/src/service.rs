@@ -21,6 +21,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
+use tessera_rows::payloads::Payloads;
 use tessera_rows::{DueTenants, NodeSession, SessionIncarnation};
 use tessera_shard::{
     ChangeError, DiskState, Engine, OpenError, ProposeError, ReadError, RowError, Rows, Shard,
@@ -32,7 +33,7 @@ use tokio::sync::watch;
 use crate::answer::Answer;
 use crate::apply::Machine;
 use crate::client_lock::ClientLocks;
-use crate::command::Command;
+use crate::command::{Command, PUT_PART_PREFIX};
 use crate::query;
 use crate::registration::{Nodes, Registration};
 use crate::registry::{Registry, SessionKey};
@@ -62,6 +63,7 @@ pub struct Inbox {
 
 struct Inner {
     store: Store<Machine>,
+    payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
     registry: Arc<Registry>,
     /// Members of shared subscriptions that are connected here.
@@ -106,13 +108,19 @@ impl Inbox {
         debug_assert_eq!(nodes.is_some(), engine.transport().is_some());
         let memory = Memory::default();
         let store = engine.open_or_join_store(StoreKind::Inbox, ranges, memory.maker());
-        Ok(Self::new(store.await?, memory, nodes))
+        Ok(Self::new(engine, store.await?, memory, nodes))
     }
 
-    fn new(store: Store<Machine>, memory: Memory, nodes: Option<Arc<dyn Nodes>>) -> Self {
+    fn new(
+        engine: &Engine,
+        store: Store<Machine>,
+        memory: Memory,
+        nodes: Option<Arc<dyn Nodes>>,
+    ) -> Self {
         // Clients that were online when the last process ended are offline now.
         memory.full_scan_due.store(true, Ordering::Release);
         let inner = Inner {
+            payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
             store,
             bounds_of: OnceLock::new(),
             registry: memory.registry,

@@ -10,6 +10,13 @@ use crate::reason::ReasonCode;
 use crate::sink::read_varint;
 use crate::values::ProtocolVersion;
 
+/// The length of the packet that `bytes` begin with, as its fixed header announces it. `None`: the header is incomplete
+/// or malformed.
+pub fn packet_len(bytes: &[u8]) -> Option<usize> {
+    let (remaining, len) = read_varint(bytes.get(1..)?).ok()??;
+    Some(1 + len + usize::try_from(remaining).ok()?)
+}
+
 /// A checked fixed header.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Header {

@@ -91,13 +91,14 @@ pub use filter::{
 pub use forwarded::{
     ForwardedProperties, ForwardedPropertiesIter, ForwardedProperty, PayloadFormat, PropertyError,
 };
+pub use header::packet_len;
 pub use limits::DecodeLimits;
-pub use message::Message;
+pub use message::{Message, SMALL_PAYLOAD_BYTES_MAX};
 pub use packet::Packet;
 pub use packet_type::PacketType;
 pub use publish::{
     Publish, PublishHeader, PublishTopic, RefusedAlias, RefusedPublish, TopicAliasUse,
-    encode_publish, encoded_publish_len,
+    encode_publish, encode_publish_head, encoded_publish_len,
 };
 pub use reason::{ConnectReturnCode, ReasonCode, UnknownReasonCode};
 pub use subscribe::{RetainHandling, SubAck, Subscribe, SubscribeFilter, SubscriptionOptions};

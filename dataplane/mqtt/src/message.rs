@@ -9,6 +9,10 @@ use crate::text::{Characters, check_text};
 use crate::topic::TopicName;
 use crate::values::Qos;
 
+/// A message with a longer payload is **large**. Copying, storing or sending such a payload in one piece would keep
+/// other work waiting, so all its receivers share it, and it is handled in parts.
+pub const SMALL_PAYLOAD_BYTES_MAX: usize = 1 << 20;
+
 /// An application message, independent of the version. A clone shares the bytes.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Message {
@@ -73,10 +77,26 @@ impl Message {
         })
     }
 
+    /// Whether the payload has more than [`SMALL_PAYLOAD_BYTES_MAX`] bytes.
+    #[inline]
+    pub fn is_large(&self) -> bool {
+        self.payload.len() > SMALL_PAYLOAD_BYTES_MAX
+    }
+
     /// Copies the message into a single allocation. A decoded message keeps the whole read buffer
-    /// in memory, so copy it if it is stored for long.
+    /// in memory, so copy it if it is stored for long. A large payload fills its buffer, so it stays shared.
     #[must_use]
     pub fn detached(&self) -> Self {
+        if self.is_large() {
+            let without_payload = Self {
+                payload: Bytes::new(),
+                ..self.clone()
+            };
+            return Self {
+                payload: self.payload.clone(),
+                ..without_payload.detached()
+            };
+        }
         let mut own = BytesMut::with_capacity(self.body_bytes());
         let mut copy = |part: &[u8]| {
             own.extend_from_slice(part);

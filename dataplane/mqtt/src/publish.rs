@@ -16,7 +16,7 @@ pub(crate) use read::{Checked, qos_of, topic_fault};
 pub(crate) use refused::{Head, refuse};
 pub use refused::{RefusedAlias, RefusedPublish};
 pub(crate) use write::encode;
-pub use write::{encode_publish, encoded_publish_len};
+pub use write::{encode_publish, encode_publish_head, encoded_publish_len};
 
 /// PUBLISH: sends an application message.
 #[derive(Debug, Clone, PartialEq, Eq)]

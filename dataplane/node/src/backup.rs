@@ -194,7 +194,9 @@ impl Backups {
         }
         if let BackupOrder::Check { file } = order {
             self.expect_level()?;
-            return Ok(Job::Check(Check::begin(&self.files, tenant, *file)?.into()));
+            return Ok(Job::Check(
+                Check::begin(&self.files, tenant, *file, self.level())?.into(),
+            ));
         }
         if let BackupOrder::Load { file, .. } = order {
             self.expect_level()?;
@@ -273,10 +275,16 @@ impl Backups {
     }
 
     fn expect_level(&self) -> Result<(), BackupError> {
-        match &self.parts.orders {
-            Some(orders) if orders.level() < ClusterLevel::RESTORE => Err(BackupError::Level),
-            Some(_) | None => Ok(()),
+        match self.level() >= ClusterLevel::RESTORE {
+            true => Ok(()),
+            false => Err(BackupError::Level(ClusterLevel::RESTORE)),
         }
+    }
+
+    /// A node that is alone can do all that its version knows.
+    fn level(&self) -> ClusterLevel {
+        let orders = self.parts.orders.as_deref();
+        orders.map_or(ClusterLevel::LATEST, Orders::level)
     }
 }
 

@@ -7,11 +7,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use tessera_rows::payloads::{PayloadRef, PayloadRows};
 use tessera_rows::{DueTenants, Erased, Reader, Writer, erase_span};
 use tessera_shard::{ApplyContext, RowError, RowsMut, Scope, StateMachine};
 use tessera_tenancy::TenantId;
 
-use crate::body::{due_of, encode_value, split_value};
+use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
 use crate::command::{Answer, Command};
 use crate::keys::{Row, due_until, everything_but_figures};
 use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
@@ -106,6 +107,10 @@ pub(crate) fn apply_command(
             let existed = change.remove(path)?;
             Ok(Answer::Put(PutOutcome::Cleared { existed }))
         })?,
+        Command::PutPart(part) => {
+            change.payloads().put_part(part)?;
+            Answer::PutAll(Vec::new())
+        }
         Command::Expire => change.expire()?,
         // Handled above.
         Command::Erase => Answer::Malformed,
@@ -189,7 +194,7 @@ impl Change<'_> {
         Ok(Answer::PutAll(outcomes))
     }
 
-    /// `None`: the body cannot be read.
+    /// `None`: the body cannot be read, or its large payload is not complete.
     fn put(
         &mut self,
         path: &[u8],
@@ -203,6 +208,12 @@ impl Change<'_> {
             self.remove(path)?;
             return Ok(Some(PutOutcome::Expired));
         }
+        let large = large_payload_of(body);
+        if let Some(payload) = large
+            && !self.payloads().renew(payload)?
+        {
+            return Ok(None);
+        }
         let value = encode_value(body, self.now_ms);
         let key = Row::Message { path }.key(self.tenant);
         let before = self.rows.get(&key)?;
@@ -215,6 +226,9 @@ impl Change<'_> {
             self.forget(path, &before)?;
         }
         self.rows.put(&key, &value)?;
+        if let Some(payload) = large {
+            self.payloads().add_reference(payload)?;
+        }
         if let Some(due_ms) = due_ms {
             self.rows
                 .put(&Row::Due { due_ms, path }.key(self.tenant), &[])?;
@@ -258,9 +272,21 @@ impl Change<'_> {
             self.rows
                 .delete(&Row::Due { due_ms, path }.key(self.tenant))?;
         }
+        if let Some(payload) = large_payload_in(value) {
+            self.payloads().remove_reference(payload)?;
+        }
         self.figures.messages = self.figures.messages.saturating_sub(1);
         self.figures.bytes = self.figures.bytes.saturating_sub(cost(path, value));
         Ok(())
+    }
+
+    fn payloads(&mut self) -> PayloadRows<'_> {
+        PayloadRows {
+            rows: self.rows,
+            tenant: self.tenant,
+            now_ms: self.now_ms,
+            due_ms: &mut self.due_ms,
+        }
     }
 
     /// Something of the tenant expires at this time.
@@ -294,6 +320,7 @@ impl Change<'_> {
             }
             self.rows.delete(&key)?;
         }
+        more |= self.payloads().remove_due()?;
         Ok(Answer::Expired { messages, more })
     }
 
@@ -328,7 +355,8 @@ pub(crate) fn read_figures(value: Option<&[u8]>) -> Result<TenantFigures, RowErr
 
 /// How many bytes a message counts for.
 fn cost(path: &[u8], value: &[u8]) -> u64 {
-    u64::try_from(path.len() + value.len()).unwrap_or(u64::MAX)
+    let large = large_payload_in(value).map_or(0, PayloadRef::bytes);
+    u64::try_from(path.len() + value.len() + large).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

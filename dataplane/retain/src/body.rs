@@ -4,11 +4,13 @@
 //! body  = flags(1) · writer(16) · [expiry seconds(4) · [waited ms]] · length properties · payload
 //! value = form(1) = 01 · stored at ms(8) · body
 //! ```
+//! A large message has a [`PayloadRef`] in place of its payload.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
+use tessera_rows::payloads::PayloadRef;
 use tessera_rows::{Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
@@ -20,6 +22,7 @@ const FLAG_QOS: u8 = 0b0000_0011;
 const FLAG_EXPIRY: u8 = 0b0000_0100;
 /// Only together with an expiry.
 const FLAG_WAITED: u8 = 0b0000_1000;
+const FLAG_LARGE: u8 = 0b0001_0000;
 
 /// A message and its writer, as bytes. `waited`: how long the server has had the message.
 pub(crate) fn encode_body(message: &Message, writer: PrincipalId, waited: Duration) -> Vec<u8> {
@@ -40,6 +43,46 @@ pub(crate) fn encode_body(message: &Message, writer: PrincipalId, waited: Durati
     out.blob(message.properties.as_bytes())
         .raw(&message.payload);
     out.finish()
+}
+
+/// The same for a message whose payload is stored in parts.
+pub(crate) fn encode_large_body(
+    message: &Message,
+    payload: PayloadRef,
+    writer: PrincipalId,
+    waited: Duration,
+) -> Vec<u8> {
+    let message = Message {
+        payload: payload.encode().into(),
+        ..message.clone()
+    };
+    let mut body = encode_body(&message, writer, waited);
+    body[0] |= FLAG_LARGE;
+    body
+}
+
+/// The payload of a body, if it is stored in parts.
+pub(crate) fn large_payload_of(body: &[u8]) -> Option<PayloadRef> {
+    let is_large = body.first()? & FLAG_LARGE != 0;
+    is_large.then(|| PayloadRef::at_end_of(body))?
+}
+
+/// The same for the value of a row.
+pub(crate) fn large_payload_in(value: &[u8]) -> Option<PayloadRef> {
+    large_payload_of(split_value(value)?.1)
+}
+
+/// The value of a row with a large payload, as it would be if it had the payload itself.
+pub(crate) fn with_payload(value: &[u8], reference: PayloadRef, payload: &[u8]) -> Option<Vec<u8>> {
+    let (stored_at_ms, body) = split_value(value)?;
+    let (flags, fields) = body.strip_suffix(&reference.encode()[..])?.split_first()?;
+    let mut out = Writer::with_capacity(value.len() + payload.len());
+    out.u8(FORM)
+        .u64(stored_at_ms)
+        .u8(flags & !FLAG_LARGE)
+        .raw(fields)
+        .raw(payload);
+    Some(out.finish())
 }
 
 /// When a message that is stored now expires. Inner `None`: never. Outer `None`: the bytes cannot

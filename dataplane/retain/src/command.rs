@@ -8,6 +8,7 @@
 //! with [`Answer::Malformed`] and changes nothing.
 
 use bytes::Bytes;
+use tessera_rows::payloads::Part;
 use tessera_rows::{Erased, Reader, Writer};
 use tessera_shard::{DiskUse, Submission};
 
@@ -24,6 +25,10 @@ const PUT_ONCE: u8 = 4;
 const CLEAR_ONCE: u8 = 5;
 const ERASE: u8 = 32;
 const PUT_ALL: u8 = 33;
+const PUT_PART: u8 = 34;
+
+/// What [`Command::PutPart`] begins with.
+pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
 
 /// A change of one tenant's retained messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,12 +46,14 @@ pub(crate) enum Command<'a> {
         bounds: RetainBounds,
         messages: Vec<(&'a [u8], &'a [u8])>,
     },
+    /// Stores a part of a large payload.
+    PutPart(Part<'a>),
     /// The topic gets no message.
     Clear {
         path: &'a [u8],
         origin: Option<Origin<'a>>,
     },
-    /// Removes some messages that have expired by the group's time.
+    /// Removes some messages that have expired by the group's time, and parts of a payload that no message needs.
     Expire,
     /// Removes some rows of a deleted tenant.
     Erase,
@@ -79,6 +86,7 @@ impl<'a> Command<'a> {
                     out.blob(path).blob(body);
                 }
             }
+            Self::PutPart(part) => part.write(out.u8(PUT_PART)),
             Self::Clear { path, origin } => {
                 write_kind(&mut out, [CLEAR, CLEAR_ONCE], origin.as_ref()).blob(path);
             }
@@ -96,7 +104,7 @@ impl<'a> Command<'a> {
     pub(crate) const fn disk_use(&self) -> DiskUse {
         match self {
             Self::Clear { .. } | Self::Expire | Self::Erase => DiskUse::Frees,
-            Self::Put { .. } | Self::PutAll { .. } => DiskUse::Stores,
+            Self::Put { .. } | Self::PutAll { .. } | Self::PutPart(_) => DiskUse::Stores,
         }
     }
 
@@ -126,6 +134,7 @@ impl<'a> Command<'a> {
                 path: reader.blob()?,
                 origin,
             },
+            PUT_PART => Self::PutPart(Part::read(&mut reader)?),
             EXPIRE => Self::Expire,
             ERASE => Self::Erase,
             _ => return None,
@@ -136,10 +145,7 @@ impl<'a> Command<'a> {
 
 impl From<&Command<'_>> for Submission {
     fn from(command: &Command<'_>) -> Self {
-        Self {
-            command: command.encode(),
-            disk_use: command.disk_use(),
-        }
+        Self::new(command.encode(), command.disk_use())
     }
 }
 

@@ -6,6 +6,7 @@
 //! tenant(16) · 03 · due ms(8) · path  a message that expires at that time
 //! tenant(16) · 03 · due ms(8) · FF · publisher  a publisher that is forgotten at that time
 //! tenant(16) · 04 · publisher         which QoS 2 messages of a publisher were applied
+//! tenant(16) · 20 · …                 large payloads ([`tessera_rows::payloads`])
 //! ```
 //! A path is the levels of a topic ([`path`](crate::path)); no path begins with FF. A publisher is
 //! a client identifier and the incarnation(8) of its session. Numbers are big-endian.

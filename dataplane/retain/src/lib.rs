@@ -53,5 +53,5 @@ pub use message::{
     Expired, MatchCursor, Matches, PUTS_MAX, PutOutcome, PutRequest, RetainBounds, RetainedMessage,
     TenantFigures,
 };
-pub use service::{Retain, RetainedPage};
+pub use service::{Retain, RetainedPage, RetainedPages};
 pub use tessera_rows::{PublishOrigin, SessionIncarnation};

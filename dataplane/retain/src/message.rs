@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tessera_mqtt::Message;
 use tessera_rows::PublishOrigin;
+use tessera_rows::payloads::PayloadRef;
 use tessera_tenancy::PrincipalId;
 
 /// A message with the RETAIN flag. An empty payload clears the topic (MQTT-3.3.1-6, -7).
@@ -31,7 +32,7 @@ impl PutRequest {
     /// Whether the message can be stored with the command of others, as
     /// [`Retain::submit_puts`](crate::Retain::submit_puts) does it.
     pub fn can_share_a_command(&self) -> bool {
-        self.origin.is_none() && !self.message.payload.is_empty()
+        self.origin.is_none() && !self.message.payload.is_empty() && !self.message.is_large()
     }
 }
 
@@ -99,6 +100,8 @@ pub struct Matches {
     pub next: Option<MatchCursor>,
     /// How many rows were read for it.
     pub rows_read: usize,
+    /// The payload of the last message, if it is large and still to be read.
+    pub(crate) unloaded: Option<PayloadRef>,
 }
 
 /// Where the next page of matches starts.

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use tessera_rows::payloads::first_payload_due;
 use tessera_rows::{first_tenant, next_tenant};
 use tessera_shard::{RowError, Rows};
 use tessera_tenancy::TenantId;
@@ -18,7 +19,7 @@ pub(crate) fn figures(rows: &dyn Rows, tenant: TenantId) -> Result<TenantFigures
     read_figures(rows.get(&Row::Figures.key(tenant))?.as_deref())
 }
 
-/// When the first message of a tenant expires, or its first publisher is forgotten.
+/// When the first message of a tenant expires, its first publisher is forgotten, or its first large payload is removed.
 pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>, RowError> {
     let mut first = None;
     let (from, until) = due_until(tenant, u64::MAX);
@@ -30,7 +31,10 @@ pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>
         }
         BREAK
     })?;
-    Ok(first)
+    Ok(first
+        .into_iter()
+        .chain(first_payload_due(rows, tenant)?)
+        .min())
 }
 
 /// What one step of a full scan found.

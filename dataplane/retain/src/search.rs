@@ -7,7 +7,7 @@ use tessera_mqtt::TopicFilter;
 use tessera_shard::{RowError, Rows, StepBudget};
 use tessera_tenancy::TenantId;
 
-use crate::body::decode_value;
+use crate::body::{decode_value, large_payload_in};
 use crate::keys::{MESSAGE_PREFIX_LEN, Row, messages_end};
 use crate::message::{MatchCursor, Matches};
 use crate::path::topic_of;
@@ -154,6 +154,7 @@ impl Page {
             Some(Some(message)) => {
                 self.bytes += value.len();
                 self.found.messages.push(message);
+                self.found.unloaded = large_payload_in(&value);
             }
         }
         None
@@ -162,6 +163,7 @@ impl Page {
     fn is_full(&self) -> bool {
         let found = self.found.messages.len();
         found >= self.limit
+            || self.found.unloaded.is_some()
             || self.bytes >= PAGE_BYTES_MAX
             || (found > 0 && self.looks > PAGE_ROWS_MAX)
     }

@@ -8,6 +8,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use tessera_mqtt::TopicFilter;
+use tessera_rows::payloads::{Payloads, Upload};
 use tessera_rows::{DueTenants, ExpiryRound};
 use tessera_shard::{
     ChangeError, Engine, OpenError, Proposal, ReadError, Rows, Shard, ShardId, ShardStatus,
@@ -16,8 +17,8 @@ use tessera_shard::{
 use tessera_tenancy::TenantId;
 
 use crate::apply::Machine;
-use crate::body::encode_body;
-use crate::command::{Answer, Command};
+use crate::body::{encode_body, encode_large_body};
+use crate::command::{Answer, Command, PUT_PART_PREFIX};
 use crate::error::PutError;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
 use crate::path::path_of;
@@ -25,7 +26,7 @@ use crate::publisher::Origin;
 use crate::query;
 use crate::search::Search;
 
-pub use backup::RetainedPage;
+pub use backup::{RetainedPage, RetainedPages};
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;
@@ -34,6 +35,7 @@ type Round = ExpiryRound<[u8; 16]>;
 #[derive(Clone)]
 pub struct Retain {
     store: Store<Machine>,
+    payloads: Arc<Payloads<Machine>>,
     due: Arc<DueTenants>,
     round: Arc<tokio::sync::Mutex<Round>>,
     /// This node has all shards. Otherwise whoever leads a shard expires its messages.
@@ -47,8 +49,10 @@ impl Retain {
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, OpenError> {
         let due = Arc::new(DueTenants::default());
         let store = engine.open_or_join_store(StoreKind::Retain, ranges, maker(&due));
+        let store = store.await?;
         Ok(Self {
-            store: store.await?,
+            payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
+            store,
             due,
             round: Arc::new(tokio::sync::Mutex::new(Round::with_scan())),
             is_alone: engine.transport().is_none(),
@@ -89,7 +93,7 @@ impl Retain {
     ) -> impl Future<Output = Result<PutOutcome, PutError>> + Send + use<> {
         let answer = self.submit_one(tenant, request);
         async move {
-            match Answer::decode(&answer.await?) {
+            match answer.answer().await? {
                 Some(Answer::Put(outcome)) => Ok(outcome),
                 Some(
                     Answer::Malformed
@@ -112,10 +116,13 @@ impl Retain {
     ) -> impl Future<Output = Result<Vec<PutOutcome>, PutError>> + Send + use<> {
         let answer = match requests {
             [request] => self.submit_one(tenant, request),
-            _ => self.submit_all(tenant, requests),
+            _ => Submitted {
+                proposal: self.submit_all(tenant, requests),
+                upload: None,
+            },
         };
         async move {
-            match Answer::decode(&answer.await?) {
+            match answer.answer().await? {
                 Some(Answer::Put(outcome)) => Ok(vec![outcome]),
                 Some(Answer::PutAll(outcomes)) => Ok(outcomes),
                 Some(Answer::Malformed | Answer::Expired { .. } | Answer::Erased(_)) | None => {
@@ -125,7 +132,7 @@ impl Retain {
         }
     }
 
-    fn submit_one(&self, tenant: TenantId, request: &PutRequest) -> Proposal {
+    fn submit_one(&self, tenant: TenantId, request: &PutRequest) -> Submitted {
         let path = path_of(&request.message.topic);
         let publisher = request.origin.as_ref().map(|origin| {
             let client = origin.client.as_bytes();
@@ -137,6 +144,15 @@ impl Retain {
             number: origin.number,
             floor: origin.floor,
         });
+        let PutRequest {
+            message,
+            writer,
+            waited,
+            ..
+        } = request;
+        let upload = message
+            .is_large()
+            .then(|| self.payloads.upload(tenant, &message.payload));
         let body;
         let command = if request.message.payload.is_empty() {
             Command::Clear {
@@ -144,7 +160,10 @@ impl Retain {
                 origin,
             }
         } else {
-            body = encode_body(&request.message, request.writer, request.waited);
+            body = match &upload {
+                None => encode_body(message, *writer, *waited),
+                Some(upload) => encode_large_body(message, upload.reference(), *writer, *waited),
+            };
             Command::Put {
                 path: &path,
                 bounds: request.bounds,
@@ -152,7 +171,8 @@ impl Retain {
                 origin,
             }
         };
-        self.store.submit(tenant, Vec::new(), (&command).into())
+        let proposal = self.store.submit(tenant, Vec::new(), (&command).into());
+        Submitted { proposal, upload }
     }
 
     fn submit_all(&self, tenant: TenantId, requests: &[PutRequest]) -> Proposal {
@@ -182,12 +202,23 @@ impl Retain {
         limit: usize,
         now_ms: u64,
     ) -> Result<Matches, ReadError> {
-        let mut search = Search::new(tenant, filter, after, limit, now_ms);
-        let step = move |rows: &dyn Rows, budget: &mut StepBudget| search.step(rows, budget);
-        self.store.walk(tenant, step).await
+        loop {
+            let mut search = Search::new(tenant, filter, after.clone(), limit, now_ms);
+            let step = move |rows: &dyn Rows, budget: &mut StepBudget| search.step(rows, budget);
+            let mut page = self.store.walk(tenant, step).await?;
+            let (Some(payload), Some(last)) = (page.unloaded.take(), page.messages.last_mut())
+            else {
+                return Ok(page);
+            };
+            // Otherwise the topic got another message while this one waited for memory.
+            if let Some(payload) = self.payloads.load(tenant, payload).await? {
+                last.message.payload = payload;
+                return Ok(page);
+            }
+        }
     }
 
-    /// The same page, if one step is enough to find it; otherwise `None`. It runs on the caller's
+    /// The same page, if one step is enough to find it and it has no large message; otherwise `None`. It runs on the caller's
     /// thread.
     pub fn matching_at_once(
         &self,
@@ -199,7 +230,7 @@ impl Retain {
     ) -> Result<Option<Matches>, ReadError> {
         let mut search = Search::new(tenant, filter, None, limit, now_ms);
         let step = self.shard(tenant).read(|rows| search.step(rows, budget))?;
-        Ok(step.break_value())
+        Ok(step.break_value().filter(|page| page.unloaded.is_none()))
     }
 
     /// What the tenant has in this store, as far as this node has applied the log.
@@ -210,6 +241,24 @@ impl Retain {
     /// All keys of a tenant are in one shard: shards are split between tenants.
     fn shard(&self, tenant: TenantId) -> Shard<Machine> {
         self.store.shard_for(tenant, &[])
+    }
+}
+
+/// A command that was submitted, behind the parts of its large payload.
+struct Submitted {
+    proposal: Proposal,
+    upload: Option<Upload>,
+}
+
+impl Submitted {
+    async fn answer(self) -> Result<Option<Answer>, PutError> {
+        if let Some(upload) = &self.upload {
+            upload.stored().await?;
+        }
+        match Answer::decode(&self.proposal.await?) {
+            Some(Answer::Malformed) if self.upload.is_some() => Err(PutError::PayloadRemoved),
+            answer => Ok(answer),
+        }
     }
 }
 

@@ -304,6 +304,48 @@ async fn a_deleted_tenant_is_erased_over_a_restart_and_its_neighbours_stay() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn large_messages_are_counted_shared_by_their_readers_restored_and_removed() {
+    let mut node = Node::start().await;
+    let [from, to] = [1, 2].map(tenant);
+    let [old, new] = ["old", "new"].map(|word| word.repeat(400_000));
+    for (topic, payload) in [("a", &old[..]), ("a", &new), ("b", "small"), ("c", &old)] {
+        node.put(from, topic, payload).await;
+    }
+    let bytes = node.retain().figures(from).unwrap().bytes;
+    assert!((2_400_000..2_401_000).contains(&bytes), "{bytes}");
+    node.restart().await;
+    node.clock_ms.fetch_add(3_600_000, Ordering::Relaxed);
+    while node.retain().expire(node.now_ms()).await.unwrap().more {}
+
+    let (retain, all) = (node.retain(), TopicFilter::try_from("#").unwrap());
+    let first = retain.matching(from, &all, None, 9, 0).await.unwrap();
+    let again = retain.matching(from, &all, None, 9, 0).await.unwrap();
+    let [one, other] = [&first, &again].map(|page| &page.messages[0].message.payload);
+    assert!(one == &new && one.as_ptr() == other.as_ptr());
+    let rest = retain.matching(from, &all, first.next, 9, 0).await.unwrap();
+    let rest = rest.messages.iter().map(|found| &found.message.payload[..]);
+    assert!(rest.eq([b"small", old.as_bytes()]));
+
+    let (mut pages, figures) = retain.export(from).await.unwrap();
+    while let Some(page) = pages.next_page().await.unwrap() {
+        let page = RetainedPage::read(&page.into(), node.now_ms()).unwrap();
+        retain.load(to, &page).await.unwrap();
+    }
+    assert_eq!(retain.figures(to).unwrap(), figures);
+    assert!(node.matching(to, "a").await == [("a".to_owned(), new)]);
+
+    for topic in ["a", "b", "c"] {
+        node.put(from, topic, "").await;
+    }
+    while retain.expire(node.now_ms()).await.unwrap().more {}
+    assert_eq!(
+        retain.erase(from).await.unwrap().rows,
+        1,
+        "only the figures are left"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn restored_messages_expire_at_the_same_time_as_before() {
     let node = Node::start().await;
     let [from, to] = [1, 2].map(|byte| TenantId::from_bytes([byte; 16]));

@@ -5,8 +5,12 @@
 //! - [`DueTenants`]: which tenants have something that expires, and when. [`ExpiryRound`]: their turns.
 //! - [`tenants_after`], [`erase_span`]: which tenants there are, and removing one.
 //! - [`Pages`], [`read_page`]: the rows of a tenant in a backup.
+//! - [`payloads`]: large payloads, which are stored in parts. [`MemoryBudgets`]: the memory that a tenant has for them.
 //! - `MemoryRows` (feature `memory`): rows without an engine, for tests.
 
+pub mod payloads;
+
+mod budget;
 mod due;
 mod encoding;
 mod erase;
@@ -15,7 +19,9 @@ mod memory_rows;
 mod names;
 mod pages;
 mod round;
+mod weak_map;
 
+pub use budget::{MemoryBudgets, MemoryPermit};
 pub use due::DueTenants;
 pub use encoding::{Reader, Writer};
 pub use erase::{

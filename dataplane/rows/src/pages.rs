@@ -45,6 +45,11 @@ impl Pages {
         }
     }
 
+    /// The rows that the pages are read from.
+    pub const fn frozen(&self) -> &Frozen {
+        &self.frozen
+    }
+
     /// The next page, which may be empty; `None` after the last one. It is read in turns with other tenants.
     pub async fn next_page(&mut self) -> Result<Option<Vec<u8>>, ReadError> {
         let Some(from) = self.from.clone() else {

@@ -11,6 +11,8 @@
 //!   publishers. If the client accepts nothing any more, the caller drops the oldest message or
 //!   those behind the queue.
 //!
+//! A large payload is not copied into the buffer: the caller sends it from [`Outbound::large_packet`].
+//!
 //! A transient session numbers its deliveries itself, and its messages are stored nowhere else. The
 //! exception are messages of shared subscriptions, which an inbox keeps until
 //! [`Outbound::kept_below`] is above them. The deliveries of a persistent session are numbered by
@@ -21,6 +23,7 @@ mod alias;
 mod config;
 mod delivery;
 mod kept;
+mod large;
 mod loan;
 mod queue;
 mod window;
@@ -28,10 +31,10 @@ mod window;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use tessera_mqtt::{
-    Message, ProtocolVersion, PublishHeader, Qos, ReasonCode, TopicAliasUse, encode_publish,
-    encoded_publish_len,
+    EncodeError, Message, ProtocolVersion, PublishHeader, Qos, ReasonCode, TopicAliasUse,
+    encode_publish, encode_publish_head, encoded_publish_len,
 };
 
 use alias::{Aliases, Choice};
@@ -126,7 +129,7 @@ impl Outbound {
             return Delivery::Closed;
         }
         match grant.qos {
-            Qos::AtMostOnce if self.is_full(out) => Delivery::DroppedFull,
+            Qos::AtMostOnce if self.is_full(out) => self.deliver_behind_large(message, grant, now),
             Qos::AtMostOnce => self.write_publish(message, grant, None, now, out),
             Qos::AtLeastOnce | Qos::ExactlyOnce => {
                 self.deliver_numbered(wide, (message, grant), now, out)
@@ -237,7 +240,23 @@ impl Outbound {
 
     /// How many QoS 1 and 2 messages could be written now without waiting.
     pub fn window_room(&self) -> usize {
-        self.window.room().saturating_sub(self.queue.len())
+        match self.queue.large() {
+            None => self.window.room().saturating_sub(self.queue.len()),
+            Some(_) => 0,
+        }
+    }
+
+    /// What is still to be sent of the next large packet: of its head, and of its payload. It follows the PUBLISH packets
+    /// in the buffer.
+    #[inline]
+    pub fn large_packet(&self) -> Option<[&Bytes; 2]> {
+        self.queue.large()?.first()
+    }
+
+    /// So many bytes of [`large_packet`](Self::large_packet) were sent. Returns `true` if that was all of it: then `out`
+    /// has the QoS 0 messages that came meanwhile.
+    pub fn advance_large_packet(&mut self, sent: usize, out: &mut BytesMut) -> bool {
+        self.queue.large_mut().advance(sent, out)
     }
 
     /// The first delivery that is not acknowledged.
@@ -267,7 +286,7 @@ impl Outbound {
         self.queue.len()
     }
 
-    /// Bytes of the waiting messages, with the additional cost of each.
+    /// Bytes of the waiting messages, with the additional cost of each, and of large packets that are not sent.
     #[inline]
     pub fn queued_bytes(&self) -> usize {
         self.queue.bytes()
@@ -318,6 +337,30 @@ impl Outbound {
     pub fn close(&mut self) {
         self.closed = true;
         self.queue.clear();
+    }
+
+    /// A QoS 0 message cannot be written into the buffer. It is dropped, unless that is only because of a large packet.
+    #[cold]
+    fn deliver_behind_large(
+        &mut self,
+        message: &Message,
+        grant: &Grant<'_>,
+        now: Duration,
+    ) -> Delivery {
+        let (Some(large), bounds) = (self.queue.large(), self.bounds()) else {
+            return Delivery::DroppedFull;
+        };
+        // Messages in the queue go first: a stream of large packets would keep them waiting for ever.
+        let has_room_for_payload = !message.is_large()
+            || (self.queue.is_empty()
+                && large.bytes() + message.payload.len() <= bounds.held_bytes_max);
+        if !has_room_for_payload || large.behind_bytes() >= bounds.buffer_bytes_max {
+            return Delivery::DroppedFull;
+        }
+        let mut packet = BytesMut::new();
+        let delivery = self.write_publish(message, grant, None, now, &mut packet);
+        self.queue.large_mut().push_behind(&packet);
+        delivery
     }
 
     fn deliver_numbered(
@@ -417,9 +460,7 @@ impl Outbound {
             subscription_ids: grant.subscription_ids,
             expiry_seconds: grant.expiry_seconds(now),
         };
-        if !self.fits(message, &header)
-            || encode_publish(out, self.version, message, &header).is_err()
-        {
+        if !self.fits(message, &header) || self.encode(message, &header, out).is_err() {
             if let Some(sequence) = sequence {
                 self.pass_over(sequence);
             }
@@ -432,6 +473,33 @@ impl Outbound {
             self.window.written(sequence, grant.qos);
         }
         Delivery::Written
+    }
+
+    #[inline]
+    fn encode(
+        &mut self,
+        message: &Message,
+        header: &PublishHeader<'_>,
+        out: &mut BytesMut,
+    ) -> Result<(), EncodeError> {
+        match message.is_large() {
+            false => encode_publish(out, self.version, message, header).map(drop),
+            true => self.encode_large(message, header),
+        }
+    }
+
+    #[cold]
+    fn encode_large(
+        &mut self,
+        message: &Message,
+        header: &PublishHeader<'_>,
+    ) -> Result<(), EncodeError> {
+        let mut head = BytesMut::new();
+        encode_publish_head(&mut head, self.version, message, header)?;
+        self.queue
+            .large_mut()
+            .push(head.freeze(), message.payload.clone());
+        Ok(())
     }
 
     /// Records that the delivery is skipped. If this machine numbers the deliveries, the next one
@@ -462,7 +530,7 @@ impl Outbound {
     }
 
     fn is_full(&self, out: &BytesMut) -> bool {
-        out.len() >= self.queue.bounds().buffer_bytes_max
+        out.len() >= self.queue.bounds().buffer_bytes_max || self.queue.large().is_some()
     }
 }
 

@@ -54,10 +54,21 @@ pub(crate) struct BatchHeader {
 pub(crate) struct EncodedBatch(Bytes);
 
 impl EncodedBatch {
-    /// Encodes a batch.
+    /// Encodes a batch of commands without attachments.
+    #[cfg(test)]
     pub(crate) fn new<'a>(
         header: &BatchHeader,
         commands: impl ExactSizeIterator<Item = (Scope, &'a [u8])>,
+        commands_bytes: usize,
+    ) -> Self {
+        let commands = commands.map(|(scope, command)| (scope, command, &[][..]));
+        Self::with_attachments(header, commands, commands_bytes)
+    }
+
+    /// Encodes a batch. Each attachment becomes the end of its command.
+    pub(crate) fn with_attachments<'a>(
+        header: &BatchHeader,
+        commands: impl ExactSizeIterator<Item = (Scope, &'a [u8], &'a [u8])>,
         commands_bytes: usize,
     ) -> Self {
         let count = commands.len();
@@ -75,7 +86,7 @@ impl EncodedBatch {
             out.extend_from_slice(&number.to_le_bytes());
         }
         put_u32(&mut out, count);
-        for (scope, command) in commands {
+        for (scope, command, attachment) in commands {
             match scope {
                 Scope::Group => out.extend_from_slice(&[SCOPE_GROUP]),
                 Scope::Tenant(tenant) => {
@@ -83,8 +94,9 @@ impl EncodedBatch {
                     out.extend_from_slice(tenant.as_bytes());
                 }
             }
-            put_u32(&mut out, command.len());
+            put_u32(&mut out, command.len() + attachment.len());
             out.extend_from_slice(command);
+            out.extend_from_slice(attachment);
         }
         Self(out.freeze())
     }

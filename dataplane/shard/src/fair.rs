@@ -21,13 +21,23 @@ pub(crate) struct FairQueue<T> {
     /// The scopes with queued items. The first one has the next turn.
     ring: VecDeque<Scope>,
     bytes: usize,
+    /// The same without attachments.
+    held_bytes: usize,
+}
+
+#[derive(Debug)]
+struct Item<T> {
+    bytes: usize,
+    /// The same without its attachment.
+    held_bytes: usize,
+    value: T,
 }
 
 #[derive(Debug)]
 struct Flow<T> {
-    waiting: VecDeque<(usize, T)>,
-    /// The cost of these items.
-    bytes: usize,
+    waiting: VecDeque<Item<T>>,
+    /// The cost of these items without their attachments.
+    held_bytes: usize,
     deficit: usize,
     /// The batch was full before the scope had used its quantum.
     mid_turn: bool,
@@ -39,22 +49,40 @@ impl<T> FairQueue<T> {
             flows: HashMap::new(),
             ring: VecDeque::new(),
             bytes: 0,
+            held_bytes: 0,
         }
     }
 
     /// Queues an item that costs `bytes`.
     pub(crate) fn push(&mut self, scope: Scope, bytes: usize, item: T) {
+        self.push_with_attachment(scope, bytes, 0, item);
+    }
+
+    /// The same for an item that costs `attached` bytes more in its turn, but takes no room in the queue for them.
+    pub(crate) fn push_with_attachment(
+        &mut self,
+        scope: Scope,
+        held_bytes: usize,
+        attached: usize,
+        value: T,
+    ) {
+        let bytes = held_bytes + attached;
         let flow = self.flows.entry(scope).or_insert_with(|| {
             self.ring.push_back(scope);
             Flow {
                 waiting: VecDeque::new(),
-                bytes: 0,
+                held_bytes: 0,
                 deficit: 0,
                 mid_turn: false,
             }
         });
-        flow.waiting.push_back((bytes, item));
-        flow.bytes += bytes;
+        flow.waiting.push_back(Item {
+            bytes,
+            held_bytes,
+            value,
+        });
+        flow.held_bytes += held_bytes;
+        self.held_bytes += held_bytes;
         self.bytes += bytes;
     }
 
@@ -66,8 +94,8 @@ impl<T> FairQueue<T> {
     /// Whether `scope` may queue an item that costs `bytes`. No scope gets more than would be left of `bytes_max`, so
     /// one alone gets half. An empty queue takes any item.
     pub(crate) fn has_room(&self, scope: Scope, bytes: usize, bytes_max: usize) -> bool {
-        let own = self.flows.get(&scope).map_or(0, |flow| flow.bytes);
-        self.is_empty() || self.bytes + own + bytes <= bytes_max
+        let own = self.flows.get(&scope).map_or(0, |flow| flow.held_bytes);
+        self.is_empty() || self.held_bytes + own + bytes <= bytes_max
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -77,7 +105,7 @@ impl<T> FairQueue<T> {
     /// All queued items, in no particular order of the scopes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Scope, &T)> {
         let flows = self.flows.iter();
-        flows.flat_map(|(scope, flow)| flow.waiting.iter().map(|(_, item)| (*scope, item)))
+        flows.flat_map(|(scope, flow)| flow.waiting.iter().map(|item| (*scope, &item.value)))
     }
 
     /// Takes the items of the next batch: at most `count_max` items and `bytes_max` bytes, but at
@@ -93,9 +121,9 @@ impl<T> FairQueue<T> {
             let Some(flow) = self.flows.get_mut(&scope) else {
                 continue;
             };
-            let before = batch.bytes;
+            let before = flow.held_bytes;
             let turn = flow.serve(scope, &mut batch);
-            flow.bytes -= batch.bytes - before;
+            self.held_bytes -= before - flow.held_bytes;
             match turn {
                 Turn::Empty => {
                     self.flows.remove(&scope);
@@ -113,12 +141,12 @@ impl<T> FairQueue<T> {
 
     /// Takes all items, scope by scope.
     pub(crate) fn drain(&mut self) -> Vec<T> {
-        self.bytes = 0;
+        (self.bytes, self.held_bytes) = (0, 0);
         let Self { flows, ring, .. } = self;
         let flows = ring.drain(..).filter_map(|scope| flows.remove(&scope));
         flows
             .flat_map(|flow| flow.waiting)
-            .map(|(_, item)| item)
+            .map(|item| item.value)
             .collect()
     }
 }
@@ -153,8 +181,10 @@ impl<T> Flow<T> {
             self.deficit += QUANTUM_BYTES;
         }
         self.mid_turn = false;
-        while let Some((bytes, _)) = self.waiting.front() {
-            let bytes = *bytes;
+        while let Some(&Item {
+            bytes, held_bytes, ..
+        }) = self.waiting.front()
+        {
             if !batch.has_room(bytes) {
                 self.mid_turn = true;
                 return Turn::BatchFull;
@@ -163,10 +193,11 @@ impl<T> Flow<T> {
                 return Turn::Spent;
             }
             self.deficit -= bytes;
+            self.held_bytes -= held_bytes;
             batch.bytes += bytes;
             batch
                 .items
-                .extend(self.waiting.pop_front().map(|(_, item)| (scope, item)));
+                .extend(self.waiting.pop_front().map(|item| (scope, item.value)));
         }
         Turn::Empty
     }
@@ -180,6 +211,20 @@ mod tests {
 
     fn tenant(number: u8) -> Scope {
         Scope::Tenant(TenantId::from_bytes([number; 16]))
+    }
+
+    #[test]
+    fn attachments_take_no_room_and_count_for_the_turns() {
+        let mut queue = FairQueue::new();
+        for part in 0..4 {
+            assert!(queue.has_room(tenant(1), 10, 1_000));
+            queue.push_with_attachment(tenant(1), 10, 100_000, part);
+        }
+        queue.push(tenant(2), 10, 9);
+        assert_eq!(queue.bytes(), 400_050);
+        assert_eq!(queue.take_batch(1_000, 9), [(tenant(2), 9)]);
+        assert_eq!(queue.take_batch(1_000, 9), [(tenant(1), 0)]);
+        assert!(queue.has_room(tenant(1), 940, 1_000) && !queue.has_room(tenant(1), 941, 1_000));
     }
 
     #[test]

@@ -204,5 +204,5 @@ pub const KEY_BYTES_MAX: usize = 128 * 1024;
 /// Largest value in bytes.
 pub const VALUE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Largest command in bytes. Larger than the largest MQTT message that a plan allows.
+/// Largest command in bytes. The stores divide a large MQTT payload into several commands.
 pub const COMMAND_BYTES_MAX: usize = 16 * 1024 * 1024;

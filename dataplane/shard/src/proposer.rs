@@ -99,6 +99,7 @@ enum Phase {
 
 struct Pending {
     command: Bytes,
+    attachment: Bytes,
     responder: Responder,
     /// The epoch of the range when the command was submitted.
     epoch: u64,
@@ -201,10 +202,14 @@ impl Proposer {
             }
             let pending = Pending {
                 command: submission.command.clone(),
+                attachment: submission.attachment.clone(),
                 responder,
                 epoch,
             };
-            queue.waiting.push(scope, cost, pending);
+            let attached = submission.attachment.len();
+            queue
+                .waiting
+                .push_with_attachment(scope, cost, attached, pending);
         }
         self.wake.notify_one();
         Ok(())
@@ -213,7 +218,7 @@ impl Proposer {
     /// Must be called with the queue locked, so that [`has_outdated`](Self::has_outdated) finds
     /// every command that was accepted before the range has moved.
     fn check(&self, epoch: u64, scope: Scope, submission: &Submission) -> Result<(), ProposeError> {
-        let (bytes, limit_bytes) = (submission.command.len(), COMMAND_BYTES_MAX);
+        let (bytes, limit_bytes) = (submission.bytes(), COMMAND_BYTES_MAX);
         if bytes > limit_bytes {
             return Err(ProposeError::TooLarge { bytes, limit_bytes });
         }

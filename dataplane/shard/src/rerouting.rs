@@ -64,7 +64,7 @@ struct TenantQueue {
 #[derive(Debug)]
 pub(crate) struct WaitingCommand {
     pub(crate) responder: Responder,
-    pub(crate) submission: Submission,
+    pub(crate) submission: Box<Submission>,
     /// It must not be sent to this shard again while the range has the same epoch.
     pub(crate) refused_by: Option<RefusedBy>,
     pub(crate) since: Instant,
@@ -93,11 +93,8 @@ impl Rerouting {
         command: Bytes,
         refused_by: RefusedBy,
     ) {
-        let submission = Submission {
-            command,
-            // The disk was checked when the command was first submitted.
-            disk_use: DiskUse::Frees,
-        };
+        // The disk was checked when the command was first submitted.
+        let submission = Submission::new(command, DiskUse::Frees);
         self.add(
             tenant,
             WaitingCommand::new(responder, submission, Some(refused_by)),
@@ -207,7 +204,7 @@ impl WaitingCommand {
     fn new(responder: Responder, submission: Submission, refused_by: Option<RefusedBy>) -> Self {
         Self {
             responder,
-            submission,
+            submission: Box::new(submission),
             refused_by,
             since: Instant::now(),
         }

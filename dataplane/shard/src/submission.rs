@@ -20,13 +20,31 @@ pub enum DiskUse {
 pub struct Submission {
     /// The encoded command. At most [`COMMAND_BYTES_MAX`](crate::options::COMMAND_BYTES_MAX).
     pub command: Bytes,
+    /// The end of the command, if the caller has it in memory anyway and bounds that memory itself. It is not copied
+    /// while the command waits, so it does not count for the limit of the queue.
+    pub attachment: Bytes,
     /// Decides whether the command is accepted when the disk is full.
     pub disk_use: DiskUse,
 }
 
+impl Submission {
+    /// A command without an attachment.
+    pub const fn new(command: Bytes, disk_use: DiskUse) -> Self {
+        Self {
+            command,
+            attachment: Bytes::new(),
+            disk_use,
+        }
+    }
+
+    /// Bytes of the command as it is applied.
+    pub(crate) const fn bytes(&self) -> usize {
+        self.command.len() + self.attachment.len()
+    }
+}
+
 impl From<Bytes> for Submission {
     fn from(command: Bytes) -> Self {
-        let disk_use = DiskUse::Stores;
-        Self { command, disk_use }
+        Self::new(command, DiskUse::Stores)
     }
 }

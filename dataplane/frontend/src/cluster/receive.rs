@@ -48,7 +48,11 @@ async fn deliver_in_order(shared: &Arc<Shared>, tenant: &Arc<Tenant>, batch: Bat
         here: arrived_at,
     };
     let (mut held, mut copies) = (Vec::new(), Copies::default());
-    for item in batch.items {
+    for item in batch
+        .items
+        .into_iter()
+        .filter_map(|item| last.reassembly.add(item))
+    {
         deliver(shared, tenant, item, clocks, &mut held, &mut copies);
     }
     // Not longer: the next batches are also for other clients.
@@ -67,9 +71,10 @@ fn deliver(
     held: &mut Vec<oneshot::Receiver<HeldOutcome>>,
     copies: &mut Copies,
 ) {
-    let expires_at = item.message().expires_at(clocks);
     match item {
+        Item::Part(_) => {}
         Item::Everybody { message, origin } => {
+            let expires_at = message.expires_at(clocks);
             let Some(message) = message.read() else {
                 return;
             };
@@ -99,6 +104,7 @@ fn deliver(
             retain,
             subscription_ids: ids,
         } => {
+            let expires_at = message.expires_at(clocks);
             let (Some(message), Some(client)) = (message.read(), client_id(&client)) else {
                 return;
             };

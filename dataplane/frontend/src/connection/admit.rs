@@ -2,6 +2,7 @@
 //! knows a tenant's name cannot use them up.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use tessera_limits::{ConnectionPermit, TenantLimits};
 use tessera_login::Identity;
@@ -11,7 +12,7 @@ use tessera_tenancy::{LimitCode, PrincipalId};
 
 use super::Connection;
 use super::completions::detail_of;
-use crate::connection_limits::is_allowed;
+use crate::connection_limits::{is_allowed, without_large_messages};
 use crate::tenants::Tenant;
 
 /// Counts a connection for the limit of its credential until the registry has it.
@@ -56,7 +57,10 @@ impl Connection {
         tenant: &Tenant,
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
-        let limits = tenant.connection_limits.current(&tenant.limits);
+        let mut limits = tenant.connection_limits.current(&tenant.limits);
+        if !self.shared.allows_large_messages.load(Ordering::Relaxed) {
+            limits = without_large_messages(limits);
+        }
         // A decoder with limits of its own takes more memory.
         if limits.packet_bytes_max != self.shared.decode_limits.packet_bytes_max {
             self.decoder.limits_mut().packet_bytes_max = limits.packet_bytes_max;

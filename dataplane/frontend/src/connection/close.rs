@@ -125,7 +125,9 @@ impl Connection {
 
     /// Writes what is left, and DISCONNECT if there is a reason to tell. `true`: the network took all of it.
     async fn write_last_packets(&mut self, end: &End) -> bool {
-        if matches!(end, End::Lost | End::WriteTimeout) {
+        // The rest of a large packet is given up, so the client could not read another one.
+        let is_within_large_packet = self.write_position == WritePosition::WithinLargePacket;
+        if is_within_large_packet || matches!(end, End::Lost | End::WriteTimeout) {
             return false;
         }
         let session = self.session.as_ref();

@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tessera_inbox::SessionError;
@@ -42,6 +43,8 @@ pub(crate) enum Completion {
     StoredQos0,
     /// Messages of a shared subscription were moved to the session's queue, or could not be.
     TookShared,
+    /// The large payload of the next message in the session's queue is in memory. `None`: it could not be read.
+    Loaded(Option<Bytes>),
     /// Retained messages for a new subscription.
     Retained(Page),
     /// The inbox was told which messages the client has acknowledged.

@@ -40,7 +40,8 @@ impl Connection {
         }
     }
 
-    async fn take_place(&mut self) {
+    /// Waits until this busy connection may have its next turn.
+    pub(super) async fn take_place(&mut self) {
         if let Some(session) = &self.session {
             self.place = Some(self.shared.turns.enter(session.tenant.id).await);
         }

@@ -46,11 +46,18 @@ impl Session {
             let room = self
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
-            if room == 0 {
+            if room == 0 || self.inbox.is_loading {
                 self.inbox.is_caught_up = false;
                 return moved;
             }
             match self.fetch(shared, room) {
+                Ok(Fetched {
+                    to_load: Some(payload),
+                    next,
+                    ..
+                }) if next == self.inbox.next_fetch => {
+                    self.load_payload(shared, payload);
+                }
                 Ok(fetched) if fetched.next == self.inbox.next_fetch => {
                     self.inbox.available = false;
                     self.inbox.is_caught_up = true;

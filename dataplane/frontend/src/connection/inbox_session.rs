@@ -28,6 +28,8 @@ pub(crate) struct InboxSession {
     pub(super) resumed_below: u64,
     /// The queue may have more messages.
     pub(super) available: bool,
+    /// The next message waits until its large payload is in memory.
+    pub(super) is_loading: bool,
     /// The client has got all messages of the queue, and has room for more. Only then the time of a delivery is measured.
     pub(super) is_caught_up: bool,
     /// The inbox knows, or is being told, that all messages below this number are acknowledged.
@@ -45,6 +47,7 @@ impl InboxSession {
             is_resumed: attached.session_present,
             resumed_below: attached.sent_below,
             available: true,
+            is_loading: false,
             is_caught_up: false,
             acknowledged_below: attached.cursor,
             acknowledging: false,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_mqtt::{Packet, ReasonCode};
+use tessera_mqtt::{Packet, ReasonCode, SMALL_PAYLOAD_BYTES_MAX};
 use tessera_session::{ClientAck, Event, Ticket};
 
 use super::completions::{Completion, PublishOutcome};
@@ -22,6 +22,9 @@ impl Connection {
                 return Ok(Some(Box::new(Step::Yield)));
             }
             let Some(packet) = self.decoder.decode(&mut self.unread)? else {
+                if self.unread.len() > SMALL_PAYLOAD_BYTES_MAX {
+                    return Ok(Some(Box::new(Step::ReadLargePacket)));
+                }
                 break;
             };
             self.turn.note_work(1);
@@ -69,7 +72,7 @@ impl Connection {
         }
     }
 
-    fn handle_event(&mut self, event: Event) -> Result<Option<Box<Step>>, End> {
+    pub(super) fn handle_event(&mut self, event: Event) -> Result<Option<Box<Step>>, End> {
         match event {
             Event::Publish(publish) => {
                 let expires_at = expiry_of(&publish.message, self.now);
@@ -187,6 +190,12 @@ impl Connection {
             Completion::TookShared => {
                 if let Some(session) = &mut self.session {
                     session.shared_memberships.note_taken();
+                }
+                Ok(())
+            }
+            Completion::Loaded(payload) => {
+                if let Some(session) = &mut self.session {
+                    session.note_loaded(&self.shared, payload);
                 }
                 Ok(())
             }

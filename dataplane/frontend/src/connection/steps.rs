@@ -27,6 +27,8 @@ pub(crate) enum Step {
     FanOut(Box<LargeFanOut>),
     Subscribe(SubscribeRequest),
     Unsubscribe(UnsubscribeRequest),
+    /// A packet has begun whose length is above that of a small payload: it needs a permit for its memory.
+    ReadLargePacket,
     /// The client has more to do than fits in one turn.
     Yield,
 }
@@ -100,6 +102,7 @@ impl Connection {
             }
             Step::PublishOnce(publish) => return self.publish_once(publish).await,
             Step::FanOut(large) => return self.fan_out_in_turns(*large).await,
+            Step::ReadLargePacket => return Box::pin(self.read_large_packet()).await,
             Step::Subscribe(request) => self.subscribe(request).await?,
             Step::Unsubscribe(request) => self.unsubscribe(request).await?,
             Step::Yield => {

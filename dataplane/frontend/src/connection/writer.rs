@@ -75,8 +75,9 @@ impl Connection {
     /// See [`Writer::write`].
     pub(super) fn write(&mut self) -> Result<(), End> {
         let before = self.unwritten.len();
-        self.writer().write()?;
-        self.turn.note_written(before - self.unwritten.len());
+        let of_large_packet = self.writer().write()?;
+        self.turn
+            .note_written(before - self.unwritten.len() + of_large_packet);
         Ok(())
     }
 
@@ -96,7 +97,14 @@ impl Connection {
 
     /// Whether some bytes wait for the network.
     pub(super) fn is_blocked(&self) -> bool {
-        !self.unwritten.is_empty() || self.stream.has_buffered_output()
+        !self.unwritten.is_empty()
+            || self.stream.has_buffered_output()
+            || self.is_large_packet_due()
+    }
+
+    pub(super) fn is_large_packet_due(&self) -> bool {
+        let session = self.session.as_deref();
+        session.is_some_and(|session| session.outbox.is_large_packet_due())
     }
 
     /// See [`Writer::write_during`].
@@ -112,13 +120,25 @@ impl Writer<'_> {
     }
 
     fn is_blocked(&self) -> bool {
-        !self.unwritten.is_empty() || self.stream.has_buffered_output()
+        !self.unwritten.is_empty()
+            || self.stream.has_buffered_output()
+            || self.due_large_packet().is_some()
     }
 
-    /// Writes and flushes as much as the network takes now. Writes nothing while this node has no lease.
-    pub(super) fn write(&mut self) -> Result<(), End> {
+    /// The outbox, if it has a large packet to write.
+    fn due_large_packet(&self) -> Option<&Arc<Outbox>> {
+        let outbox = self.permit.map(|permit| permit.outbox);
+        outbox.filter(|outbox| outbox.is_large_packet_due())
+    }
+
+    /// Writes and flushes as much as the network takes now, but only one part of a large packet. Returns the bytes of that
+    /// part. Writes nothing while this node has no lease.
+    pub(super) fn write(&mut self) -> Result<usize, End> {
         let (was_blocked, before) = (self.stream.has_buffered_output(), self.unwritten.len());
-        while !self.unwritten.is_empty() && self.holds_lease() {
+        while !self.unwritten.is_empty()
+            && *self.position != WritePosition::WithinLargePacket
+            && self.holds_lease()
+        {
             let (stream, unwritten) = (&mut *self.stream, &self.unwritten[..]);
             // Not `write_buf`: it calls `writev`, which takes a longer way through the kernel than `send`.
             let mut write = || stream.write(unwritten).now_or_never();
@@ -150,11 +170,43 @@ impl Writer<'_> {
         if let Some(permit) = self.permit {
             permit.outbox.note_unwritten(before, self.unwritten.len());
         }
+        let of_large_packet = match self.permit {
+            Some(WritePermit { outbox, .. }) if outbox.is_large_packet_due() => {
+                self.write_part(outbox)?
+            }
+            Some(_) | None => 0,
+        };
         self.flush(was_blocked)?;
         if self.unwritten.is_empty() && self.unwritten.capacity() > 0 {
             buffers::give_back(std::mem::take(self.unwritten));
         }
-        Ok(())
+        Ok(of_large_packet)
+    }
+
+    /// Writes the next part of the large packet that is due, unless earlier packets are not written yet. Returns how many
+    /// bytes the network took.
+    #[cold]
+    fn write_part(&mut self, outbox: &Outbox) -> Result<usize, End> {
+        let has_begun = *self.position == WritePosition::WithinLargePacket;
+        if !(has_begun || self.unwritten.is_empty()) || !self.holds_lease() {
+            return Ok(0);
+        }
+        let part = match outbox.next_part() {
+            Some(part) => part,
+            None if has_begun => return Err(outbox.end_reason().map_or(End::Lost, End::Server)),
+            None => return Ok(0),
+        };
+        let write = || self.stream.write(&part).now_or_never();
+        let written = match outbox.pass(write).map_err(End::Server)? {
+            None => return Ok(0),
+            Some(Ok(0)) => return Err(End::Lost),
+            Some(written) => written?,
+        };
+        *self.position = match outbox.note_part_sent(written) {
+            true => WritePosition::BetweenPackets,
+            false => WritePosition::WithinLargePacket,
+        };
+        Ok(written)
     }
 
     /// Sends what the stream has in memory. `was_blocked`: some of it could not be sent before.
@@ -216,6 +268,10 @@ impl Writer<'_> {
     }
 
     async fn unblocked(&self) -> Result<(), End> {
+        if self.due_large_packet().is_some() {
+            // A fast client is always ready for the next part.
+            tokio::task::yield_now().await;
+        }
         if self.holds_lease() {
             self.stream.ready(Interest::WRITABLE).await?;
         } else {

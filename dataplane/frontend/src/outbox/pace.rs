@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use tessera_limits::{SendRates, Sendable};
+use tessera_mqtt::packet_len;
 
 use super::{Outbox, State};
 
@@ -45,15 +46,37 @@ impl Outbox {
         if len == state.buffer.len() {
             return std::mem::take(&mut state.buffer);
         }
-        if pace.wakes_at <= now {
-            let wait = limits.wait_to_send(&pace.rates, instant);
-            let pause = wait.clamp(PAUSE_MIN, PAUSE_MAX);
-            pace.wakes_at = now + pause;
-            self.wake_after(pause);
-            // A client that waits for the limit has not stopped reading.
-            self.reads.fetch_or(wait <= WAIT_MAX, Ordering::Relaxed);
-        }
+        self.wake_when_allowed(pace, now);
         state.buffer.split_to(len)
+    }
+
+    /// The same for one packet of so many bytes that is not in the buffer. `true`: it may be sent now.
+    pub(super) fn charge_within_rates(self: &Arc<Self>, state: &mut State, bytes: usize) -> bool {
+        let (limits, clock) = (&self.counts.limits, self.counts.clock);
+        let extras = state.extras.get_or_insert_default();
+        let (pace, now) = (extras.pace.get_or_insert_default(), clock.now());
+        let allowed = limits.sendable(&mut pace.rates, clock.instant_at(now));
+        if allowed.messages == 0 || allowed.bytes == 0 {
+            self.wake_when_allowed(pace, now);
+            return false;
+        }
+        let (messages, bytes) = (1, bytes as u64);
+        pace.rates
+            .pay(Sendable { messages, bytes }, clock.instant_at(now));
+        true
+    }
+
+    fn wake_when_allowed(self: &Arc<Self>, pace: &mut Pace, now: Duration) {
+        if pace.wakes_at > now {
+            return;
+        }
+        let instant = self.counts.clock.instant_at(now);
+        let wait = self.counts.limits.wait_to_send(&pace.rates, instant);
+        let pause = wait.clamp(PAUSE_MIN, PAUSE_MAX);
+        pace.wakes_at = now + pause;
+        self.wake_after(pause);
+        // A client that waits for the limit has not stopped reading.
+        self.reads.fetch_or(wait <= WAIT_MAX, Ordering::Relaxed);
     }
 
     fn wake_after(self: &Arc<Self>, pause: Duration) {
@@ -71,8 +94,8 @@ impl Outbox {
 /// left, or a large one would never be sent.
 fn first_packets(buffer: &[u8], allowed: Sendable) -> (usize, Sendable) {
     let (mut len, mut sent) = (0, Sendable::default());
-    while let Some((first, rest)) = buffer.get(len..).and_then(<[u8]>::split_first) {
-        let bytes = packet_bytes(rest);
+    while let Some(packet @ [first, ..]) = buffer.get(len..) {
+        let bytes = packet_len(packet).unwrap_or(packet.len());
         if first >> 4 == PUBLISH {
             if sent.messages >= allowed.messages || sent.bytes >= allowed.bytes {
                 break;
@@ -83,18 +106,6 @@ fn first_packets(buffer: &[u8], allowed: Sendable) -> (usize, Sendable) {
         len += bytes;
     }
     (len.min(buffer.len()), sent)
-}
-
-/// The size of a packet, from its Remaining Length (MQTT 5, 2.1.4).
-fn packet_bytes(after_first_byte: &[u8]) -> usize {
-    let mut bytes = 1;
-    for (byte, shift) in after_first_byte.iter().zip([0, 7, 14, 21]) {
-        bytes += 1 + (usize::from(byte & 0x7F) << shift);
-        if byte & 0x80 == 0 {
-            break;
-        }
-    }
-    bytes
 }
 
 #[cfg(test)]

@@ -38,6 +38,9 @@ impl Outbox {
             true => self.take_within_rates(state),
             false => std::mem::take(&mut state.buffer),
         };
+        if state.outbound.large_packet().is_some() {
+            self.make_large_packet_due(state);
+        }
         if state.outbound.queued_messages() > 0 && !state.ended {
             self.refill(state);
         }

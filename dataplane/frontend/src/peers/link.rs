@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use tessera_dist::{Dist, NodeSession};
 use tessera_limits::{Directory, TenantRate};
 use tessera_tenancy::TenantId;
@@ -12,12 +13,13 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::Peers;
+use super::parts::{parts_of, take_large_payload};
 use super::wire::{Batch, Copies, Item, Request, Response};
 use crate::clock::Clock;
 
 /// Messages that may wait for one node.
 const LINK_MESSAGES_MAX: usize = 4_096;
-/// Bytes of those messages.
+/// Bytes of those messages, without large payloads: those have a permit for their memory already.
 const LINK_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Messages of one batch.
 const BATCH_MESSAGES_MAX: usize = 1_024;
@@ -47,9 +49,13 @@ pub(crate) struct Link {
 #[derive(Debug)]
 struct Outgoing {
     item: Item,
+    large_payload: Option<Bytes>,
     delivered: oneshot::Sender<()>,
     _room: OwnedSemaphorePermit,
 }
+
+/// An item, and the large payload that was taken out of it.
+type SplitItem = (Item, Option<Bytes>);
 
 impl Link {
     /// Starts the task that sends.
@@ -64,7 +70,8 @@ impl Link {
 
     /// Queues a message, in the order of the calls. The returned receiver resolves when the node has delivered it,
     /// or its session has ended.
-    pub(crate) fn send(&self, item: Item) -> Result<oneshot::Receiver<()>, LinkError> {
+    pub(crate) fn send(&self, mut item: Item) -> Result<oneshot::Receiver<()>, LinkError> {
+        let large_payload = take_large_payload(&mut item);
         let bytes = item.bytes().min(LINK_BYTES_MAX);
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let room = Arc::clone(&self.room).try_acquire_many_owned(permits);
@@ -72,6 +79,7 @@ impl Link {
         let (delivered, outcome) = oneshot::channel();
         let outgoing = Outgoing {
             item,
+            large_payload,
             delivered,
             _room,
         };
@@ -109,17 +117,32 @@ impl LinkSender {
                 first = outgoing.recv() => first,
             };
             let Some(first) = first else { return };
-            let (items, waiting) = next_batch(first, &mut outgoing);
+            let (messages, waiting) = next_batch(first, &mut outgoing);
             tokio::select! {
                 biased;
                 () = shutdown.cancelled() => return,
-                is_done = self.deliver(items) => if !is_done { continue },
+                is_done = self.deliver_all(messages) => if !is_done { continue },
             }
             for publisher in waiting {
                 // Nobody waits for a QoS 0 message.
                 publisher.send(()).unwrap_or_default();
             }
         }
+    }
+
+    /// Sends messages in one batch, and further ones for the parts of large payloads. Returns as [`deliver`](Self::deliver).
+    async fn deliver_all(&mut self, messages: Vec<SplitItem>) -> bool {
+        let mut items = Vec::with_capacity(messages.len());
+        for (item, large_payload) in messages {
+            for part in parts_of(&large_payload.unwrap_or_default()) {
+                if !items.is_empty() && !self.deliver(std::mem::take(&mut items)).await {
+                    return false;
+                }
+                items.push(part);
+            }
+            items.push(item);
+        }
+        self.deliver(items).await
     }
 
     /// Sends a batch until it is answered or the node's session has ended. `false`: this node has given the tenant up, and
@@ -168,19 +191,24 @@ impl LinkSender {
     }
 }
 
-/// The items of the next batch, and the publishers that wait for them.
+/// The items of the next batch with their large payloads, and the publishers that wait for them.
 fn next_batch(
     first: Outgoing,
     outgoing: &mut mpsc::Receiver<Outgoing>,
-) -> (Vec<Item>, Vec<oneshot::Sender<()>>) {
+) -> (Vec<SplitItem>, Vec<oneshot::Sender<()>>) {
     let mut bytes = first.item.bytes();
-    let (mut items, mut waiting) = (vec![first.item], vec![first.delivered]);
+    let (mut items, mut waiting) = (
+        vec![(first.item, first.large_payload)],
+        vec![first.delivered],
+    );
+    // A large message ends the batch, so that its publisher does not wait for further ones.
     while items.len() < BATCH_MESSAGES_MAX
+        && matches!(items.last(), Some((_, None)))
         && bytes < BATCH_BYTES_MAX
         && let Ok(next) = outgoing.try_recv()
     {
         bytes += next.item.bytes();
-        items.push(next.item);
+        items.push((next.item, next.large_payload));
         waiting.push(next.delivered);
     }
     (items, waiting)

@@ -5,12 +5,16 @@ use std::sync::Arc;
 
 use tessera_tenancy::NodeId;
 
+use super::parts::Reassembly;
+
 /// The last batch that one node sent for one tenant.
 #[derive(Debug, Default)]
 pub(crate) struct LastBatch {
     /// The sender's node session, and its stream within that. A later stream has a larger pair.
     stream: (u64, u64),
     sequence: u64,
+    /// The parts of a large payload that have come in this stream.
+    pub(crate) reassembly: Reassembly,
 }
 
 /// The last batches for one tenant, by sender. A sender's entry is locked while a batch of it is delivered.
@@ -34,7 +38,7 @@ impl LastBatch {
         if stream > self.stream {
             *self = Self {
                 stream,
-                sequence: 0,
+                ..Self::default()
             };
         }
         if stream < self.stream || sequence < self.sequence {

@@ -137,6 +137,16 @@ pub(crate) enum Item {
         retain: bool,
         subscription_ids: Vec<u32>,
     },
+    /// A part of a large payload. The last one is followed, in its batch, by the message, which lacks the payload.
+    Part(PayloadPart),
+}
+
+/// Bytes of a large payload, from `offset` on.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct PayloadPart {
+    pub(crate) payload_len: usize,
+    pub(crate) offset: usize,
+    pub(crate) bytes: Bytes,
 }
 
 /// Identifies a publish that may come again.
@@ -229,14 +239,22 @@ impl WireOrigin {
 }
 
 impl Item {
-    pub(crate) fn message(&self) -> &WireMessage {
-        let (Self::Everybody { message, .. } | Self::Owner { message, .. }) = self;
-        message
+    /// The payload of its message. A part has none.
+    pub(crate) fn payload_mut(&mut self) -> Option<&mut Bytes> {
+        match self {
+            Self::Everybody { message, .. } | Self::Owner { message, .. } => {
+                Some(&mut message.payload)
+            }
+            Self::Part(_) => None,
+        }
     }
 
     /// Bytes that it holds.
     pub(crate) fn bytes(&self) -> usize {
-        self.message().bytes()
+        match self {
+            Self::Everybody { message, .. } | Self::Owner { message, .. } => message.bytes(),
+            Self::Part(part) => part.bytes.len(),
+        }
     }
 }
 

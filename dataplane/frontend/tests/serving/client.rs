@@ -357,6 +357,7 @@ impl Device {
     pub(crate) fn speak(&mut self, version: ProtocolVersion) {
         self.version = version;
         self.decoder = Decoder::client(version, DecodeLimits::default());
+        self.decoder.limits_mut().packet_bytes_max = u32::MAX;
     }
 
     /// Sends bytes unchanged.

@@ -21,6 +21,7 @@ mod durable;
 mod events;
 mod fenced;
 mod isolation;
+mod large_messages;
 mod lifetimes;
 mod limits;
 mod logins;

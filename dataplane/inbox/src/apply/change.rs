@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use tessera_rows::payloads::{PayloadRef, PayloadRows};
 use tessera_shard::{ApplyContext, RowError, RowsMut};
 use tessera_tenancy::TenantId;
 
 use super::Effects;
 use super::unwritten::{OpenBatch, OpenBlock, Unwritten};
 use crate::batch::{Batch, BatchBytes, Reference};
+use crate::body::{large_payload_of, queued_len};
 use crate::bounds::{BLOCK_BYTES_MAX, MOVED_MAX, REMOVED_BLOCKS_MAX};
 use crate::command::Fence;
 use crate::keys::{BlockId, Row, SessionPrefix, Span};
@@ -221,6 +223,9 @@ impl<'a> Change<'a> {
 
     /// Stores a message body after the others of this log entry.
     pub(super) fn store_body(&mut self, body: &[u8]) -> Result<Place, RowError> {
+        if let Some(payload) = large_payload_of(body) {
+            return self.store_large_body(body, payload);
+        }
         let mut block = self.block_for(body.len())?;
         let place = Place {
             block: block.id,
@@ -232,6 +237,28 @@ impl<'a> Change<'a> {
         self.figures.block_chunk = block.id.chunk;
         self.unwritten.block = Some(block);
         Ok(place)
+    }
+
+    /// The block refers to the payload for as long as it exists.
+    fn store_large_body(&mut self, body: &[u8], payload: PayloadRef) -> Result<Place, RowError> {
+        let block = BlockId::of_large_message(self.cx.index, self.cx.ordinal);
+        self.put(Row::Block(block), body)?;
+        self.payloads().add_reference(payload)?;
+        Ok(Place {
+            block,
+            offset: 0,
+            len: length(queued_len(body))?,
+        })
+    }
+
+    /// The tenant's large payloads.
+    pub(super) fn payloads(&mut self) -> PayloadRows<'_> {
+        PayloadRows {
+            rows: self.rows,
+            tenant: self.tenant,
+            now_ms: self.cx.time_ms,
+            due_ms: &mut self.effects.due_ms,
+        }
     }
 
     /// The block of this log entry that has room for a body. A larger one has a block of its own.
@@ -398,6 +425,18 @@ impl<'a> Change<'a> {
         self.effects.will_due_ms = Some(due_ms.min(first));
     }
 
+    fn delete_block(&mut self, block: BlockId) -> Result<(), RowError> {
+        if block.is_of_large_message()
+            && let Some(payload) = self
+                .get(Row::Block(block))?
+                .as_deref()
+                .and_then(large_payload_of)
+        {
+            self.payloads().remove_reference(payload)?;
+        }
+        self.delete(Row::Block(block))
+    }
+
     fn update_block_references(&mut self, block: BlockId, more: i64) -> Result<(), RowError> {
         let before = match self.get(Row::BlockRefs(block))? {
             None => 0,
@@ -407,7 +446,7 @@ impl<'a> Change<'a> {
             .map_err(|_| RowError::undecodable("block references"))?;
         if after == 0 {
             self.delete(Row::BlockRefs(block))?;
-            return self.delete(Row::Block(block));
+            return self.delete_block(block);
         }
         if after != before {
             self.put(Row::BlockRefs(block), &encode_refs(after))?;

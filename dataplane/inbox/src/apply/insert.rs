@@ -12,7 +12,7 @@ use super::share::shared_queue;
 use super::will::is_forgotten;
 use crate::answer::Answer;
 use crate::batch::{Delivery, Reference};
-use crate::body::has_expired;
+use crate::body::{has_expired, large_payload_of, queued_len};
 use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SPAN_MAX, TARGETS_MAX};
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::keys::{Row, shared_queue_name};
@@ -20,7 +20,8 @@ use crate::queue::{InsertOutcome, OverflowPolicy};
 use crate::rows::{Presence, Progress, SessionRow};
 use crate::will::WILL_PUBLISH;
 
-/// Stores one message: its body once, and a reference to it in each queue.
+/// Stores one message: its body once, and a reference to it in each queue. [`Answer::Unknown`]: its large payload is not
+/// complete.
 pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Answer, RowError> {
     let Some(expired) = has_expired(insert.body, change.now_ms()) else {
         return Ok(Answer::Malformed);
@@ -33,6 +34,11 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Ans
             InsertOutcome::Expired;
             insert.targets.len()
         ]));
+    }
+    if let Some(payload) = large_payload_of(insert.body)
+        && !change.payloads().renew(payload)?
+    {
+        return Ok(Answer::Unknown);
     }
     match &insert.origin {
         None => {
@@ -56,7 +62,9 @@ pub(super) fn insert_all(
         return Ok(Answer::Malformed);
     };
     let targets = inserts.iter().map(|insert| insert.targets.len()).sum();
-    if targets > TARGETS_MAX || inserts.iter().any(|insert| insert.origin.is_some()) {
+    let needs_own_command =
+        |insert: &Insert<'_>| insert.origin.is_some() || large_payload_of(insert.body).is_some();
+    if targets > TARGETS_MAX || inserts.iter().any(needs_own_command) {
         return Ok(Answer::Malformed);
     }
     let (mut outcomes, mut rows_left) = (Vec::with_capacity(targets), OVERFLOW_ROWS_MAX);
@@ -142,7 +150,7 @@ fn refused(
         OverflowPolicy::DropOldest | OverflowPolicy::DropNewest => return Ok(None),
         OverflowPolicy::RefusePublisher => {}
     }
-    let room = Room::new(&insert.bounds, insert.body.len());
+    let room = Room::new(&insert.bounds, queued_len(insert.body));
     let mut outcomes = Vec::with_capacity(insert.targets.len());
     let mut copies: BTreeMap<Cow<'_, [u8]>, u64> = BTreeMap::new();
     let mut all_copies = 0;
@@ -259,7 +267,7 @@ impl Insertion<'_> {
         change: &mut Change<'_>,
         target: &InsertTarget<'_>,
     ) -> Result<InsertOutcome, RowError> {
-        let room = Room::new(&self.insert.bounds, self.insert.body.len());
+        let room = Room::new(&self.insert.bounds, queued_len(self.insert.body));
         let Some(mut recipient) = recipient(change, target, &room)? else {
             return Ok(InsertOutcome::NoSubscription);
         };

@@ -1,10 +1,11 @@
-//! Background work: ends sessions that have expired, and sets sessions offline that have lost their
+//! Background work: ends sessions that have expired, removes large payloads that no message needs, and sets sessions offline that have lost their
 //! owner.
 
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use tessera_mqtt::ClientId;
+use tessera_rows::payloads::first_payload_due;
 use tessera_rows::{ExpiryRound, NOT_LEADER_PAUSE_MS};
 use tessera_shard::{Proposal, ReadError, Scope};
 use tessera_tenancy::TenantId;
@@ -100,6 +101,10 @@ impl Inbox {
             if let (Some(Answer::Ended), Ok(client)) = (answer, client) {
                 expired.clients.push((tenant, client));
             }
+        }
+        let payload_due = shard.read(|rows| first_payload_due(rows, tenant))?;
+        if payload_due.is_some_and(|due_ms| due_ms <= now_ms) {
+            progress |= self.propose(tenant, Command::RemoveParts).await? == Answer::More;
         }
         let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? else {
             return Ok(false);

@@ -4,13 +4,14 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use tessera_mqtt::{Message, Qos};
+use tessera_rows::payloads::Upload;
 use tessera_shard::{ProposeError, Submission};
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::answer::Answer;
 use crate::batch::{Delivery, Share};
-use crate::body::{Age, encode_body};
+use crate::body::{Age, encode_body, encode_large_body};
 use crate::bounds::{PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
@@ -36,7 +37,7 @@ impl Inbox {
     /// target, in their order.
     ///
     /// A message for more than 240 queues needs several commands. Each of them has the message, and
-    /// stores it once.
+    /// stores it once. A large payload is stored once for all of them.
     pub fn submit_insert(
         &self,
         tenant: TenantId,
@@ -46,7 +47,11 @@ impl Inbox {
         InsertError,
     > {
         check(&request.targets)?;
-        let body = body_of(request);
+        let (message, payloads) = (&request.message, &self.inner.payloads);
+        let upload = message
+            .is_large()
+            .then(|| payloads.upload(tenant, &message.payload));
+        let body = body_of(request, upload.as_ref());
         let (mut submitted, mut reservations) = (Vec::new(), Vec::new());
         for part in parts(request) {
             let command = self.encode_part(tenant, request, &body, &part, &mut reservations);
@@ -55,6 +60,9 @@ impl Inbox {
         }
         let outcomes = outcomes(submitted, request.targets.len());
         Ok(async move {
+            if let Some(upload) = &upload {
+                upload.stored().await?;
+            }
             let outcomes = outcomes.await;
             drop(reservations);
             outcomes
@@ -71,7 +79,10 @@ impl Inbox {
         requests: &[InsertRequest],
     ) -> impl Future<Output = Result<Vec<InsertOutcome>, InsertError>> + Send + use<> {
         let targets = requests.iter().map(|request| request.targets.len()).sum();
-        let bodies: Vec<Vec<u8>> = requests.iter().map(body_of).collect();
+        let bodies: Vec<Vec<u8>> = requests
+            .iter()
+            .map(|request| body_of(request, None))
+            .collect();
         let inserts = requests.iter().zip(&bodies).map(|(request, body)| {
             let target = |target| self.target(tenant, &request.message, target, &mut Vec::new());
             Insert {
@@ -167,12 +178,16 @@ impl Inbox {
     }
 }
 
-fn body_of(request: &InsertRequest) -> Vec<u8> {
+fn body_of(request: &InsertRequest, upload: Option<&Upload>) -> Vec<u8> {
     let age = Age {
         waited_ms: u64::try_from(request.waited.as_millis()).unwrap_or(u64::MAX),
         sent_at_ms: request.now_ms,
     };
-    encode_body(&request.message, request.writer, Some(age))
+    let (message, writer) = (&request.message, request.writer);
+    match upload {
+        None => encode_body(message, writer, Some(age)),
+        Some(upload) => encode_large_body(message, upload.reference(), writer, Some(age)),
+    }
 }
 
 /// The name by which the progress of a QoS 2 publish is remembered: see [`InsertTarget::place`].
@@ -270,6 +285,9 @@ async fn outcomes(
             return Err(InsertError::Unsettled {
                 limit: PACKET_IDS_MAX,
             });
+        }
+        if answer == Some(Answer::Unknown) {
+            return Err(InsertError::PayloadRemoved);
         }
         let Some(Answer::Inserted(part)) = answer else {
             return Err(InsertError::Answer);

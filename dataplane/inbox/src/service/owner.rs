@@ -2,8 +2,12 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use tessera_mqtt::{ClientId, PacketId};
 use tessera_rows::PublishOrigin;
+use tessera_rows::payloads::PayloadRef;
+use tessera_shard::ReadError;
+use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::answer::Answer;
@@ -53,9 +57,34 @@ impl Inbox {
             }
             query::fetch(rows, tenant, client, &row, from, bounds, now_ms).map(Some)
         })?;
-        let fetched = fetched.ok_or(SessionError::Stale)?;
+        let mut fetched = fetched.ok_or(SessionError::Stale)?;
+        self.complete_last_message(tenant, &mut fetched);
         progress.note_sent(fetched.next);
         Ok(fetched)
+    }
+
+    /// Gives a large message its payload if that is in memory, and leaves the message for a later fetch otherwise.
+    fn complete_last_message(&self, tenant: TenantId, fetched: &mut Fetched) {
+        let (Some(payload), Some(last)) = (fetched.to_load, fetched.messages.last_mut()) else {
+            return;
+        };
+        if let Some(payload) = self.inner.payloads.loaded(tenant, payload) {
+            last.message.payload = payload;
+            fetched.to_load = None;
+        } else {
+            fetched.next = last.sequence;
+            fetched.messages.pop();
+        }
+    }
+
+    /// Reads the payload that [`Fetched::to_load`] names, on another thread. It waits while too many others of the tenant
+    /// are in memory. `None`: its message has left the queue meanwhile.
+    pub async fn load_payload(
+        &self,
+        tenant: TenantId,
+        payload: PayloadRef,
+    ) -> Result<Option<Bytes>, ReadError> {
+        self.inner.payloads.load(tenant, payload).await
     }
 
     /// All messages with smaller sequence numbers are acknowledged, and leave the queue.

@@ -8,6 +8,7 @@
 mod backup;
 mod erase;
 mod full;
+mod large;
 mod node;
 mod owners;
 mod queues;

@@ -34,6 +34,22 @@ pub fn encode_publish(
     put_any(out, version, &Body::of(message, header), header)
 }
 
+/// Writes what [`encode_publish`] would write before the payload, so that the caller can send the payload without
+/// copying it.
+///
+/// # Errors
+/// As [`encode_publish`].
+pub fn encode_publish_head(
+    out: &mut BytesMut,
+    version: ProtocolVersion,
+    message: &Message,
+    header: &PublishHeader<'_>,
+) -> Result<(), EncodeError> {
+    let body = Body::of(message, header);
+    put_before_payload(out, Lengths::of(version, &body, header)?, &body, header);
+    Ok(())
+}
+
 /// The number of bytes that [`encode_publish`] would write, to compare it with a Maximum Packet
 /// Size.
 ///
@@ -255,6 +271,18 @@ fn put_any(
     let lengths = Lengths::of(version, body, header)?;
     let len = packet_len(lengths.remaining);
     out.reserve(len);
+    put_before_payload(out, lengths, body, header);
+    out.extend_from_slice(body.payload);
+    Ok(len)
+}
+
+#[inline(always)]
+fn put_before_payload(
+    out: &mut BytesMut,
+    lengths: Lengths,
+    body: &Body<'_>,
+    header: &PublishHeader<'_>,
+) {
     put_head(out, Flags::of(header), lengths.remaining, body.topic);
     if let Some(id) = header.packet_id {
         out.put_u16(id.get());
@@ -272,8 +300,6 @@ fn put_any(
             out.extend_from_slice(body.properties);
         }
     }
-    out.extend_from_slice(body.payload);
-    Ok(len)
 }
 
 /// Writes what every PUBLISH begins with.

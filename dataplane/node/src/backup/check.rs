@@ -11,6 +11,7 @@ use tessera_tenancy::backup::{BackupAnswer, Checksum};
 use super::error::BackupError;
 use super::files::Files;
 use super::records::{Record, Records};
+use crate::cluster::ClusterLevel;
 
 /// See the module. A file that fails is removed, so that the next attempt sends it again.
 pub(super) struct Check {
@@ -18,6 +19,8 @@ pub(super) struct Check {
     file: Checksum,
     records: Records<File>,
     sessions: SessionsCheck,
+    /// The level of the cluster, which must allow what the file has.
+    level: ClusterLevel,
 }
 
 impl Check {
@@ -25,6 +28,7 @@ impl Check {
         files: &Files,
         tenant: TenantId,
         file: Checksum,
+        level: ClusterLevel,
     ) -> Result<Self, BackupError> {
         let records = Records::open(files.open_received(tenant, file)?);
         if records.is_err() {
@@ -35,6 +39,7 @@ impl Check {
             file,
             records: records?,
             sessions: SessionsCheck::default(),
+            level,
         })
     }
 
@@ -50,17 +55,25 @@ impl Check {
     }
 
     fn check_next(&mut self) -> Result<ControlFlow<BackupAnswer>, BackupError> {
-        match self.records.read()? {
-            Some(Record::Sessions(page)) => self.sessions.add(&page)?,
+        let has_large_message = match self.records.read()? {
+            Some(Record::Sessions(page)) => {
+                self.sessions.add(&page)?;
+                self.sessions.has_large_payloads()
+            }
             Some(Record::Retained(page)) => {
                 // At the time 0 nothing has expired, so every message is read.
-                RetainedPage::read(&page, 0).ok_or(BackupError::UnknownForm)?;
+                RetainedPage::read(&page, 0)
+                    .ok_or(BackupError::UnknownForm)?
+                    .is_large_message()
             }
             None if self.records.checksum() != self.file => return Err(BackupError::Damaged),
             None => {
                 self.sessions.finish()?;
                 return Ok(ControlFlow::Break(BackupAnswer::Done));
             }
+        };
+        if has_large_message && self.level < ClusterLevel::LARGE_MESSAGES {
+            return Err(BackupError::Level(ClusterLevel::LARGE_MESSAGES));
         }
         Ok(ControlFlow::Continue(()))
     }

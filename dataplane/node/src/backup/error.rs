@@ -21,8 +21,8 @@ pub(super) enum BackupError {
     NoRoom,
     #[error("the node cannot use its folder `backups`: {0}")]
     File(#[from] io::Error),
-    #[error("a restore needs level {0} of the cluster: run `tessera cluster raise-level {0}`", ClusterLevel::RESTORE.0)]
-    Level,
+    #[error("this restore needs level {level} of the cluster: run `tessera cluster raise-level {level}`", level = .0.0)]
+    Level(ClusterLevel),
     #[error("the data has not arrived as the backup has it")]
     Damaged,
     #[error("the data is not in a form that this version knows")]

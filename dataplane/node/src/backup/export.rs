@@ -4,6 +4,7 @@ use std::fs::File;
 use std::ops::ControlFlow;
 
 use tessera_frontend::Stores;
+use tessera_retain::RetainedPages;
 use tessera_rows::Pages;
 use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::{BackupAnswer, ExportedFile};
@@ -20,7 +21,7 @@ const UNSYNCED_BYTES_MAX: u64 = 4 << 20;
 pub(super) struct Export {
     tenant: TenantId,
     sessions: Pages,
-    retained: Pages,
+    retained: RetainedPages,
     records: Records<File>,
     name: Unfinished,
     synced_bytes: u64,

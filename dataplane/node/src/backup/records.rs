@@ -9,7 +9,6 @@
 use std::io::{self, Read, Write};
 
 use bytes::Bytes;
-use tessera_shard::COMMAND_BYTES_MAX;
 use tessera_tenancy::backup::{Checksum, Checksummer};
 
 use super::error::BackupError;
@@ -18,6 +17,8 @@ use super::error::BackupError;
 const FORM: &[u8; 15] = b"tessera data 1\n";
 const SESSIONS: u8 = 1;
 const RETAINED: u8 = 2;
+/// The largest page is that of a retained message of 16 mebibytes, with its key.
+const PAGE_BYTES_MAX: usize = 17 << 20;
 
 /// A page of one store.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,7 +93,7 @@ impl<F: Read> Records<F> {
         };
         let len = len.try_into().map_err(|_| BackupError::Damaged)?;
         let len = u32::from_be_bytes(len) as usize;
-        let page = Bytes::from(self.take(len.min(COMMAND_BYTES_MAX))?);
+        let page = Bytes::from(self.take(len.min(PAGE_BYTES_MAX))?);
         match *kind {
             _ if page.len() != len => Err(BackupError::Damaged),
             SESSIONS => Ok(Some(Record::Sessions(page))),

@@ -77,6 +77,13 @@ impl OwnFacts {
         }
     }
 
+    /// The level of the cluster, as far as this node has heard.
+    pub(super) fn cluster_level(&self) -> ClusterLevel {
+        let members = self.membership.members();
+        let members = members.borrow();
+        highest_level(members.iter().map(|status| &status.member)).unwrap_or_default()
+    }
+
     /// Changes them, and tells the other members if they differ.
     pub(super) fn change(&self, change: impl FnOnce(&mut Facts)) {
         let mut facts = self.facts.lock();

@@ -14,7 +14,7 @@ use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{DiskState, Engine, Slot, Slots};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::facts::{Disk, OwnFacts};
+use super::facts::{ClusterLevel, Disk, OwnFacts};
 use super::view::ClusterView;
 
 /// Pause between two rounds.
@@ -61,6 +61,7 @@ impl Serving {
             }
             self.tell_others(kept, Instant::now() < slow_until);
             self.share_limits();
+            self.follow_level();
             sleep(ROUND_PAUSE).await;
         }
     }
@@ -77,6 +78,13 @@ impl Serving {
         };
         // After that, it passes on what it cannot serve yet.
         timeout(SETTLE_MAX, settled).await.unwrap_or_default();
+        self.follow_level();
+    }
+
+    fn follow_level(&self) {
+        if self.facts.cluster_level() >= ClusterLevel::LARGE_MESSAGES {
+            self.frontend.allow_large_messages();
+        }
     }
 
     /// The slots in which this node votes or leads, in any store.

@@ -27,7 +27,7 @@ pub struct OutboundBounds {
     pub queue_bytes_max: usize,
     /// How many messages may be held behind a full queue, while their publishers wait.
     pub held_messages_max: usize,
-    /// Bytes of those messages, counted in the same way.
+    /// Bytes of those messages, counted in the same way. So many bytes of large QoS 0 messages may wait too.
     pub held_bytes_max: usize,
     /// If the caller's buffer has this many bytes, nothing more is written. One packet may exceed
     /// it.

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use tessera_mqtt::{Message, Qos, SubscriptionIds};
 
+use super::large::LargePackets;
 use super::{Delivery, Grant, LeftQueue, Loan, LoanTerms, OutboundBounds, Sequence};
 
 /// What a waiting message costs in addition to its topic, payload and properties, in bytes.
@@ -161,8 +162,19 @@ impl Queue {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        let bytes = |line: &Line| line.accepted_bytes + line.held_bytes;
+        let bytes = |line: &Line| line.accepted_bytes + line.held_bytes + line.large.bytes();
         self.line.as_deref().map_or(0, bytes)
+    }
+
+    /// The large packets that are not sent yet, if there are any.
+    #[inline]
+    pub(super) fn large(&self) -> Option<&LargePackets> {
+        let large = self.line.as_deref().map(|line| &line.large);
+        large.filter(|large| !large.is_empty())
+    }
+
+    pub(super) fn large_mut(&mut self) -> &mut LargePackets {
+        &mut self.line.get_or_insert_default().large
     }
 
     /// The message that was popped last has this result.
@@ -207,6 +219,7 @@ impl Queue {
         if let Some(line) = &mut self.line {
             line.left += line.waiting.len() as u64;
             line.waiting.clear();
+            line.large = LargePackets::default();
             (line.accepted, line.accepted_bytes, line.held_bytes) = (0, 0, 0);
         }
     }
@@ -224,6 +237,8 @@ struct Line {
     held_bytes: usize,
     /// What happened to messages that left the front and were not counted yet.
     results: LeftQueue,
+    /// They have left the queue. They are kept here so that a connection without any needs no room for them.
+    large: LargePackets,
 }
 
 impl Line {

@@ -129,7 +129,9 @@ impl Proposer {
         if commands.is_empty() {
             return;
         }
-        let sizes = commands.iter().map(|(_, pending)| pending.command.len());
+        let sizes = commands
+            .iter()
+            .map(|(_, pending)| pending.command.len() + pending.attachment.len());
         let bytes = sizes.sum();
         let header = BatchHeader {
             proposer: self.id,
@@ -139,8 +141,8 @@ impl Proposer {
         };
         let parts = commands
             .iter()
-            .map(|(scope, pending)| (*scope, &pending.command[..]));
-        let batch = EncodedBatch::new(&header, parts, bytes);
+            .map(|(scope, pending)| (*scope, &pending.command[..], &pending.attachment[..]));
+        let batch = EncodedBatch::with_attachments(&header, parts, bytes);
         let responders = commands.into_iter().map(|(_, pending)| pending.responder);
         queue.in_flight.add(batch, responders.collect(), bytes);
     }

@@ -48,10 +48,7 @@ fn a_full_disk_accepts_reads_and_commands_that_free_space_until_there_is_space_a
         assert_eq!(read.unwrap().unwrap().len(), 64 * 1024);
         for name in 0..filled / 2 {
             let erase = Bytes::from([ERASE, &name.to_le_bytes()].concat());
-            let erase = Submission {
-                command: erase,
-                disk_use: DiskUse::Frees,
-            };
+            let erase = Submission::new(erase, DiskUse::Frees);
             shard.propose(SCOPE(), erase).await.unwrap();
         }
         let erased_at = Instant::now();

@@ -1,0 +1,132 @@
+//! Messages with a large payload: reading them from the client, and loading them from the inbox for it
+//! (PROTOCOLS.md, Large messages).
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use tessera_mqtt::{PacketType, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, packet_len};
+use tessera_rows::MemoryPermit;
+use tessera_rows::payloads::PayloadRef;
+use tessera_session::{Event, Refusal};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+use super::completions::Completion;
+use super::inbox_session::RETRY_PAUSE;
+use super::session::Session;
+use super::steps::Step;
+use super::{Connection, End};
+use crate::buffers::READ_BYTES_MIN;
+use crate::shared::Shared;
+
+/// How long a packet waits for memory. The client's acknowledgements are not read meanwhile, and they may be what frees
+/// the memory.
+const PERMIT_WAIT_MAX: Duration = Duration::from_secs(60);
+/// How often the connection does its other work during that time.
+const CHECK_EVERY: Duration = Duration::from_millis(100);
+/// How long a client that has a permit may send nothing. Other clients may be waiting for the permit.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+impl Connection {
+    /// Reads the rest of the packet that `unread` begins with, and handles it.
+    pub(super) async fn read_large_packet(&mut self) -> Result<Option<Box<Step>>, End> {
+        let is_publish = self
+            .unread
+            .first()
+            .is_some_and(|first| first >> 4 == PacketType::Publish as u8);
+        let len = packet_len(&self.unread)
+            .filter(|_| is_publish)
+            .ok_or_else(too_large)?;
+        let permit = self.wait_for_memory(len).await?;
+        let mut whole = BytesMut::with_capacity(len + READ_BYTES_MIN);
+        whole.extend_from_slice(&self.unread);
+        self.unread = whole;
+        self.read_until(len).await?;
+        let packet = self.decoder.decode(&mut self.unread)?.ok_or(End::Lost)?;
+        // The next packets must not keep this one in memory.
+        self.unread = BytesMut::from(&self.unread[..]);
+        self.now = self.shared.clock.now();
+        let mut event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
+        if let Event::Publish(publish) = &mut event {
+            let message = &mut publish.message;
+            if message.body_bytes() - message.payload.len() > SMALL_PAYLOAD_BYTES_MAX {
+                return Err(too_large());
+            }
+            message.payload = permit.attach_to(std::mem::take(&mut message.payload));
+            *message = message.detached();
+        }
+        self.handle_event(event)
+    }
+
+    async fn wait_for_memory(&mut self, bytes: usize) -> Result<MemoryPermit, End> {
+        let tenant = self.session.as_ref().ok_or(End::Lost)?.tenant.id;
+        let (shared, deadline) = (Arc::clone(&self.shared), Instant::now() + PERMIT_WAIT_MAX);
+        let mut acquiring = pin!(shared.received_payloads.acquire(tenant, bytes));
+        while Instant::now() < deadline {
+            if let Ok(permit) = self
+                .write_during(timeout(CHECK_EVERY, &mut acquiring))
+                .await
+            {
+                return Ok(permit);
+            }
+            self.complete_ready()?;
+            self.exchange()?;
+        }
+        let text = "too many large messages of the tenant are in this node's memory";
+        Err(Refusal::new(ReasonCode::QuotaExceeded, text).into())
+    }
+
+    /// Reads until `unread` has `len` bytes. The connection does its other work in between, and lets others do theirs.
+    async fn read_until(&mut self, len: usize) -> Result<(), End> {
+        let mut deadline = Instant::now() + SILENCE_MAX;
+        while self.unread.len() < len {
+            let before = self.unread.len();
+            let waited = timeout_at(deadline, self.wait_for_turn()).await;
+            let text = "the rest of a large message has not arrived";
+            let wake = waited.map_err(|_| Refusal::new(ReasonCode::KeepAliveTimeout, text))??;
+            self.take_up(wake)?;
+            self.exchange()?;
+            self.place = None;
+            if self.count_cost() {
+                self.rest().await;
+            }
+            // A client that is not read from cannot send.
+            if self.unread.len() > before || self.is_blocked() {
+                deadline = Instant::now() + SILENCE_MAX;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Session {
+    /// Has the payload of the next message in the queue read on another thread.
+    pub(super) fn load_payload(&mut self, shared: &Shared, payload: PayloadRef) {
+        let (inbox, tenant) = (shared.inbox.clone(), self.tenant.id);
+        self.inbox.is_loading = true;
+        self.completions.push(async move {
+            let loaded = inbox.load_payload(tenant, payload).await;
+            let loaded = loaded.unwrap_or_else(|error| {
+                tracing::debug!(%tenant, %error, "a large payload was not read");
+                None
+            });
+            if loaded.is_none() {
+                sleep(RETRY_PAUSE).await;
+            }
+            Completion::Loaded(loaded)
+        });
+    }
+
+    /// Fetches the message while its payload is in memory.
+    pub(super) fn note_loaded(&mut self, shared: &Arc<Shared>, payload: Option<Bytes>) {
+        self.inbox.is_loading = false;
+        self.fill_outbox(shared);
+        drop(payload);
+    }
+}
+
+fn too_large() -> End {
+    let text = "only the payload of a PUBLISH may have more than 1 MiB";
+    Refusal::new(ReasonCode::PacketTooLarge, text).into()
+}
