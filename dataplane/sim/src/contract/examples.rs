@@ -2,6 +2,7 @@
 
 mod deliveries;
 mod owners_and_subscriptions;
+mod retained_order;
 mod wills_and_time;
 
 use std::sync::Arc;

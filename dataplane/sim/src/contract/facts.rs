@@ -10,7 +10,7 @@ use tessera_mqtt::Qos;
 
 use super::history::{
     Client, Connect, Connection, Counted, Delivery, End, History, MessageId, Micros, Moment, Node,
-    Payload, Tenant, Will,
+    Payload, Subscription, Tenant, Will,
 };
 use super::matching::{Group, takes};
 use super::{Moments, Rules};
@@ -101,6 +101,16 @@ impl Sub {
     }
 }
 
+/// A SUBSCRIBE packet. Each one asks for retained messages, also if the subscriptions exist already.
+#[derive(Debug)]
+pub(crate) struct Subscribe {
+    /// Its connection and its packet identifier.
+    pub(crate) packet: (Connection, u16),
+    pub(crate) filters: Vec<Subscription>,
+    pub(crate) sent: Moment,
+    pub(crate) acked: Option<Moment>,
+}
+
 /// A delivery.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Received<'a> {
@@ -157,6 +167,8 @@ pub(crate) struct Facts<'a> {
     pub(crate) links: BTreeMap<Connection, Link>,
     pub(crate) subs: Vec<Sub>,
     pub(crate) subs_of: BTreeMap<Key, Vec<usize>>,
+    /// For each client, in the order in which they were sent.
+    pub(crate) subscribes: BTreeMap<Key, Vec<Subscribe>>,
     /// For each client and each topic on which it received something: its subscriptions that match the topic.
     pub(crate) by_topic: BTreeMap<Key, BTreeMap<Arc<str>, Vec<usize>>>,
     pub(crate) received: Vec<Received<'a>>,

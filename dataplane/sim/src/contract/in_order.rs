@@ -4,6 +4,9 @@
 //! Messages delivered at QoS 0 are not acknowledged. For them, the order holds only between one connection of the
 //! publisher and one of the receiver, and only if they were published once. Messages that may belong to a shared
 //! subscription are not checked: if the connection of a member ends, other members get its messages later.
+//! Retained messages for new subscriptions have a rule of their own: see [`retained`].
+
+mod retained;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -69,6 +72,7 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
             }
         }
     }
+    retained::judge(facts, &mut ruling);
     ruling.end()
 }
 

@@ -68,6 +68,7 @@ impl<'a> Replay<'a> {
                 links: BTreeMap::new(),
                 subs: Vec::new(),
                 subs_of: BTreeMap::new(),
+                subscribes: BTreeMap::new(),
                 by_topic: BTreeMap::new(),
                 received: Vec::new(),
                 received_of: BTreeMap::new(),

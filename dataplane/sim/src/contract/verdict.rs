@@ -11,7 +11,8 @@ pub enum Clause {
     AcknowledgedIsDelivered,
     /// C2: every delivered message was published in the same tenant, and a filter of the receiver matches it.
     DeliveryHasACause,
-    /// C3: messages of one publisher are delivered in order. Repeated deliveries do not count.
+    /// C3: messages of one publisher are delivered in order. Repeated deliveries do not count. A retained message
+    /// does not follow a newer live one.
     InOrder,
     /// C4: a QoS 2 message is delivered at most once.
     ExactlyOnce,

@@ -66,6 +66,7 @@ impl<W: World> Reader<W> {
             session: Session::default(),
             topic: names::retained(&mut self.rng),
             saw: None,
+            has_live_message: false,
         };
         let end = match timeout(READ_MAX, reading.run(self.next)).await {
             Ok(end) => end?,
@@ -82,6 +83,8 @@ struct Reading<W> {
     session: Session,
     topic: Arc<str>,
     saw: Option<MessageId>,
+    /// A live message of the topic has come, so the server may leave the retained one out.
+    has_live_message: bool,
 }
 
 impl<W: Wire> Reading<W> {
@@ -94,11 +97,13 @@ impl<W: Wire> Reading<W> {
         if !self.subscribe().await? || !self.wait_for_sentinel().await? {
             return Ok(End::Abrupt);
         }
-        let retained = Act::Retained {
-            topic: Arc::clone(&self.topic),
-            saw: self.saw,
-        };
-        self.link.log.act(retained);
+        if self.saw.is_some() || !self.has_live_message {
+            let retained = Act::Retained {
+                topic: Arc::clone(&self.topic),
+                saw: self.saw,
+            };
+            self.link.log.act(retained);
+        }
         self.link.leave(&mut self.session, false).await
     }
 
@@ -149,11 +154,11 @@ impl<W: Wire> Reading<W> {
     /// Notes the retained message of the topic. Returns whether this is the message of [`SENTINEL`].
     fn note_retained(&mut self, publish: &Publish) -> Result<bool, DeviceError> {
         let topic = publish.topic.name().ok_or(DeviceError::Alias)?;
-        if let Payload::Message(message) = payload_of(&publish.payload)
-            && publish.retain
-            && topic.as_str() == &*self.topic
-        {
-            self.saw = Some(message);
+        if topic.as_str() == &*self.topic {
+            match payload_of(&publish.payload) {
+                Payload::Message(message) if publish.retain => self.saw = Some(message),
+                Payload::Message(_) | Payload::Empty => self.has_live_message = true,
+            }
         }
         Ok(topic.as_str() == SENTINEL)
     }

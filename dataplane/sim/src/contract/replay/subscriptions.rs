@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tessera_mqtt::Qos;
 
 use super::Replay;
-use crate::contract::facts::{Key, Sub};
+use crate::contract::facts::{Key, Sub, Subscribe};
 use crate::contract::history::{Connection, Moment, Subscription};
 use crate::contract::matching::group;
 
@@ -22,6 +22,13 @@ impl Replay<'_> {
             .map(|filter| self.subscribe_one(moment, key, filter))
             .collect();
         self.client(key).asked.insert(packet, asked);
+        let subscribes = self.facts.subscribes.entry(key).or_default();
+        subscribes.push(Subscribe {
+            packet,
+            filters: filters.to_vec(),
+            sent: moment,
+            acked: None,
+        });
     }
 
     /// If the same subscription exists already, it continues.
@@ -77,6 +84,10 @@ impl Replay<'_> {
         let Some(asked) = self.client(key).asked.remove(&packet) else {
             return self.mark_invalid(moment, "a SUBACK without a SUBSCRIBE");
         };
+        let mut subscribes = self.facts.subscribes.get_mut(&key).into_iter().flatten();
+        if let Some(subscribe) = subscribes.rfind(|subscribe| subscribe.packet == packet) {
+            subscribe.acked = Some(moment);
+        }
         let is_overtaken = self.client(key).asking != Some(packet.0);
         let is_excused = is_overtaken && self.facts.rules.overtaken_may_subscribe;
         for (at, granted) in asked.into_iter().zip(granted) {
