@@ -326,11 +326,12 @@ impl Connection {
         let config = self
             .inbound
             .outbound_config(numbering_of(kind), &OUTBOX_BOUNDS);
-        Arc::new(Outbox::new(
-            recipient,
-            Outbound::new(config),
-            Arc::clone(&tenant.counts),
-        ))
+        let outbox = Outbox::new(recipient, Outbound::new(config), Arc::clone(&tenant.counts));
+        if kind != SessionKind::Transient {
+            // Stored subscriptions get QoS 0 messages from the attach on, before they are checked against the policy.
+            outbox.start_filtering(&self.shared.login);
+        }
+        Arc::new(outbox)
     }
 
     async fn log_in(&mut self, request: &ConnectRequest) -> Result<LoggedIn, Refusal> {

@@ -5,7 +5,7 @@ use tessera_inbox::SessionEnd;
 use tessera_limits::Refusal as LimitRefusal;
 use tessera_login::{Attempt, Identity, Refused};
 use tessera_mqtt::{ClientId, ProtocolVersion, ReasonCode};
-use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest};
+use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest, is_dot_segment};
 
 use super::session::Session;
 use super::{Connection, End};
@@ -52,7 +52,7 @@ impl Connection {
         if self.shared.events.is_off() {
             return;
         }
-        let (cause, advice) = advice(refusal);
+        let (cause, advice) = advice(refusal, client);
         let text = refusal.detail.text.as_deref().unwrap_or_default();
         let refused = RefusedConnection {
             client_id: client_text(client.map(ClientId::as_bytes)),
@@ -93,10 +93,9 @@ impl Connection {
             let Err(reason) = outcome else { continue };
             let now = (self.shared.clock.now(), || self.shared.seams.now_ms());
             events.report_sample(Sampled::SubscriptionRefused, now, |count| {
-                let filter = entry.target.as_ref().map(ToString::to_string);
                 Event::SubscriptionRefused {
                     device: self.device(session),
-                    filter: short_text(&filter.unwrap_or_default()),
+                    filter: short_text(entry.text.as_str()),
                     reason: reason.to_string(),
                     count,
                 }
@@ -207,7 +206,7 @@ fn reason_of(end: &End) -> (EndedBy, String) {
 }
 
 /// A name for a refusal after the login, and what to do.
-fn advice(refusal: &Refusal) -> (&'static str, &'static str) {
+fn advice(refusal: &Refusal, client: Option<&ClientId>) -> (&'static str, &'static str) {
     let reason = refusal.reason;
     if let Some(limit) = refusal.detail.user_properties.get("limit") {
         let advice = match limit {
@@ -215,6 +214,12 @@ fn advice(refusal: &Refusal) -> (&'static str, &'static str) {
             _ => "Change the device, or the tenant's limit or setting.",
         };
         return ("limit_reached", advice);
+    }
+    if reason == ReasonCode::ClientIdentifierNotValid && client.is_some_and(is_dot_segment) {
+        return (
+            "client_identifier_invalid",
+            "Give the device another client identifier.",
+        );
     }
     if reason == ReasonCode::ClientIdentifierNotValid {
         return (

@@ -287,9 +287,6 @@ impl Session {
 impl Connection {
     /// Writes CONNACK, then loads the subscriptions of a resumed session. The client's next packets wait for that.
     pub(super) async fn load_subscriptions(&mut self) -> Result<(), End> {
-        if let Some(session) = &self.session {
-            session.filter_if_set(&self.shared);
-        }
         self.write()?;
         if let Some(session) = self.session.take_if(|session| session.inbox.is_resumed()) {
             self.load_subscriptions_of(session).await?;

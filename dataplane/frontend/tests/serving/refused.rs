@@ -171,6 +171,7 @@ async fn a_client_identifier_that_is_a_dot_segment_is_refused_and_its_tenant_is_
     let tessera_events::Event::ConnectionRefused(refused) = told else {
         panic!("{told:?}")
     };
+    assert_eq!(refused.cause, "client_identifier_invalid");
     assert!(refused.explanation.contains(". and .."), "{refused:?}");
     for client in ["...", ".a", "a/.."] {
         harness.connected(&Hello::new(ACME, client)).await;
