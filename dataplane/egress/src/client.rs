@@ -104,16 +104,10 @@ pub enum RequestError {
     NoClient(String),
 }
 
-/// The operator's certificate authorities cannot be used.
+/// A certificate of the operator's authorities cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum AuthoritiesError {
-    /// The text has no certificate.
-    #[error("it has no certificate in PEM form")]
-    Empty,
-    /// A certificate cannot be read.
-    #[error("a certificate cannot be read: {0}")]
-    Unreadable(String),
-}
+#[error("a certificate cannot be used as an authority: {0}")]
+pub struct AuthoritiesError(String);
 
 /// Sends HTTPS requests to addresses that customers entered. Clones share their connections.
 #[derive(Clone)]
@@ -142,17 +136,17 @@ impl HttpsClient {
         Self::with_lookup(Client::builder, lookup)
     }
 
-    /// Also reaches `networks`, and trusts `authorities` (PEM) besides those of the system.
+    /// Also reaches `networks`, and trusts `authorities` (DER) besides those of the system.
     ///
     /// # Errors
-    /// `authorities` has no certificate, or one that cannot be read.
+    /// One of the certificates cannot be read.
     pub fn allowing(
         resolver: Arc<dyn Resolver>,
         networks: AllowedNetworks,
-        authorities: Option<&[u8]>,
+        authorities: &[impl AsRef<[u8]>],
     ) -> Result<Self, AuthoritiesError> {
-        let authorities = authorities.map(read_authorities).transpose()?;
-        let authorities = authorities.unwrap_or_default();
+        let authorities =
+            read_authorities(authorities).map_err(|error| AuthoritiesError(last_reason(&error)))?;
         let builder = || Client::builder().tls_certs_merge(authorities.clone());
         Ok(Self::with_lookup(
             builder,
@@ -322,19 +316,15 @@ fn build(builder: ClientBuilder, lookup: impl Resolve + 'static) -> Result<Clien
         .map_err(|error| last_reason(&error))
 }
 
-fn read_authorities(pem: &[u8]) -> Result<Vec<Certificate>, AuthoritiesError> {
-    let unreadable = |error| AuthoritiesError::Unreadable(last_reason(&error));
-    let found = tessera_pem::certificates(pem).map_err(|fault| {
-        if let tessera_pem::PemError::NotPem { .. } = fault {
-            return AuthoritiesError::Empty;
-        }
-        AuthoritiesError::Unreadable(format!("the file {fault}"))
-    })?;
-    let authorities = found.iter().map(|der| Certificate::from_der(der));
-    let authorities: Vec<_> = authorities.collect::<Result<_, _>>().map_err(unreadable)?;
+fn read_authorities(authorities: &[impl AsRef<[u8]>]) -> Result<Vec<Certificate>, reqwest::Error> {
+    let authorities = authorities
+        .iter()
+        .map(|der| Certificate::from_der(der.as_ref()));
+    let authorities: Vec<_> = authorities.collect::<Result<_, _>>()?;
     // Certificates are parsed only when a client is built.
-    let trial = Client::builder().tls_certs_only(authorities.clone());
-    trial.build().map_err(unreadable)?;
+    Client::builder()
+        .tls_certs_only(authorities.clone())
+        .build()?;
     Ok(authorities)
 }
 

@@ -59,7 +59,6 @@ pub struct TestServer {
     name: String,
     address: SocketAddr,
     certificate: Vec<u8>,
-    pem: String,
     requests: mpsc::Receiver<TestRequest>,
     task: JoinHandle<()>,
 }
@@ -93,7 +92,6 @@ impl TestServer {
             name: name.into(),
             address,
             certificate: cert.der().to_vec(),
-            pem: cert.pem(),
             requests,
             task: tokio::spawn(accept(listener, TlsAcceptor::from(Arc::new(tls)), service)),
         }
@@ -105,10 +103,10 @@ impl TestServer {
         self.address.port()
     }
 
-    /// Its certificate, which is its own authority, in PEM form.
+    /// Its certificate, which is its own authority, in DER form.
     #[must_use]
-    pub fn certificate_pem(&self) -> &str {
-        &self.pem
+    pub fn certificate(&self) -> &[u8] {
+        &self.certificate
     }
 
     /// The next request that the server got.

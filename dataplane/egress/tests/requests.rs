@@ -8,8 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tessera_egress::testing::{MadeUpNames, TestAnswer, TestServer, client_for};
 use tessera_egress::{
-    ANSWER_BYTES_MAX, AllowedNetworks, Answers, AuthoritiesError, HttpsClient, RequestError,
-    Resolver, check_url,
+    ANSWER_BYTES_MAX, AllowedNetworks, Answers, HttpsClient, RequestError, Resolver, check_url,
 };
 
 #[tokio::test]
@@ -85,20 +84,19 @@ async fn an_unknown_name_has_no_address() {
 async fn a_server_in_an_allowed_network_is_reached_if_its_authority_is_trusted() {
     let name = "login.corp.internal";
     let server = TestServer::start(name, |_| TestAnswer::Answer(200, Vec::new())).await;
-    let client = |authorities: Option<&str>| {
+    let client = |authorities: &[&[u8]]| {
         let answers = [(name.to_owned(), vec![[127, 0, 0, 1].into()])].into();
         let networks = ["127.0.0.0/8", "10.0.0.0/8"].map(|network| network.parse().unwrap());
         let (resolver, networks) = (
             Arc::new(MadeUpNames { answers }),
             networks.into_iter().collect(),
         );
-        HttpsClient::allowing(resolver, networks, authorities.map(str::as_bytes)).unwrap()
+        HttpsClient::allowing(resolver, networks, authorities).unwrap()
     };
-    let pem = server.certificate_pem().trim_end();
-    let trusting = client(Some(&format!("\u{feff}{pem}{pem}")));
+    let trusting = client(&[server.certificate()]);
     let url = format!("https://{name}:{}/keys", server.port());
     let to = trusting.check_url(&url).unwrap();
-    assert!(client(None).get(&to).await.is_err());
+    assert!(client(&[]).get(&to).await.is_err());
     assert_eq!(server.waiting_requests(), 0);
     assert_eq!(trusting.get(&to).await.unwrap().status, 200);
     assert!(server.client().check_url(&url).is_err());
@@ -106,16 +104,9 @@ async fn a_server_in_an_allowed_network_is_reached_if_its_authority_is_trusted()
 
 #[test]
 fn authorities_that_cannot_be_read_are_refused_at_once() {
-    let error = |pem: &str| {
-        let resolver = Arc::new(MadeUpNames::default());
-        HttpsClient::allowing(resolver, AllowedNetworks::default(), Some(pem.as_bytes()))
-            .unwrap_err()
-    };
-    assert_eq!(error("no certificate"), AuthoritiesError::Empty);
-    let broken = error("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+    let resolver = Arc::new(MadeUpNames::default());
     assert!(
-        matches!(broken, AuthoritiesError::Unreadable(_)),
-        "{broken}"
+        HttpsClient::allowing(resolver, AllowedNetworks::default(), &[b"no certificate"]).is_err()
     );
 }
 

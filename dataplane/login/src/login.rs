@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_config::{Config, HintedTenant};
-use tessera_egress::{HttpsClient, SystemResolver};
+use tessera_egress::HttpsClient;
 use tessera_proofs::certificate::CertificateError;
 use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
 use tokio::time::Instant;
@@ -35,9 +35,8 @@ pub struct LoginOptions {
 }
 
 impl LoginOptions {
-    /// With keys of token issuers from the internet.
-    pub fn new(device_domain: Option<String>) -> Self {
-        let client = HttpsClient::new(Arc::new(SystemResolver::default()));
+    /// `client` reads the keys of token issuers and asks login webhooks.
+    pub fn new(device_domain: Option<String>, client: HttpsClient) -> Self {
         Self {
             device_domain: device_domain.map(|domain| domain.to_ascii_lowercase()),
             key_source: Arc::new(client.clone()),

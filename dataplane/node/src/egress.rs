@@ -18,10 +18,14 @@ pub struct EgressOptions {
 
 impl EgressOptions {
     pub(crate) fn client(&self) -> Result<HttpsClient, NodeError> {
-        let pem = self.ca_file.as_ref().map(std::fs::read).transpose();
-        let pem = pem.map_err(|error| self.unusable_ca_file(&error))?;
+        let mut authorities = Vec::new();
+        if let Some(path) = &self.ca_file {
+            let file = std::fs::read(path).map_err(|error| self.unusable_ca_file(&error))?;
+            authorities =
+                tessera_pem::certificates(&file).map_err(|error| self.unusable_ca_file(&error))?;
+        }
         let resolver = Arc::new(SystemResolver::default());
-        HttpsClient::allowing(resolver, self.networks.clone(), pem.as_deref())
+        HttpsClient::allowing(resolver, self.networks.clone(), &authorities)
             .map_err(|error| self.unusable_ca_file(&error))
     }
 

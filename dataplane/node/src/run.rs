@@ -247,11 +247,7 @@ impl Node {
             config: self.config.clone(),
             stores: self.stores.clone(),
             server_key: options.server_key.clone(),
-            login: LoginOptions {
-                key_source: Arc::new(egress.clone()),
-                webhooks: Some(egress),
-                ..LoginOptions::new(options.device_domain.clone())
-            },
+            login: LoginOptions::new(options.device_domain.clone(), egress),
             events: collectors.events(),
         };
         let seams = Seams {
