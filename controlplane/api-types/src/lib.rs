@@ -5,6 +5,7 @@
 //! - [`problem`]: [`Problem`] (RFC 9457) and [`ErrorCode`], the fixed code of each refusal.
 //! - [`page`]: [`Page`], a list with its cursor, and [`Applied`], how many nodes have applied a write.
 //! - [`organizations`], [`plans`], [`tenants`], [`api_keys`], [`quotas`]: resources.
+//! - [`tenant_details`]: tenants with their protection against deletion.
 //! - [`quota_details`]: usage of quotas, and versions of plans.
 //! - [`logins`]: credentials; [`credentials`]: the same as programs of the first release know them.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
@@ -54,6 +55,7 @@ pub mod problem;
 pub mod quota_details;
 pub mod quotas;
 pub mod secret;
+pub mod tenant_details;
 pub mod tenants;
 pub mod whoami;
 
@@ -98,6 +100,7 @@ pub use quota_details::{
 };
 pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
 pub use secret::Secret;
+pub use tenant_details::{NewTenant, TenantChange, TenantDefinition, TenantDetails};
 pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus};
 pub use tessera_tenancy::TenantSettings;
 pub use tessera_tenancy::registry::choices::*;

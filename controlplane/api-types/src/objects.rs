@@ -229,6 +229,10 @@ object! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(nullable = false)]
         secret: Option<Secret>,
+        /// After a rotation: until when requests are also signed with the former secret.
+        #[serde(default, skip_serializing_if = "Option::is_none", with = "time::serde::rfc3339::option")]
+        #[schema(nullable = false)]
+        former_secret_expires_at: Option<OffsetDateTime>,
     }
 }
 
@@ -250,6 +254,10 @@ object! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(nullable = false)]
         secret: Option<Secret>,
+        /// After a rotation: until when requests are also signed with the former secret.
+        #[serde(default, skip_serializing_if = "Option::is_none", with = "time::serde::rfc3339::option")]
+        #[schema(nullable = false)]
+        former_secret_expires_at: Option<OffsetDateTime>,
     }
 }
 

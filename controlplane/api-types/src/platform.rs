@@ -100,9 +100,9 @@ impl From<ConfigHead> for ConfigStatus {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct OlderSecrets {
-    /// Generated secrets of credentials.
+    /// Generated secrets of credentials, counted up to 100,000.
     pub credential_secrets: u64,
-    /// API keys, of tenants and of the platform.
+    /// API keys, of tenants and of the platform, counted up to 100,000.
     pub api_keys: u64,
 }
 

@@ -117,6 +117,8 @@ error_codes! {
         "A client certificate belongs to one credential of a tenant: remove it from the other first.";
     PolicyInUse = "policy_in_use", 409, "Policy in use",
         "Give the credentials that use it another policy first.";
+    DeletionProtected = "deletion_protected", 409, "Deletion protected",
+        "If this tenant is really to be deleted, set its `deletion_protection` to false first.";
     LastPlatformKey = "last_platform_key", 409, "Last platform key",
         "Nobody could administer the platform without it: create another key with the role \
          `platform-admin` first.";
@@ -152,11 +154,13 @@ error_codes! {
     Internal = "internal", 500, "Internal error",
         "A defect on our side. Repeat the request, and name its `request_id` to us if it stays.";
     StoreUnavailable = "store_unavailable", 503, "Store unavailable",
-        "The database does not answer; devices go on. Repeat after `Retry-After`.";
+        "The database does not answer; devices go on. A write may have been done all the same. After \
+         `Retry-After`, read what it would change, or repeat it if that is harmless.";
     NodesUnavailable = "nodes_unavailable", 503, "Nodes unavailable",
-        "No node has answered in time, and only they know what is asked. Repeat after `Retry-After`.";
+        "No node has answered in time, and only they know what is asked. A write may have been done all the \
+         same. After `Retry-After`, read what it would change, or repeat it if that is harmless.";
     Overloaded = "overloaded", 503, "Overloaded",
-        "Too many requests at once. Repeat after `Retry-After`.";
+        "Too many requests at once; nothing was done. Repeat after `Retry-After`.";
 }
 
 // A text and not an enumeration: generated clients refuse values that they do not know, and more

@@ -144,14 +144,14 @@ pub struct TenantPatch {
 }
 
 /// A member that may be absent or null, which says the same.
-fn null_is_default<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
+pub(crate) fn null_is_default<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
     from: D,
 ) -> Result<T, D::Error> {
     Option::deserialize(from).map(Option::unwrap_or_default)
 }
 
 /// A member that may be absent but not null.
-fn not_null<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+pub(crate) fn not_null<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     from: D,
 ) -> Result<Option<T>, D::Error> {
     T::deserialize(from).map(Some)

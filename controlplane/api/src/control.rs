@@ -25,7 +25,7 @@ use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key,
 use crate::ports::Ports;
 use crate::push_source::head_of;
 use crate::random::random_bytes;
-use crate::{jobs, routes};
+use crate::{jobs, query_routes, routes};
 
 /// Connections to the database at most.
 const CONNECTIONS_MAX: u32 = 16;
@@ -96,6 +96,7 @@ impl Control {
         let router = wired(router, &app)
             .layer(Extension(RequestTimes::new()?))
             .layer(Extension(Endpoints::new(options.endpoints)));
+        let router = query_routes::in_front_of(router);
         Ok(Self { app, ports, router })
     }
 
@@ -137,6 +138,7 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .merge(routes::reports::router())
         .merge(routes::questions::router())
         .merge(routes::backups::router())
+        .merge(query_routes::refusals())
         .fallback(no_route)
         .method_not_allowed_fallback(no_method)
         .layer(axum::middleware::from_fn_with_state(app.clone(), edge))

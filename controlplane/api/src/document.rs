@@ -14,7 +14,7 @@ use utoipa::OpenApi as _;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::routes;
+use crate::{query_routes, routes};
 
 #[derive(utoipa::OpenApi)]
 #[openapi(
@@ -71,6 +71,7 @@ fn complete(document: &mut Value, path_parts: &BTreeMap<&str, Value>) {
     if let Some(paths) = document["paths"].as_object_mut() {
         operations::complete(paths, path_parts, &versioned);
     }
+    query_routes::describe(&mut document["paths"]);
     let components = &mut document["components"];
     if let Some(schemas) = components["schemas"].as_object_mut() {
         schemas::complete(schemas);

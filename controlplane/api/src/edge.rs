@@ -4,7 +4,8 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::{Request, State};
+use axum::extract::rejection::RawPathParamsRejection;
+use axum::extract::{RawPathParams, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
@@ -17,6 +18,7 @@ use tracing::Instrument as _;
 
 use crate::app::App;
 use crate::error::ApiError;
+use crate::query_routes::OriginalUri;
 use crate::quote::shortened;
 use crate::random::random_bytes;
 use crate::request_log::{About, RequestLog};
@@ -33,18 +35,23 @@ const INSTANCE_LEN_MAX: usize = 256;
 /// Gives the request an id, limits its time, and writes its refusal.
 pub(crate) async fn edge(
     State(app): State<Arc<App>>,
+    parts: Result<RawPathParams, RawPathParamsRejection>,
     mut request: Request,
     next: Next,
 ) -> Response {
     let id = request_id(request.headers());
-    let path: String = request
-        .uri()
+    let original = request.extensions().get::<OriginalUri>();
+    let path: String = original
+        .map_or_else(|| request.uri(), |original| &original.0)
         .path()
         .chars()
         .take(INSTANCE_LEN_MAX)
         .collect();
     let started = Instant::now();
     let about = About::default();
+    if let Ok(parts) = &parts {
+        about.path(parts);
+    }
     let log = RequestLog::begin(&id, &request, about.clone(), started);
     request.extensions_mut().insert(Started(started));
     request.extensions_mut().insert(about);

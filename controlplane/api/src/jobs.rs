@@ -1,4 +1,5 @@
-//! Background jobs: news from the database, reports of nodes, ending overrides, deleting expired rows.
+//! Background jobs: news from the database, reports of nodes, ending overrides, deleting expired rows and those of
+//! deleted tenants.
 //!
 //! Every control plane runs all of them, without a leader: reading changes nothing, each saves only
 //! the reports that it received, and deleting an expired row twice does no harm.
@@ -6,7 +7,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tessera_store::{NodeRow, StoreError};
+use tessera_store::store::STEP_ROWS_MAX;
+use tessera_store::{NodeRow, Store, StoreError};
 
 use crate::app::App;
 use crate::list::unix_now;
@@ -24,6 +26,7 @@ pub(crate) fn start(app: &Arc<App>) {
     spawn(app, follow_news(app.clone()));
     spawn(app, pulse(app.clone()));
     spawn(app, prune(app.clone()));
+    spawn(app, purge_deleted_tenants(app.clone()));
     spawn(app, end_overrides(app.clone()));
 }
 
@@ -134,22 +137,51 @@ async fn end_overrides_once(app: &App) -> Result<(), StoreError> {
     Ok(())
 }
 
+async fn purge_deleted_tenants(app: Arc<App>) {
+    loop {
+        match throttled(app.store.purge_deleted_tenant()).await {
+            Ok(true) => continue,
+            Ok(false) => {}
+            Err(error) => tracing::debug!(%error, "the rows of deleted tenants are purged later"),
+        }
+        tokio::time::sleep(PULSE).await;
+    }
+}
+
 async fn prune(app: Arc<App>) {
     loop {
-        tokio::time::sleep(PRUNE_EVERY).await;
         app.request_rates.forget_idle(Instant::now());
-        match prune_once(&app).await {
+        match prune_all(&app.store).await {
             Ok(0) => {}
             Ok(rows) => tracing::debug!(rows, "forgot what has run out"),
             Err(error) => tracing::debug!(%error, "nothing pruned"),
         }
+        tokio::time::sleep(PRUNE_EVERY).await;
     }
 }
 
-async fn prune_once(app: &App) -> Result<u64, StoreError> {
-    let store = &app.store;
-    Ok(store.prune_answers().await?
-        + store.prune_changes().await?
-        + store.prune_unknown_tenants().await?
-        + store.prune_refused_connections().await?)
+/// Repeats the steps until none is full, since a busy installation writes more rows in a minute than one step deletes.
+/// The tables take turns.
+async fn prune_all(store: &Store) -> Result<u64, StoreError> {
+    let mut pruned = 0;
+    loop {
+        let steps = [
+            throttled(store.prune_answers()).await?,
+            throttled(store.prune_changes()).await?,
+            throttled(store.prune_unknown_tenants()).await?,
+            throttled(store.prune_refused_connections()).await?,
+        ];
+        pruned += steps.iter().sum::<u64>();
+        if !steps.contains(&u64::from(STEP_ROWS_MAX)) {
+            return Ok(pruned);
+        }
+    }
+}
+
+/// Takes a step, then pauses for as long as it took. So a job uses at most half of one database connection.
+async fn throttled<T>(step: impl Future<Output = T>) -> T {
+    let began = Instant::now();
+    let outcome = step.await;
+    tokio::time::sleep(began.elapsed()).await;
+    outcome
 }

@@ -14,8 +14,9 @@
 //!   it came to, `precondition` what its caller has read. `read`: one read.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
 //!   such a file hands over.
+//! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
-//! - `jobs`: news from the database, what nodes said, pruning.
+//! - `jobs`: news from the database, what nodes said, pruning, purging deleted tenants.
 //! - `ports`: where the API is served. `certificates`: what it shows over TLS. `serve`: connections, bounded in number and time.
 //!
 //! # Invariants
@@ -55,6 +56,7 @@ mod outcome;
 mod ports;
 mod precondition;
 mod push_source;
+mod query_routes;
 mod quote;
 mod random;
 mod read;

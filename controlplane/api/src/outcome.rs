@@ -12,7 +12,7 @@ use tessera_tenancy::Revision;
 pub(crate) struct Outcome {
     status: u16,
     /// A JSON object; empty for an answer without a body.
-    body: String,
+    pub(crate) body: String,
     location: Option<String>,
     etag: Option<String>,
     pub(crate) config_revision: u64,

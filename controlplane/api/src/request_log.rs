@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use axum::extract::{MatchedPath, Request};
+use axum::extract::{MatchedPath, RawPathParams, Request};
 use axum::http::Method;
+use serde::Deserialize;
 use tessera_tenancy::{ApiKeyId, TenantId};
 use tokio::time::Instant;
 use tracing::Span;
@@ -18,7 +19,11 @@ const NODES_PATHS: &str = "/internal/";
 /// The header with which a caller makes the request a part of its own trace (W3C Trace Context).
 const TRACE_PARENT: &str = "traceparent";
 
-/// Which API key and tenant a request is about. Filled in while it is handled, logged at its end.
+/// Parts of paths that do not name the object in the log. The tenant has a field of its own, and client identifiers and
+/// topics are never logged above DEBUG.
+const UNLOGGED_PARTS: [&str; 3] = ["tenant", "client_id", "filter"];
+
+/// Which API key, tenant and object a request is about. Filled in while it is handled, logged at its end.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct About(Arc<Known>);
 
@@ -26,6 +31,17 @@ pub(crate) struct About(Arc<Known>);
 struct Known {
     tenant: OnceLock<TenantId>,
     api_key: OnceLock<ApiKeyId>,
+    name_in_path: OnceLock<String>,
+    answered: OnceLock<Object>,
+}
+
+/// What names the resource in an answer.
+#[derive(Debug, Deserialize)]
+struct Object {
+    id: Option<String>,
+    #[serde(alias = "username")]
+    slug: Option<String>,
+    name: Option<String>,
 }
 
 impl About {
@@ -38,11 +54,40 @@ impl About {
     pub(crate) fn api_key(&self, id: ApiKeyId) {
         self.0.api_key.get_or_init(|| id);
     }
+
+    /// The variable parts of the path. The last one names the object.
+    pub(crate) fn path(&self, parts: &RawPathParams) {
+        let named = parts
+            .iter()
+            .filter(|(part, _)| !UNLOGGED_PARTS.contains(part));
+        if let Some((_, name)) = named.last() {
+            self.0.name_in_path.get_or_init(|| name.to_owned());
+        }
+    }
+
+    /// The body of the answer to a write. Only the id and the name are taken from it.
+    pub(crate) fn written(&self, body: &str) {
+        if let Ok(object) = serde_json::from_str(body) {
+            self.0.answered.get_or_init(|| object);
+        }
+    }
+
+    /// The name and the id of the object, as far as they are known.
+    fn object(&self) -> (Option<&str>, Option<&str>) {
+        let answered = self.0.answered.get();
+        let name = answered.and_then(|object| object.slug.as_ref().or(object.name.as_ref()));
+        let name = name.or_else(|| self.0.name_in_path.get());
+        (
+            name.map(String::as_str),
+            answered.and_then(|object| object.id.as_deref()),
+        )
+    }
 }
 
 /// Writes one line when it is dropped: also for a caller who goes away before its answer.
 ///
-/// It holds the route and never the path or the query, in which a secret may stand by mistake.
+/// It holds the route and never the path or the query, in which a secret may stand by mistake. It names the object
+/// only after a write has succeeded: then the name is known to be one.
 #[derive(Debug)]
 pub(crate) struct RequestLog {
     id: String,
@@ -128,8 +173,14 @@ impl Drop for RequestLog {
                 tracing::debug!(request_id = id, %method, route, status, millis, "request");
             }
             Some(status) => {
+                let has_written = status < 400 && !method.is_safe();
+                let (object, object_id) = if has_written {
+                    self.about.object()
+                } else {
+                    (None, None)
+                };
                 tracing::info!(
-                    request_id = id, %method, route, status, millis, tenant, api_key, "request"
+                    request_id = id, %method, route, status, millis, tenant, api_key, object, object_id, "request"
                 );
             }
             None => tracing::info!(

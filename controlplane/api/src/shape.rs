@@ -38,8 +38,8 @@ pub(crate) fn plan(row: PlanRow) -> shape::PlanVersion {
     plan
 }
 
-pub(crate) fn tenant(row: TenantRow) -> shape::Tenant {
-    shape::Tenant {
+pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
+    let mut tenant = shape::TenantDetails::from(shape::Tenant {
         id: row.id,
         slug: row.slug,
         status: match row.status {
@@ -55,7 +55,9 @@ pub(crate) fn tenant(row: TenantRow) -> shape::Tenant {
         created_at: row.created_at,
         updated_at: row.updated_at,
         applied: None,
-    }
+    });
+    tenant.deletion_protection = row.deletion_protection;
+    tenant
 }
 
 pub(crate) fn credential(row: CredentialRow, tenant: &TenantSlug) -> shape::CredentialDetails {

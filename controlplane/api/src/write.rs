@@ -327,6 +327,7 @@ impl Write {
                     revision: Revision(outcome.config_revision),
                     change: None,
                 });
+                self.caller.about.written(&outcome.body);
                 let applied = self.applied(change).await;
                 outcome.into_answer(applied)
             }

@@ -41,6 +41,9 @@ pub struct SavedTenant {
     pub labels: BTreeMap<String, String>,
     /// Its settings.
     pub settings: SettingValues,
+    /// Whether it is protected against deletion.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deletion_protection: bool,
     /// Its shared policies, token issuers, certificate authorities and webhooks.
     pub objects: BTreeMap<ObjectId, TenantObject>,
     /// Its API keys.

@@ -18,6 +18,10 @@ pub const EVENTS_MAX: usize = 64;
 const CACHE_SECONDS_DEFAULT: u32 = 60;
 /// The longest that it may hold: a day.
 pub const CACHE_SECONDS_MAX: u32 = 86_400;
+/// How long the former secret of a webhook still signs after a rotation, unless it is said: a day.
+pub const OVERLAP_SECONDS_DEFAULT: u32 = 86_400;
+/// The longest that it may sign: 30 days.
+pub const OVERLAP_SECONDS_MAX: u32 = 30 * 86_400;
 
 /// How long an answer of a login webhook holds.
 pub fn check_cache_seconds(pointer: &str, seconds: Option<u32>) -> Result<u32, Violation> {

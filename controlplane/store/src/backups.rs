@@ -13,7 +13,7 @@ use tessera_tenancy::{
 use crate::api_keys::{API_KEYS_MAX, ApiKeyRow};
 use crate::convert::{from_json, id_bytes, parsed, to_json};
 use crate::credential_writes::{CredentialNew, SecretNew, WriteCredentialError};
-use crate::credentials::CredentialRow;
+use crate::credentials::{CredentialKeys, CredentialRow};
 use crate::error::StoreError;
 use crate::objects::{CreateObjectError, ObjectRow};
 use crate::store::{Store, Tx, View};
@@ -48,9 +48,10 @@ impl Store {
             organization: tenant.organization,
             labels: tenant.labels,
             settings: tenant.settings,
+            deletion_protection: tenant.deletion_protection,
             objects: objects
                 .into_iter()
-                .map(|row| (row.id, row.object))
+                .map(|row| (row.id, saved_object(row.object)))
                 .collect(),
             api_keys: api_keys.into_iter().map(saved_api_key).collect(),
         }))
@@ -79,35 +80,25 @@ impl Store {
 }
 
 impl Tx {
-    /// Deletes the API keys of a tenant, and some of its credentials. Returns whether there are more.
+    /// Deletes the API keys of a tenant, and some of its stored answers and credentials. Returns whether there are more.
     pub async fn clear_credentials(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
-        let (id, limit) = (tenant.as_bytes(), i64::from(CREDENTIALS_PER_PAGE));
+        self.prefer_index_scans().await?;
         self.run(sqlx::query!(
             "delete from api_keys where tenant_id = $1",
-            id
+            tenant.as_bytes()
         ))
         .await?;
-        let statement = sqlx::query!(
-            r#"delete from former_credentials where tenant_id = $1 and credential_id in
-                (select credential_id from former_credentials where tenant_id = $1 limit $2)"#,
-            id,
-            limit
-        );
-        if self.run(statement).await? > 0 {
+        // A stored answer would tell of a write that the restore undoes.
+        if self.delete_some_answers(tenant).await? > 0
+            || self.delete_some_former_credentials(tenant).await? > 0
+        {
             return Ok(true);
         }
-        let deleted = sqlx::query_scalar!(
-            r#"delete from credentials where tenant_id = $1 and credential_id in
-                (select credential_id from credentials where tenant_id = $1 limit $2)
-            returning credential_id"#,
-            id,
-            limit
-        );
-        let mut changes = Vec::new();
-        for id in deleted.fetch_all(&mut *self.sql).await? {
-            let id = CredentialId::from_bytes(id_bytes(&id)?);
-            changes.push(ChangeBody::CredentialRemoved { id, former: None });
-        }
+        let deleted = self
+            .delete_some_credentials(tenant, CREDENTIALS_PER_PAGE)
+            .await?;
+        let removal = |id| ChangeBody::CredentialRemoved { id, former: None };
+        let changes: Vec<_> = deleted.into_iter().map(removal).collect();
         if changes.is_empty() {
             return Ok(false);
         }
@@ -118,7 +109,7 @@ impl Tx {
     }
 
     /// Gives a tenant that was [cleared](Self::clear_credentials) all that a backup has of it but its credentials. Its
-    /// status and its organization stay.
+    /// status and its organization stay, and so does its protection against deletion.
     pub async fn set_saved_tenant(
         &mut self,
         old: &TenantRow,
@@ -130,6 +121,7 @@ impl Tx {
             plan: saved.plan.clone(),
             labels: saved.labels.clone(),
             settings: saved.settings.clone(),
+            deletion_protection: old.deletion_protection || saved.deletion_protection,
         };
         let tenant = self.update_tenant(old, &update).await?;
         let versions = self
@@ -226,7 +218,8 @@ impl Tx {
         tenant: TenantId,
         page: &[&SavedCredential],
     ) -> Result<(), StoreError> {
-        let ids: Vec<Vec<u8>> = page.iter().map(|one| one.id.as_bytes().to_vec()).collect();
+        let ids = page.iter().map(|one| one.id.as_bytes().to_vec()).collect();
+        let keys = CredentialKeys::of_tenant(tenant, ids);
         let times: Vec<_> = page.iter().map(|one| one.created_at.0).collect();
         let (mut key_ids, mut secret_times) = (Vec::new(), Vec::new());
         for one in page {
@@ -239,12 +232,12 @@ impl Tx {
             r#"with of_secrets as (
                 update credential_secrets s set created_at = saved.created_at
                 from unnest($4::text[], $5::timestamptz[]) as saved (key_id, created_at)
-                where s.tenant_id = $1 and s.key_id = saved.key_id)
+                where s.key_id = saved.key_id)
             update credentials c set created_at = saved.created_at
-            from unnest($2::bytea[], $3::timestamptz[]) as saved (credential_id, created_at)
-            where c.tenant_id = $1 and c.credential_id = saved.credential_id"#,
-            tenant.as_bytes(),
-            &ids,
+            from unnest($1::bytea[], $2::bytea[], $3::timestamptz[]) as saved (tenant_id, credential_id, created_at)
+            where c.tenant_id = saved.tenant_id and c.credential_id = saved.credential_id"#,
+            &keys.tenants,
+            &keys.credentials,
             &times,
             &key_ids,
             &secret_times
@@ -267,7 +260,7 @@ impl Tx {
             r#"insert into former_credentials (tenant_id, credential_id, username, statements)
             select $1, saved.id, saved.username, saved.statements
             from unnest($2::bytea[], $3::text[], $4::jsonb[]) as saved (id, username, statements)
-            where not exists (select from credentials c where c.tenant_id = $1 and c.credential_id = saved.id)
+            where (select true from credentials c where c.tenant_id = $1 and c.credential_id = saved.id) is null
             on conflict do nothing returning credential_id"#,
             tenant.as_bytes(),
             &ids,
@@ -351,6 +344,14 @@ impl Tx {
         }
         Ok(all)
     }
+}
+
+/// The former secret of a webhook is left out: it expires soon, and not every node could read it after a restore.
+fn saved_object(mut object: TenantObject) -> TenantObject {
+    if let Some(secret) = object.webhook_secret_mut() {
+        *secret = secret.without_former();
+    }
+    object
 }
 
 fn saved_api_key(row: ApiKeyRow) -> SavedApiKey {

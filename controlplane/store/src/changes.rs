@@ -4,12 +4,10 @@ use tessera_tenancy::{Change, ChangeBody, ChangeId, HistoryPoint, Revision, Tena
 
 use crate::convert::{change_id, from_json, id_bytes, revision, signed, timeline, to_json};
 use crate::error::StoreError;
-use crate::store::{Store, Tx, View};
+use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
 /// Changes that are kept. A node that is further behind gets a snapshot.
 pub const CHANGES_KEPT: u64 = 100_000;
-/// Rows that one step of pruning deletes at most.
-const PRUNE_ROWS_MAX: i64 = 5_000;
 
 /// The newest and the oldest change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -198,12 +196,12 @@ impl Store {
     pub async fn prune_changes(&self) -> Result<u64, StoreError> {
         let mut tx = self.begin(View::Platform).await?;
         let statement = sqlx::query!(
-            r#"delete from config_changes where revision in (
+            r#"delete from config_changes where revision = any(array(
                 select revision from config_changes
                 where revision <= (select revision from config_head) - $1
-                order by revision limit $2)"#,
+                order by revision limit $2))"#,
             signed(CHANGES_KEPT)?,
-            PRUNE_ROWS_MAX
+            i64::from(STEP_ROWS_MAX)
         );
         let pruned = tx.run(statement).await?;
         tx.commit().await?;

@@ -336,9 +336,9 @@ impl Tx {
         }
         self.run(sqlx::query!(
             r#"update credentials c set config_revision = $3 + written.place - 1
-            from unnest($2::bytea[]) with ordinality as written (credential_id, place)
-            where c.tenant_id = $1 and c.credential_id = written.credential_id"#,
-            tenant.as_bytes(),
+            from unnest($1::bytea[], $2::bytea[]) with ordinality as written (tenant_id, credential_id, place)
+            where c.tenant_id = written.tenant_id and c.credential_id = written.credential_id"#,
+            &keys.tenants,
             &keys.credentials,
             signed(first.0)?
         ))

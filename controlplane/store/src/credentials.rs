@@ -84,7 +84,10 @@ pub enum CredentialRef {
     Username(DeviceUsername),
 }
 
-/// Which credentials to read: the tenant and the id of each.
+/// Which credentials a statement is about: the tenant and the id of each.
+///
+/// A join takes both from here. With `tenant_id = $1`, PostgreSQL may scan the whole tenant, because it plans for one
+/// of average size.
 #[derive(Debug, Default)]
 pub(crate) struct CredentialKeys {
     pub(crate) tenants: Vec<Vec<u8>>,
@@ -115,19 +118,18 @@ impl Tx {
         tenant: TenantId,
         reference: &CredentialRef,
     ) -> Result<Option<CredentialRow>, StoreError> {
-        let (id, username) = match reference {
-            CredentialRef::Id(id) => (Some(id.as_bytes().as_slice()), None),
-            CredentialRef::Username(username) => (None, Some(username.as_str())),
+        // One statement with `or` could be planned as a scan of all credentials of the tenant.
+        let found = match reference {
+            CredentialRef::Id(id) => Some(id.as_bytes().to_vec()),
+            CredentialRef::Username(username) => {
+                let found = sqlx::query_scalar!(
+                    "select credential_id from credentials where tenant_id = $1 and username = $2",
+                    tenant.as_bytes(),
+                    username.as_str()
+                );
+                found.fetch_optional(&mut *self.sql).await?
+            }
         };
-        let found = sqlx::query_scalar!(
-            r#"select credential_id from credentials
-            where tenant_id = $1 and (credential_id = $2 or username = $3)"#,
-            tenant.as_bytes(),
-            id,
-            username
-        )
-        .fetch_optional(&mut *self.sql)
-        .await?;
         let keys = CredentialKeys::of_tenant(tenant, found.into_iter().collect());
         Ok(self.credentials_at(&keys).await?.pop().map(|(_, row)| row))
     }

@@ -16,6 +16,8 @@ pub struct DeletionRow {
     pub tenant: TenantId,
     /// When it was deleted.
     pub deleted_at: OffsetDateTime,
+    /// When the last of its rows was purged from the database; `None` until then.
+    pub purged_at: Option<OffsetDateTime>,
     /// The nodes that have or had data of it, by id.
     pub nodes: Vec<ErasureRow>,
 }
@@ -34,8 +36,9 @@ pub struct ErasureRow {
 }
 
 impl Tx {
-    /// Deletes a tenant with all its rows, and records the change for the nodes. Each of `nodes` is expected to
-    /// report when it has removed the tenant's data.
+    /// Deletes a tenant with its API keys, and records the change for the nodes. Each of `nodes` is expected to
+    /// report when it has removed the tenant's data. Of a large tenant, rows are left for
+    /// [`Store::purge_deleted_tenant`](crate::Store::purge_deleted_tenant).
     pub async fn delete_tenant(
         &mut self,
         tenant: TenantId,
@@ -56,7 +59,7 @@ impl Tx {
         operation: OperationId,
     ) -> Result<Option<DeletionRow>, StoreError> {
         let row = sqlx::query!(
-            "select tenant_id, deleted_at from deleted_tenants where operation_id = $1",
+            "select tenant_id, deleted_at, purged_at from deleted_tenants where operation_id = $1",
             operation.as_bytes()
         )
         .fetch_optional(&mut *self.sql)
@@ -68,6 +71,7 @@ impl Tx {
             operation,
             tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
             deleted_at: row.deleted_at,
+            purged_at: row.purged_at,
             nodes: self.erasures(&row.tenant_id).await?,
         }))
     }
@@ -79,13 +83,16 @@ impl Tx {
         operation: OperationId,
         nodes: &[NodeId],
     ) -> Result<Revision, StoreError> {
+        // For most tenants, the first step is also the last.
+        let is_purged = self.purge_step(tenant).await?;
         let number = self.record(tenant, &ChangeBody::TenantRemoved).await?;
         self.run(sqlx::query!(
-            r#"insert into deleted_tenants (tenant_id, operation_id, config_revision)
-            values ($1, $2, $3)"#,
+            r#"insert into deleted_tenants (tenant_id, operation_id, config_revision, purged_at)
+            values ($1, $2, $3, case when $4 then now() end)"#,
             tenant.as_bytes(),
             operation.as_bytes(),
-            signed(number.0)?
+            signed(number.0)?,
+            is_purged
         ))
         .await?;
         let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();

@@ -7,10 +7,7 @@ use tessera_tenancy::{ApiKeyId, SecretDigest, TenantId};
 
 use crate::convert::{digest_bytes, id_bytes};
 use crate::error::StoreError;
-use crate::store::{Store, Tx, View};
-
-/// Rows that one step of pruning deletes at most.
-const PRUNE_ROWS_MAX: i64 = 5_000;
+use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
 /// What a key finds.
 #[derive(Debug)]
@@ -107,12 +104,12 @@ impl Store {
     pub async fn prune_answers(&self) -> Result<u64, StoreError> {
         let mut tx = self.begin(View::Platform).await?;
         let statement = sqlx::query!(
-            r#"delete from idempotent_answers where (api_key_id, lookup) in (
-                select api_key_id, lookup from idempotent_answers
+            r#"delete from idempotent_answers where ctid = any(array(
+                select ctid from idempotent_answers
                 where created_at < now() - make_interval(secs => $1)
-                order by created_at limit $2)"#,
+                order by created_at limit $2))"#,
             seconds_kept(),
-            PRUNE_ROWS_MAX
+            i64::from(STEP_ROWS_MAX)
         );
         let pruned = tx.run(statement).await?;
         tx.commit().await?;

@@ -10,6 +10,7 @@
 //!   configuration at one revision.
 //! - [`deletions`]: deleted tenants, until every node has removed their data; [`unknown_tenants`]: data that
 //!   nodes have of others.
+//! - `purge`: deletes the rows of a deleted tenant in steps.
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`idempotency`]: stored answers; [`listen`]: notifications of changes.
@@ -20,6 +21,8 @@
 //! - Every transaction first declares which rows it may see; without that it sees none. Row security holds for
 //!   every statement: the store does not start with a role that can bypass it.
 //! - A change that nodes need takes the next revision in the same transaction, after all other locks. Locks are taken in the order tenant, credential, counter.
+//! - No statement grows with a tenant: lists are paged, counts are capped, deletions take steps, and no cascade leads
+//!   to an unbounded number of rows.
 //! - Of a secret only the digest is stored, of a password only the hash. The secrets of webhooks are stored whole:
 //!   nodes sign with them.
 //!
@@ -27,7 +30,7 @@
 //! - A change is stored whole, as it is pushed, so that what a node gets is what was committed.
 //! - Queries are checked at compile time against `.sqlx`; `prepare-queries.sh` writes it and a test
 //!   of `tessera-api` compares it with a database. A build needs no database.
-//! - Deleting a tenant deletes its rows at once, and leaves one that says so for ever: a node that was away
+//! - Deleting a tenant deletes its own row at once, and leaves one that says so for ever: a node that was away
 //!   still has the tenant's data, and nothing but a deletion may erase it.
 
 pub mod api_keys;
@@ -46,6 +49,7 @@ pub mod objects;
 pub mod older_secrets;
 pub mod organizations;
 pub mod plans;
+mod purge;
 pub mod quotas;
 pub mod refused_connections;
 pub mod reports;

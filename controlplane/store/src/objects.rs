@@ -27,10 +27,15 @@ pub struct ObjectRow {
 /// What uses a shared policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PolicyUsers {
-    /// How many credentials.
+    /// How many credentials, up to [`Self::COUNTED_MAX`].
     pub credentials: u64,
     /// How many other objects of the tenant.
     pub objects: u64,
+}
+
+impl PolicyUsers {
+    /// Credentials are counted up to this number.
+    pub const COUNTED_MAX: u32 = 1_000;
 }
 
 /// Why an object was not created.
@@ -170,13 +175,15 @@ impl Tx {
         tenant: TenantId,
         policy: ObjectId,
     ) -> Result<PolicyUsers, StoreError> {
+        self.prefer_index_scans().await?;
         let row = sqlx::query!(
             r#"select
-                (select count(*) from credentials where tenant_id = $1 and shared_policy_id = $2) as "credentials!",
+                (select count(*) from (select from credentials where tenant_id = $1 and shared_policy_id = $2 limit $4) counted) as "credentials!",
                 (select count(*) from tenant_objects where tenant_id = $1 and body -> 'policy' ->> 'shared' = $3) as "objects!""#,
             tenant.as_bytes(),
             policy.as_bytes(),
-            policy.to_string()
+            policy.to_string(),
+            i64::from(PolicyUsers::COUNTED_MAX)
         )
         .fetch_one(&mut *self.sql)
         .await?;

@@ -6,6 +6,9 @@ use crate::convert::unsigned;
 use crate::error::StoreError;
 use crate::store::Tx;
 
+/// Secrets of each kind are counted up to this number.
+pub const COUNTED_MAX: u32 = 100_000;
+
 /// Secrets that are valid and were stored before a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OlderSecretCounts {
@@ -16,15 +19,16 @@ pub struct OlderSecretCounts {
 }
 
 impl Tx {
-    /// Counts the secrets that were stored before this moment.
+    /// Counts the secrets that were stored before this moment, up to [`COUNTED_MAX`].
     pub async fn count_older_secrets(
         &mut self,
         moment: OffsetDateTime,
     ) -> Result<OlderSecretCounts, StoreError> {
         let counts = sqlx::query!(
-            r#"select (select count(*) from credential_secrets where created_at < $1) as "secrets!",
-                (select count(*) from api_keys where created_at < $1) as "api_keys!""#,
-            moment
+            r#"select (select count(*) from (select from credential_secrets where created_at < $1 limit $2) counted) as "secrets!",
+                (select count(*) from (select from api_keys where created_at < $1 limit $2) counted) as "api_keys!""#,
+            moment,
+            i64::from(COUNTED_MAX)
         )
         .fetch_one(&mut *self.sql)
         .await?;

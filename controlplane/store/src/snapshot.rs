@@ -1,5 +1,7 @@
 //! The whole configuration at one revision, read in pages from one database snapshot.
 
+use std::collections::BTreeSet;
+
 use tessera_tenancy::{
     Change, ChangeBody, CredentialId, CredentialRecord, ObjectId, Policy, TenantId, TenantRecord,
 };
@@ -12,11 +14,16 @@ use crate::quotas::overrides_of;
 use crate::store::{Store, Tx, View};
 use crate::tenants::status_of;
 
+/// Sorts after every id, since ids have 16 bytes.
+const AFTER_EVERY_ID: [u8; 17] = [u8::MAX; 17];
+
 /// Reads the configuration as it was when it began.
 #[derive(Debug)]
 pub struct SnapshotReader {
     tx: Tx,
     head: ConfigHeadRow,
+    /// Deleted tenants whose rows are not all purged yet. Nodes must not get these rows.
+    deleted: BTreeSet<Vec<u8>>,
     stage: Stage,
 }
 
@@ -37,9 +44,11 @@ impl Store {
     pub async fn snapshot(&self) -> Result<SnapshotReader, StoreError> {
         let mut tx = self.begin_at_one_moment(View::Platform).await?;
         let head = tx.config_head().await?;
+        let deleted = tx.unpurged_tenants().await?.into_iter().collect();
         Ok(SnapshotReader {
             tx,
             head,
+            deleted,
             stage: Stage::Tenants { after: Vec::new() },
         })
     }
@@ -68,7 +77,7 @@ impl SnapshotReader {
     /// At most `limit` more entries; none at the end.
     pub async fn next_page(&mut self, limit: u32) -> Result<Vec<Change>, StoreError> {
         loop {
-            let page = match &self.stage {
+            let mut page = match &self.stage {
                 Stage::Tenants { after } => {
                     let after = after.clone();
                     self.tenants(&after, limit).await?
@@ -87,6 +96,7 @@ impl SnapshotReader {
                 }
                 Stage::Done => return Ok(Vec::new()),
             };
+            page.retain(|change| !self.deleted.contains(change.tenant.as_bytes().as_slice()));
             if !page.is_empty() {
                 return Ok(page);
             }
@@ -146,7 +156,7 @@ impl SnapshotReader {
         .await?;
         self.stage = match rows.last() {
             Some(row) => Stage::Objects {
-                after: (row.tenant_id.clone(), row.object_id.clone()),
+                after: self.position_after(&row.tenant_id, &row.object_id),
             },
             None => Stage::Credentials {
                 after: (Vec::new(), Vec::new()),
@@ -181,7 +191,7 @@ impl SnapshotReader {
         .await?;
         self.stage = match found.last() {
             Some(row) => Stage::Credentials {
-                after: (row.tenant_id.clone(), row.credential_id.clone()),
+                after: self.position_after(&row.tenant_id, &row.credential_id),
             },
             None => Stage::FormerCredentials {
                 after: (Vec::new(), Vec::new()),
@@ -223,7 +233,7 @@ impl SnapshotReader {
         .await?;
         self.stage = match rows.last() {
             Some(row) => Stage::FormerCredentials {
-                after: (row.tenant_id.clone(), row.credential_id.clone()),
+                after: self.position_after(&row.tenant_id, &row.credential_id),
             },
             None => Stage::Done,
         };
@@ -240,6 +250,13 @@ impl SnapshotReader {
                 self.change(&row.tenant_id, body)
             })
             .collect()
+    }
+
+    /// Where the next page begins. The other rows of a deleted tenant are skipped without being read.
+    fn position_after(&self, tenant: &[u8], id: &[u8]) -> (Vec<u8>, Vec<u8>) {
+        let is_deleted = self.deleted.contains(tenant);
+        let id = if is_deleted { &AFTER_EVERY_ID } else { id };
+        (tenant.to_vec(), id.to_vec())
     }
 
     fn change(&self, tenant: &[u8], body: ChangeBody) -> Result<Change, StoreError> {

@@ -19,6 +19,9 @@ const LOCK_TIMEOUT_MS: u32 = 1_000;
 /// How long a transaction may wait for us. Snapshots wait for slow nodes.
 const IDLE_TIMEOUT_MS: u32 = 30_000;
 
+/// Rows of one table that one step of purging or pruning deletes at most.
+pub const STEP_ROWS_MAX: u32 = 1_000;
+
 /// How to reach the database.
 #[derive(Debug, Clone)]
 pub struct StoreOptions {

@@ -32,6 +32,8 @@ pub struct TenantRow {
     pub labels: BTreeMap<String, String>,
     /// How it behaves.
     pub settings: SettingValues,
+    /// Whether a request to delete it is refused.
+    pub deletion_protection: bool,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// The configuration revision of its last change.
@@ -55,6 +57,8 @@ pub struct TenantNew {
     pub organization: Option<OrganizationId>,
     /// The caller's own labels.
     pub labels: BTreeMap<String, String>,
+    /// Whether a request to delete it is refused.
+    pub deletion_protection: bool,
 }
 
 /// How a caller names a tenant.
@@ -77,6 +81,8 @@ pub struct TenantUpdate {
     pub labels: BTreeMap<String, String>,
     /// All its settings.
     pub settings: SettingValues,
+    /// Whether a request to delete it is refused.
+    pub deletion_protection: bool,
 }
 
 /// Why a tenant was not created.
@@ -98,6 +104,7 @@ impl TenantRow {
             plan: self.plan.clone(),
             labels: self.labels.clone(),
             settings: self.settings.clone(),
+            deletion_protection: self.deletion_protection,
         }
     }
 }
@@ -110,6 +117,7 @@ struct Row {
     organization_id: Option<Vec<u8>>,
     labels: serde_json::Value,
     settings: serde_json::Value,
+    deletion_protection: bool,
     revision: i64,
     config_revision: i64,
     created_at: OffsetDateTime,
@@ -126,7 +134,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
-                config_revision, created_at, updated_at
+                deletion_protection, config_revision, created_at, updated_at
             from tenants where tenant_id = $1 or slug = $2"#,
             id,
             slug
@@ -141,7 +149,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
-                config_revision, created_at, updated_at
+                deletion_protection, config_revision, created_at, updated_at
             from tenants where tenant_id = $1 for update"#,
             id.as_bytes()
         )
@@ -160,7 +168,7 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
-                config_revision, created_at, updated_at
+                deletion_protection, config_revision, created_at, updated_at
             from tenants where slug > $1 and ($3::text is null or status = $3)
             order by slug limit $2"#,
             after,
@@ -175,14 +183,15 @@ impl Tx {
     /// Creates a tenant with its policy, and records the change for the nodes. Its plan exists.
     pub async fn create_tenant(&mut self, new: &TenantNew) -> Result<TenantRow, CreateTenantError> {
         let statement = sqlx::query!(
-            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, plan_version)
-            values ($1, $2, $3, $4, $5, (select version from plans where slug = $3))
+            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, deletion_protection, plan_version)
+            values ($1, $2, $3, $4, $5, $6, (select version from plans where slug = $3))
             on conflict (slug) do nothing"#,
             new.id.as_bytes(),
             new.slug.as_str(),
             new.plan.as_str(),
             new.organization.as_ref().map(|id| id.as_bytes().as_slice()),
-            to_json(&new.labels)?
+            to_json(&new.labels)?,
+            new.deletion_protection
         );
         let inserted = self.run(statement).await?;
         if inserted == 0 {
@@ -204,7 +213,7 @@ impl Tx {
             return Ok(old.clone());
         }
         self.run(sqlx::query!(
-            r#"update tenants set status = $2, plan = $3, labels = $4, settings = $5,
+            r#"update tenants set status = $2, plan = $3, labels = $4, settings = $5, deletion_protection = $6,
             plan_version = case when plan = $3 then plan_version
                 else (select version from plans where slug = $3) end,
                 revision = nextval('resource_revisions'), updated_at = now() where tenant_id = $1"#,
@@ -212,7 +221,8 @@ impl Tx {
             status_text(update.status),
             update.plan.as_str(),
             to_json(&update.labels)?,
-            to_json(&update.settings)?
+            to_json(&update.settings)?,
+            update.deletion_protection
         ))
         .await?;
         if old.plan != update.plan {
@@ -294,6 +304,7 @@ impl TryFrom<Row> for TenantRow {
             organization: organization.map(OrganizationId::from_bytes),
             labels: from_json(row.labels, "labels")?,
             settings: from_json(row.settings, "settings")?,
+            deletion_protection: row.deletion_protection,
             revision: unsigned(row.revision)?,
             config_revision: revision(row.config_revision)?,
             created_at: row.created_at,

@@ -26,6 +26,7 @@ mod path;
 mod quotas;
 mod resources;
 mod retry;
+mod tenants;
 mod versioned;
 
 pub use client::{Client, ClientBuilder};

@@ -9,6 +9,7 @@ use tessera_api_types::headers::{
     IDEMPOTENCY_KEY_LEN_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, PROBLEM_JSON,
 };
 use tessera_domain::cursor::CURSOR_LEN_MAX;
+use tessera_domain::object::OVERLAP_SECONDS_MAX;
 use tessera_domain::precondition::IF_MATCH_LEN_MAX;
 
 use crate::resource::{named_schema, text_schema};
@@ -97,6 +98,9 @@ fn schema_of(name: &str) -> Option<Value> {
         }
         "status" => {
             json!({"type": "string", "enum": [TenantStatus::Active, TenantStatus::Suspended]})
+        }
+        "overlap_seconds" => {
+            json!({"type": "integer", "minimum": 0, "maximum": OVERLAP_SECONDS_MAX})
         }
         "purge" => json!({"type": "string", "enum": ["messages"]}),
         "secret_form" => json!({"type": "string", "enum": ["long", "short"]}),

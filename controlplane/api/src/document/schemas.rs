@@ -12,7 +12,7 @@ use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
 use tessera_domain::text::LABELS_MAX;
 use tessera_domain::{Role, TextRule, text_rules};
 use tessera_proofs::certificate::PEM_BYTES_MAX;
-use tessera_tenancy::object::{CertificateField, TokenAlgorithm};
+use tessera_tenancy::object::{CertificateField, EVENT_TYPES, TokenAlgorithm};
 use tessera_tenancy::{CredentialRecord, LIMITS, SETTINGS, SettingRow, Statements};
 
 use crate::resource::named_schema;
@@ -148,7 +148,8 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     bound(schemas, OVERRIDE, "limit", &json!({"minimum": 1}));
     let seconds = json!({"minimum": 1, "maximum": ENDS_AFTER_SECONDS_MAX});
     bound(schemas, OVERRIDE, "ends_after_seconds", &seconds);
-    let events = json!({"maxItems": EVENTS_MAX});
+    // Only requests are held to the list: answers may have types of earlier and later versions.
+    let events = json!({"maxItems": EVENTS_MAX, "items": {"type": "string", "enum": EVENT_TYPES}});
     bound(schemas, "EventWebhookPut", "events", &events);
     let cache_seconds = json!({"maximum": CACHE_SECONDS_MAX});
     bound(schemas, "LoginWebhookPut", "cache_seconds", &cache_seconds);

@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tessera_api_types::{ErrorCode, ObjectInfo, PolicyRules};
 use tessera_domain::{Scope, Violation};
-use tessera_store::{CreateObjectError, ObjectRow, Tx};
+use tessera_store::{CreateObjectError, ObjectRow, PolicyUsers, Tx};
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use tessera_tenancy::{ObjectId, ObjectName, ObjectType, Policy, TenantId, TenantObject};
 
@@ -187,7 +187,7 @@ pub(crate) async fn change<T: ObjectResource>(
     tenant: &str,
     name: String,
     body: NoBody,
-    to: impl FnOnce(TenantObject) -> TenantObject + Send + 'static,
+    to: impl FnOnce(TenantObject) -> Result<TenantObject, ApiError> + Send + 'static,
 ) -> Result<Response, ApiError> {
     let precondition = write.precondition();
     write
@@ -195,7 +195,8 @@ pub(crate) async fn change<T: ObjectResource>(
             Box::pin(async move {
                 let row = found::<T>(tx, tenant.id, &name).await?;
                 precondition.check(row.revision)?;
-                let object = to(row.object);
+                let object = to(row.object)?;
+                check_size(&object)?;
                 let row = tx.replace_object(tenant.id, row.id, &object).await?;
                 let policies = SharedPolicies::read(tx, tenant.id).await?;
                 let how = Shown {
@@ -257,8 +258,10 @@ async fn refuse_if_used(tx: &mut Tx, tenant: TenantId, policy: ObjectId) -> Resu
     if users.credentials + users.objects == 0 {
         return Ok(());
     }
+    let is_capped = users.credentials >= u64::from(PolicyUsers::COUNTED_MAX);
+    let or_more = if is_capped { " or more" } else { "" };
     let detail = format!(
-        "credentials that use this policy: {}; token issuers, certificate authorities and login webhooks: {}",
+        "credentials that use this policy: {}{or_more}; token issuers, certificate authorities and login webhooks: {}",
         users.credentials, users.objects
     );
     Err(ApiError::new(ErrorCode::PolicyInUse, detail))

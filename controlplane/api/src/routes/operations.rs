@@ -28,8 +28,8 @@ pub(crate) fn begin() -> Result<(OperationId, String), NoRandomness> {
 
 /// Tells how far an operation is.
 ///
-/// Its path is the `Location` of the answer that started it. Deleting a tenant is finished when no node
-/// has any data of it.
+/// Its path is the `Location` of the answer that started it. Deleting a tenant is finished when neither the
+/// database nor any node has data of it.
 #[utoipa::path(get, path = "/v1/operations/{operation}", tag = "operations",
     params(("operation" = String, Path, description = "Its id")),
     responses((status = 200, body = Operation, description = "The operation")))]
@@ -44,19 +44,17 @@ async fn get_operation(read: Read, At(name): At<String>) -> Result<Response, Api
 }
 
 fn shape(row: DeletionRow) -> Operation {
-    let state = state_of(row.nodes.iter().all(|node| node.finished_at.is_some()));
-    let last = row.nodes.iter().filter_map(|node| node.finished_at).max();
+    let finished_at = row.purged_at.and_then(|purged_at| {
+        let mut nodes = row.nodes.iter();
+        nodes.try_fold(purged_at, |last, node| Some(last.max(node.finished_at?)))
+    });
     Operation {
         id: row.operation,
         kind: OperationKind::DeleteTenant,
         tenant: row.tenant,
-        state,
+        state: state_of(finished_at.is_some()),
         created_at: row.deleted_at,
-        finished_at: match state {
-            OperationState::Running => None,
-            // Without nodes there was nothing to remove.
-            OperationState::Finished => Some(last.unwrap_or(row.deleted_at)),
-        },
+        finished_at,
         nodes: row.nodes.into_iter().map(node).collect(),
     }
 }

@@ -8,8 +8,8 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
 use serde::{Deserialize, Deserializer};
 use tessera_api_types::{
-    ErrorCode, Page, Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus as StatusShape,
-    WriteAccepted,
+    ErrorCode, NewTenant, Page, TenantChange, TenantDefinition, TenantDetails,
+    TenantStatus as StatusShape, WriteAccepted,
 };
 use tessera_domain::text::{
     check_label_count, check_label_key, check_label_value, check_plan, check_slug, member,
@@ -70,13 +70,29 @@ struct TenantListParams {
 /// still removes the data.
 const EXPECTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// [`TenantPatch`] as it is read: it tells labels that are null, which removes them all, from absent ones.
+/// [`TenantChange`] as it is read: it tells labels that are null, which removes them all, from absent ones.
 #[derive(Deserialize)]
 struct PatchRead {
     plan: Option<String>,
     #[serde(default, deserialize_with = "present")]
     labels: Option<Option<Patch>>,
     settings: Option<Patch>,
+    deletion_protection: Option<bool>,
+}
+
+impl PatchRead {
+    /// The scopes that it needs.
+    fn scopes(&self) -> Vec<Scope> {
+        let (assigns, protects) = (self.plan.is_some(), self.deletion_protection.is_some());
+        let writes = self.labels.is_some() || self.settings.is_some() || !(assigns || protects);
+        let scopes = [
+            (assigns, Scope::PlansAssign),
+            (protects, Scope::TenantsManage),
+            (writes, Scope::TenantsWrite),
+        ];
+        let needed = scopes.into_iter().filter(|(is_needed, _)| *is_needed);
+        needed.map(|(_, scope)| scope).collect()
+    }
 }
 
 /// Members to set; `None` removes one.
@@ -92,27 +108,25 @@ pub(super) struct Wanted {
     plan: PlanSlug,
     organization: Option<String>,
     labels: BTreeMap<String, String>,
+    deletion_protection: bool,
 }
 
 impl Wanted {
     /// A tenant without an owner and labels.
     pub(super) fn of(slug: &str, plan: &str) -> Result<Self, ApiError> {
-        checked(slug, plan, None, BTreeMap::new())
+        let mut definition = TenantDefinition::default();
+        plan.clone_into(&mut definition.plan);
+        checked(slug, definition)
     }
 }
 
 /// Creates a tenant.
 #[utoipa::path(post, path = "/v1/tenants", tag = "tenants", params(WriteParams),
-    request_body = TenantCreate, responses((status = 201, body = Tenant, description = "Created"),
-    (status = 202, body = Tenant, description = "Created; some node has not applied it yet")))]
-async fn create_tenant(write: Write, body: Body<TenantCreate>) -> Result<Response, ApiError> {
-    let TenantCreate {
-        slug,
-        plan,
-        organization,
-        labels,
-    } = body.value;
-    let wanted = checked(&slug, &plan, organization, labels)?;
+    request_body = NewTenant, responses((status = 201, body = TenantDetails, description = "Created"),
+    (status = 202, body = TenantDetails, description = "Created; some node has not applied it yet")))]
+async fn create_tenant(write: Write, body: Body<NewTenant>) -> Result<Response, ApiError> {
+    let (slug, definition) = body.value.into_parts();
+    let wanted = checked(&slug, definition)?;
     let id = TenantId::from_bytes(random_bytes()?);
     let about = write.caller.about.clone();
     write
@@ -130,24 +144,19 @@ async fn create_tenant(write: Write, body: Body<TenantCreate>) -> Result<Respons
 #[utoipa::path(put, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its slug; its id, if it exists"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
-    request_body = TenantEnsure, responses((status = 200, body = Tenant, description = "It was there"),
-    (status = 201, body = Tenant, description = "Created"),
-    (status = 202, body = Tenant, description = "Some node has not applied it yet")))]
+    request_body = TenantDefinition, responses((status = 200, body = TenantDetails, description = "It was there"),
+    (status = 201, body = TenantDetails, description = "Created"),
+    (status = 202, body = TenantDetails, description = "Some node has not applied it yet")))]
 async fn ensure_tenant(
     write: Write,
     At(name): At<String>,
-    body: Body<TenantEnsure>,
+    body: Body<TenantDefinition>,
 ) -> Result<Response, ApiError> {
-    let TenantEnsure {
-        plan,
-        organization,
-        labels,
-    } = body.value;
     if name.parse::<TenantId>().is_ok() {
-        let plan = check_plan("/plan", &plan)?;
+        let plan = check_plan("/plan", &body.value.plan)?;
         return tenant_with_id(write, &name, &body.bytes, plan).await;
     }
-    let wanted = checked(&name, &plan, organization, labels)?;
+    let wanted = checked(&name, body.value)?;
     let (precondition, about) = (write.precondition(), write.caller.about.clone());
     write
         .on_platform(Scope::TenantsManage, &body.bytes, |tx| {
@@ -198,7 +207,7 @@ async fn tenant_with_id(
 
 /// Lists the tenants that the caller may see, by slug.
 #[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(TenantListParams),
-    responses((status = 200, body = Page<Tenant>, description = "A page")))]
+    responses((status = 200, body = Page<TenantDetails>, description = "A page")))]
 async fn list_tenants(
     State(app): State<Arc<App>>,
     read: Read,
@@ -221,14 +230,14 @@ async fn list_tenants(
 /// Gets a tenant.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug")),
-    responses((status = 200, body = Tenant, description = "The tenant")))]
+    responses((status = 200, body = TenantDetails, description = "The tenant")))]
 async fn get_tenant(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
     let (tx, row) = read.begin_tenant(Scope::TenantsRead, &name).await?;
     tx.commit().await?;
     Ok(with_etag(row.revision, shape::tenant(row)))
 }
 
-/// Changes a tenant's plan, labels or settings.
+/// Changes a tenant's plan, labels, settings or protection against deletion.
 ///
 /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes
 /// back to its default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
@@ -236,28 +245,25 @@ async fn get_tenant(read: Read, At(name): At<String>) -> Result<Response, ApiErr
 #[utoipa::path(patch, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
-    request_body(content((TenantPatch = "application/json"), (TenantPatch = "application/merge-patch+json"))),
-    responses((status = 200, body = Tenant, description = "Changed"),
-    (status = 202, body = Tenant, description = "Changed; some node has not applied it yet")))]
+    request_body(content((TenantChange = "application/json"), (TenantChange = "application/merge-patch+json"))),
+    responses((status = 200, body = TenantDetails, description = "Changed"),
+    (status = 202, body = TenantDetails, description = "Changed; some node has not applied it yet")))]
 async fn patch_tenant(
     write: Write,
     At(name): At<String>,
     body: Body<PatchRead>,
 ) -> Result<Response, ApiError> {
+    let scopes = body.value.scopes();
     let PatchRead {
         plan,
         labels,
         settings,
+        deletion_protection,
     } = body.value;
     let plan = plan.map(|plan| check_plan("/plan", &plan)).transpose()?;
-    let scopes: &[Scope] = match (&plan, labels.is_some() || settings.is_some()) {
-        (Some(_), true) => &[Scope::PlansAssign, Scope::TenantsWrite],
-        (Some(_), false) => &[Scope::PlansAssign],
-        (None, _) => &[Scope::TenantsWrite],
-    };
     let precondition = write.precondition();
     write
-        .in_tenant(scopes, &name, &body.bytes, |tx, old| {
+        .in_tenant(&scopes, &name, &body.bytes, |tx, old| {
             Box::pin(async move {
                 precondition.check(old.revision)?;
                 let labels = match labels {
@@ -275,6 +281,7 @@ async fn patch_tenant(
                     plan,
                     labels,
                     settings,
+                    deletion_protection: deletion_protection.unwrap_or(old.deletion_protection),
                 };
                 let row = tx.update_tenant(&old, &update).await?;
                 Ok(changed(row))
@@ -287,7 +294,7 @@ async fn patch_tenant(
 ///
 /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
 /// remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
-/// nothing is left.
+/// nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -307,6 +314,13 @@ async fn delete_tenant(
         .in_tenant(&[Scope::TenantsManage], &name, &body.bytes, |tx, old| {
             Box::pin(async move {
                 precondition.check(old.revision)?;
+                if old.deletion_protection {
+                    let detail = format!(
+                        "tenant {} has `deletion_protection`: set it to false first",
+                        old.slug
+                    );
+                    return Err(ApiError::new(ErrorCode::DeletionProtected, detail));
+                }
                 let config = tx.delete_tenant(old.id, operation, &nodes).await?;
                 Ok(Outcome::gone(config).going_on(location))
             })
@@ -318,8 +332,8 @@ async fn delete_tenant(
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/suspend", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
-    responses((status = 200, body = Tenant, description = "Suspended"),
-    (status = 202, body = Tenant, description = "Suspended; some node has not applied it yet")))]
+    responses((status = 200, body = TenantDetails, description = "Suspended"),
+    (status = 202, body = TenantDetails, description = "Suspended; some node has not applied it yet")))]
 async fn suspend_tenant(
     write: Write,
     At(name): At<String>,
@@ -332,8 +346,8 @@ async fn suspend_tenant(
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/resume", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
-    responses((status = 200, body = Tenant, description = "Active"),
-    (status = 202, body = Tenant, description = "Active; some node has not applied it yet")))]
+    responses((status = 200, body = TenantDetails, description = "Active"),
+    (status = 202, body = TenantDetails, description = "Active; some node has not applied it yet")))]
 async fn resume_tenant(
     write: Write,
     At(name): At<String>,
@@ -399,22 +413,18 @@ fn unchanged(row: TenantRow) -> Outcome {
     changed(row)
 }
 
-fn checked(
-    slug: &str,
-    plan: &str,
-    organization: Option<String>,
-    labels: BTreeMap<String, String>,
-) -> Result<Wanted, ApiError> {
+fn checked(slug: &str, given: TenantDefinition) -> Result<Wanted, ApiError> {
     let mut violations = Vec::new();
     let slug = collect(&mut violations, check_slug("/slug", slug));
-    let plan = collect(&mut violations, check_plan("/plan", plan));
-    violations.extend(check_labels(&labels));
+    let plan = collect(&mut violations, check_plan("/plan", &given.plan));
+    violations.extend(check_labels(&given.labels));
     match (slug, plan) {
         (Some(slug), Some(plan)) if violations.is_empty() => Ok(Wanted {
             slug,
             plan,
-            organization,
-            labels,
+            organization: given.organization,
+            labels: given.labels,
+            deletion_protection: given.deletion_protection,
         }),
         _ => Err(ApiError::invalid(violations)),
     }
@@ -488,6 +498,7 @@ async fn resolved(tx: &mut Tx, id: TenantId, wanted: Wanted) -> Result<TenantNew
         plan: known_plan(tx, wanted.plan).await?,
         organization,
         labels: wanted.labels,
+        deletion_protection: wanted.deletion_protection,
     })
 }
 

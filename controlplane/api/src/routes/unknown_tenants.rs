@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::{NodeData, Page, Tenant, UnknownTenant, UnknownTenantAdopt, WriteAccepted};
+use tessera_api_types::{
+    NodeData, Page, TenantDetails, UnknownTenant, UnknownTenantAdopt, WriteAccepted,
+};
 use tessera_domain::Scope;
 use tessera_store::{Tx, UnknownTenantRow};
 use tessera_tenancy::TenantId;
@@ -79,8 +81,8 @@ async fn delete_unknown_tenant(
 #[utoipa::path(post, path = "/v1/platform/unknown-tenants/{tenant}/adopt", tag = "platform",
     params(("tenant" = String, Path, description = "Its id"), WriteParams),
     request_body = UnknownTenantAdopt,
-    responses((status = 201, body = Tenant, description = "It is known"),
-    (status = 202, body = Tenant, description = "It is known; some node has not applied it yet")))]
+    responses((status = 201, body = TenantDetails, description = "It is known"),
+    (status = 202, body = TenantDetails, description = "It is known; some node has not applied it yet")))]
 async fn adopt_unknown_tenant(
     write: Write,
     At(name): At<String>,

@@ -291,6 +291,7 @@ fn call(
         path = path.replace(&format!("{{{name}}}"), &example);
     }
     assert!(!path.contains('{'), "{path}: a part without an example");
+    let path = format!("{path}?{}", operation.query_example());
     let method: Method = operation.method.parse().unwrap();
     let mut call = rig.call(method, &path).header("if-match", "*");
     if let Some(body) = operation.body_example() {

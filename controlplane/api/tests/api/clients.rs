@@ -260,3 +260,52 @@ async fn nobody_fetches_questions_without_the_key_of_the_nodes() {
         call.refused(401, "unauthenticated").await;
     }
 }
+
+#[tokio::test]
+async fn names_that_no_path_can_hold_are_given_in_the_query() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let (sender, mut orders) = tokio::sync::mpsc::unbounded_channel();
+    let answer = answer_from([".", "..", "a/ +%ü"].map(connected).into());
+    let noting = move |question: &Question| {
+        if let Ask::Client { client_id, act } = &question.ask
+            && *act != ClientAct::Describe
+        {
+            sender.send((client_id.clone(), act.clone())).unwrap();
+        }
+        answer(question)
+    };
+    let _node = AnsweringNode::start(&rig, 1, noting).await;
+    let path = "/v1/tenants/acme/client";
+    for (client_id, encoded) in [(".", "."), ("..", ".."), ("a/ +%ü", "a/+%2B%25%C3%BC")] {
+        let shown = rig
+            .get(&format!("{path}?client_id={encoded}"))
+            .expect(200)
+            .await;
+        assert_eq!(shown.field("/client_id"), client_id);
+        let filter = "..".to_owned();
+        for (below, act) in [
+            (
+                "/subscription?filter=..&",
+                ClientAct::Unsubscribe { filter },
+            ),
+            ("/connection?", ClientAct::Disconnect),
+            ("?", ClientAct::DeleteSession),
+        ] {
+            rig.delete(&format!("{path}{below}client_id={encoded}"))
+                .expect(204)
+                .await;
+            assert_eq!(orders.try_recv().unwrap(), (client_id.to_owned(), act));
+        }
+    }
+    for query in ["", "?client_id=", "?client_id=.&client_id=.."] {
+        let refused = rig.delete(&format!("{path}{query}"));
+        refused.refused(400, "invalid_parameter").await;
+    }
+    let absent = rig.get(&format!("{path}?client_id=nobody"));
+    assert_eq!(
+        absent.refused(404, "not_found").await.field("/instance"),
+        path
+    );
+    assert!(orders.is_empty());
+}

@@ -101,3 +101,42 @@ async fn a_tenants_administrator_manages_its_credentials() {
         .expect(200)
         .await;
 }
+
+#[tokio::test]
+async fn a_user_name_may_be_given_in_the_query() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let path = "/v1/tenants/acme/credential";
+    // The first is also the name of a route.
+    for (username, encoded) in [("import", "import"), ("../a+b c", "../a%2Bb+c")] {
+        rig.post(
+            "/v1/tenants/acme/credentials",
+            &json!({"username": username}),
+        )
+        .expect(201)
+        .await;
+        let named = format!("{path}?username={encoded}");
+        assert_eq!(
+            rig.get(&named).expect(200).await.field("/username"),
+            username
+        );
+        let rotate = format!("{path}/rotate?secret_form=short&username={encoded}");
+        assert_eq!(
+            rig.post(&rotate, &json!({}))
+                .expect(200)
+                .await
+                .field("/secret")
+                .len(),
+            32
+        );
+        let changed = rig
+            .patch(&named, &json!({"secret": false}))
+            .expect(200)
+            .await;
+        assert_eq!(changed.json()["secrets"], json!([]));
+        rig.delete(&format!("{named}&purge=messages"))
+            .expect(204)
+            .await;
+        rig.get(&named).refused(404, "not_found").await;
+    }
+}

@@ -2,11 +2,15 @@
 
 use reqwest::Method;
 use serde_json::{Value, json};
+use sqlx::{AssertSqlSafe, PgConnection};
+use tessera_store::View;
+use tessera_store::store::STEP_ROWS_MAX;
 use tessera_tenancy::{
-    ChangeBody, Incarnation, NodeId, NumberedReport, Policy, Report, ReportBatch, Revision,
-    TenantId, UnknownTenant,
+    ChangeBody, Incarnation, KeyId, NodeId, NumberedReport, OperationId, Policy, Report,
+    ReportBatch, Revision, TenantId, UnknownTenant,
 };
 
+use crate::pruning::store;
 use crate::push::Node;
 use crate::rig::{Answer, Rig};
 
@@ -262,4 +266,197 @@ async fn nodes_are_told_what_becomes_of_the_messages_of_a_deleted_credential() {
     rig.delete(&format!("{PATH}/bound?purge=everything"))
         .refused(400, "invalid_parameter")
         .await;
+}
+
+/// The tables in which a tenant may have very many rows.
+const LARGE_TABLES: [&str; 4] = [
+    "credentials",
+    "credential_secrets",
+    "former_credentials",
+    "idempotent_answers",
+];
+
+/// Gives the tenant `large` more rows in each of [`LARGE_TABLES`] than two steps delete. Its credentials share a policy.
+async fn fill(rig: &Rig) -> PgConnection {
+    let policy = json!({"statements": []});
+    rig.put("/v1/tenants/large/policies/shared", &policy)
+        .expect(201)
+        .await;
+    let (mut owner, rows) = (rig.database.owner().await, 2 * STEP_ROWS_MAX + 100);
+    let statements = format!(
+        "insert into credentials (tenant_id, credential_id, username, shared_policy_id)
+            select tenant_id, decode(md5(n::text), 'hex'), 'c' || n, object_id
+            from tenant_objects, generate_series(1, {rows}) n;
+        insert into credential_secrets (key_id, tenant_id, credential_id, digest, generation)
+            select lpad(substr(username, 2), 8, '0'), tenant_id, credential_id, sha256(''), 1
+            from credentials where shared_policy_id is not null;
+        insert into former_credentials select tenant_id, decode(md5(username), 'hex'), username, '[]'
+            from credentials where shared_policy_id is not null;
+        insert into idempotent_answers (api_key_id, lookup, tenant_id, fingerprint, salt, sealed)
+            select api_key_id, sha256(credential_id), tenant_id, sha256(''), api_key_id, ''
+            from credentials join api_keys using (tenant_id)
+            where shared_policy_id is not null and role = 'tenant-admin'"
+    );
+    let statements = sqlx::raw_sql(AssertSqlSafe(statements));
+    statements.execute(&mut owner).await.unwrap();
+    owner
+}
+
+async fn rows_of(owner: &mut PgConnection, tenant: TenantId, table: &str) -> i64 {
+    let query = format!("select count(*) from {table} where tenant_id = $1");
+    let query = sqlx::query_scalar(AssertSqlSafe(query)).bind(tenant.as_bytes().as_slice());
+    query.fetch_one(owner).await.unwrap()
+}
+
+#[tokio::test]
+async fn a_large_tenant_is_gone_at_once_and_purged_by_a_job() {
+    let rig = Rig::start().await;
+    let large = rig.tenant("large").await;
+    let mut owner = fill(&rig).await;
+    let used = rig.delete("/v1/tenants/large/policies/shared");
+    let used = used.refused(409, "policy_in_use").await;
+    assert!(
+        used.field("/detail").contains("1000 or more"),
+        "{}",
+        used.text
+    );
+
+    let gone = rig.delete("/v1/tenants/large").expect(204).await;
+    let path = format!("/v1/tenants/{}/credentials", large.id);
+    rig.get(&path).refused(404, "not_found").await;
+    let by_its_key = rig.call(Method::GET, "/v1/whoami").by(&large.admin);
+    by_its_key.refused(401, "unauthenticated").await;
+    rig.tenant("large").await;
+    let page = rig.get("/v1/tenants/large/credentials").expect(200).await;
+    assert_eq!(page.json()["data"], json!([]));
+
+    while rig
+        .get(gone.header("location"))
+        .expect(200)
+        .await
+        .field("/state")
+        == "running"
+    {}
+    for table in LARGE_TABLES
+        .into_iter()
+        .chain(["tenant_objects", "policies"])
+    {
+        let left = rows_of(&mut owner, large.id.parse().unwrap(), table).await;
+        assert_eq!(left, 0, "{table}");
+    }
+}
+
+#[tokio::test]
+async fn a_purge_takes_bounded_steps_and_what_is_left_reaches_no_node() {
+    let mut rig = Rig::start().await;
+    let large: TenantId = rig.tenant("large").await.id.parse().unwrap();
+    let kept: TenantId = rig.tenant("kept").await.id.parse().unwrap();
+    let mut owner = fill(&rig).await;
+    let sensor = json!({"username": "sensor"});
+    let sensor = rig
+        .post("/v1/tenants/kept/credentials", &sensor)
+        .expect(201)
+        .await;
+    // Without its job, the steps can be watched one by one.
+    rig.stop().await;
+    let store = store(&rig).await;
+    let mut tx = store.begin(View::Tenant(large)).await.unwrap();
+    let operation = OperationId::from_bytes([1; 16]);
+    tx.delete_tenant(large, operation, &[]).await.unwrap();
+    tx.commit().await.unwrap();
+    assert_eq!(
+        rows_of(&mut owner, large, "credentials").await,
+        i64::from(STEP_ROWS_MAX) + 100
+    );
+
+    let mut snapshot = store.snapshot().await.unwrap();
+    let mut tenants = Vec::new();
+    while let page @ [_, ..] = snapshot.next_page(10).await.unwrap().as_slice() {
+        tenants.extend(page.iter().map(|change| change.tenant));
+    }
+    assert_eq!(tenants, [kept; 2], "the other tenant and its credential");
+    drop(snapshot);
+
+    // A restore of the deleted tenant needs its key ids, and must not take those of a tenant that exists.
+    let all = sqlx::query_scalar::<_, String>("select key_id from credential_secrets");
+    let all = all.fetch_all(&mut owner).await.unwrap();
+    assert!(all.contains(&sensor.field("/secrets/0/key_id")));
+    let all: Vec<KeyId> = all.iter().map(|key_id| key_id.parse().unwrap()).collect();
+    store.purge_secrets(&all).await.unwrap();
+    assert_eq!(rows_of(&mut owner, large, "credential_secrets").await, 0);
+    assert_eq!(rows_of(&mut owner, kept, "credential_secrets").await, 1);
+
+    let mut before = None;
+    loop {
+        let mut now = Vec::new();
+        for table in LARGE_TABLES {
+            now.push(rows_of(&mut owner, large, table).await);
+        }
+        for (before, now) in before.replace(now.clone()).iter().flatten().zip(&now) {
+            assert!(
+                before - now <= i64::from(STEP_ROWS_MAX),
+                "from {before} to {now}"
+            );
+        }
+        if !store.purge_deleted_tenant().await.unwrap() {
+            assert_eq!(now, [0; 4]);
+            break;
+        }
+    }
+    assert_eq!(rows_of(&mut owner, kept, "credentials").await, 1);
+}
+
+/// A cascade is one statement, however many rows it finds. So each leads to a table with few rows for each parent.
+#[tokio::test]
+async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
+    let rig = Rig::start().await;
+    let cascades = sqlx::query_scalar::<_, String>(
+        r#"select (confrelid::regclass || ' > ' || conrelid::regclass) collate "C"
+        from pg_constraint where confdeltype = 'c' order by 1"#,
+    );
+    let mut owner = rig.database.owner().await;
+    assert_eq!(
+        cascades.fetch_all(&mut owner).await.unwrap(),
+        [
+            "credentials > credential_certificates",
+            "credentials > credential_passwords",
+            "credentials > credential_secrets",
+            "deleted_tenants > tenant_erasures",
+            "tenants > api_keys",
+            "tenants > quota_usage",
+            "tenants > refused_connections",
+            "tenants > tenant_restores",
+        ]
+    );
+}
+
+#[tokio::test]
+async fn a_protected_tenant_is_not_deleted_and_only_who_may_delete_it_lifts_the_protection() {
+    let rig = Rig::start().await;
+    let tenant = rig.tenant("patched").await;
+    let path = "/v1/tenants/patched";
+    let shown = rig.get(path).expect(200).await;
+    assert_eq!(shown.json()["deletion_protection"], false);
+    let protect = |on: bool| json!({"deletion_protection": on});
+    rig.patch(path, &protect(true)).expect(200).await;
+    let by_tenant = rig.call(Method::PATCH, path).by(&tenant.admin);
+    by_tenant
+        .json(&protect(false))
+        .refused(403, "forbidden")
+        .await;
+    let posted = json!({"slug": "posted", "plan": "free", "deletion_protection": true});
+    rig.post("/v1/tenants", &posted).expect(201).await;
+    let put = json!({"plan": "free", "deletion_protection": true});
+    rig.put("/v1/tenants/put", &put).expect(201).await;
+    for slug in ["patched", "posted", "put"] {
+        let path = format!("/v1/tenants/{slug}");
+        let labelled = rig
+            .patch(&path, &json!({"labels": {"a": "b"}}))
+            .expect(200)
+            .await;
+        assert_eq!(labelled.json()["deletion_protection"], true);
+        rig.delete(&path).refused(409, "deletion_protected").await;
+        rig.patch(&path, &protect(false)).expect(200).await;
+        rig.delete(&path).expect(204).await;
+    }
 }

@@ -86,6 +86,22 @@ impl Operation {
             .collect()
     }
 
+    /// A query with an example of each parameter that it needs; empty if it needs none.
+    pub(crate) fn query_example(&self) -> String {
+        let parameters = self.body["parameters"].as_array().into_iter().flatten();
+        let needed = parameters
+            .filter(|parameter| parameter["in"] == "query" && parameter["required"] == true);
+        let pair = |parameter: &Value| {
+            let example = example_of(&parameter["schema"]);
+            format!(
+                "{}={}",
+                parameter["name"].as_str().unwrap(),
+                example.as_str().unwrap()
+            )
+        };
+        needed.map(pair).collect::<Vec<_>>().join("&")
+    }
+
     /// An example of its request's body, if it has one.
     pub(crate) fn body_example(&self) -> Option<Value> {
         let schema = "/requestBody/content/application~1json/schema";

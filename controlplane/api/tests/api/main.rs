@@ -44,3 +44,4 @@ mod rig;
 mod row_security;
 mod settings;
 mod tenants;
+mod webhooks;

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use serde_json::json;
 use tessera_store::changes::CHANGES_KEPT;
+use tessera_store::store::STEP_ROWS_MAX;
 use tessera_store::{Store, StoreOptions};
 use tessera_tenancy::Revision;
 
 use crate::rig::Rig;
 
-async fn store(rig: &Rig) -> Store {
+pub(crate) async fn store(rig: &Rig) -> Store {
     let options = StoreOptions {
         url: rig.database.url(),
         connections_max: 2,
@@ -68,6 +69,29 @@ async fn changes_beyond_what_is_kept_are_forgotten() {
     assert_eq!(store.prune_changes().await.unwrap(), 1);
     let head = store.config_head().await.unwrap();
     assert_eq!(head.oldest_change, Some(Revision(2)));
+}
+
+#[tokio::test]
+async fn pruning_goes_on_until_nothing_expired_is_left() {
+    let mut rig = Rig::start().await;
+    let mut owner = rig.database.owner().await;
+    sqlx::query(
+        "insert into idempotent_answers (api_key_id, lookup, fingerprint, salt, sealed, created_at)
+        select api_key_id, sha256(int4send(n)), sha256(''), api_key_id, '', now() - interval '2 days'
+        from api_keys, generate_series(0, $1) n",
+    )
+    .bind(i32::try_from(6 * STEP_ROWS_MAX).unwrap())
+    .execute(&mut owner)
+    .await
+    .unwrap();
+    // A control plane prunes when it starts, and again after a minute.
+    rig.restart().await;
+    let emptied = async {
+        let any = "select exists (select from idempotent_answers)";
+        while sqlx::query_scalar(any).fetch_one(&mut owner).await.unwrap() {}
+    };
+    let in_one_round = tokio::time::timeout(Duration::from_secs(50), emptied);
+    in_one_round.await.unwrap();
 }
 
 #[tokio::test]

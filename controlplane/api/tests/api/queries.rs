@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use serde_json::Value;
-use sqlx::{AssertSqlSafe, Executor as _, SqlSafeStr as _};
+use sqlx::{AssertSqlSafe, Executor as _, Row as _, SqlSafeStr as _};
 
 use crate::rig::Rig;
 
@@ -57,4 +57,51 @@ fn committed() -> Vec<(String, Value)> {
         )
     });
     files.collect()
+}
+
+/// PostgreSQL plans a prepared statement for a tenant of average size. If it then finds credentials by the tenant alone,
+/// the statement reads all of a large one.
+#[tokio::test]
+async fn no_statement_without_a_limit_reads_all_credentials_of_a_tenant() {
+    let rig = Rig::start().await;
+    let mut owner = rig.database.owner().await;
+    let many_small_tenants = "
+        insert into tenants (tenant_id, slug, plan)
+            select decode(md5(n::text), 'hex'), 't' || n, 'free' from generate_series(1, 2000) n;
+        insert into policies (tenant_id, slug, statements) select tenant_id, 'allow-all', '[]' from tenants;
+        insert into credentials (tenant_id, credential_id, username)
+            select tenant_id, decode(md5(slug || n), 'hex'), 'c' || n from tenants, generate_series(1, 3) n;
+        insert into credential_secrets (key_id, tenant_id, credential_id, digest, generation)
+            select encode(credential_id, 'hex'), tenant_id, credential_id, sha256(''), 1 from credentials;
+        analyze credentials, credential_secrets;
+        set plan_cache_mode = force_generic_plan";
+    owner.execute(many_small_tenants).await.unwrap();
+    let mut indexed = 0;
+    for (_, file) in committed() {
+        let query = file["query"].as_str().unwrap();
+        if !query.contains("credential") || query.contains(" limit $") {
+            continue;
+        }
+        let parameters = file["describe"]["parameters"]["Left"].as_array().unwrap();
+        let nulls = vec!["null"; parameters.len()].join(", ");
+        let explain =
+            format!("deallocate all; prepare asked as {query}; explain execute asked({nulls})");
+        let plan = sqlx::raw_sql(AssertSqlSafe(explain))
+            .fetch_all(&mut owner)
+            .await
+            .unwrap();
+        let plan: Vec<&str> = plan.iter().map(|row| row.get(0)).collect();
+        for (scan, condition) in plan.iter().zip(&plan[1..]) {
+            if scan.contains("Index")
+                && (scan.contains("credentials_") || scan.contains("credential_secrets_"))
+            {
+                indexed += 1;
+                assert!(
+                    !condition.contains("Cond: (tenant_id = $1)"),
+                    "{query}: {plan:#?}"
+                );
+            }
+        }
+    }
+    assert!(indexed > 5, "only {indexed} scans were looked at");
 }

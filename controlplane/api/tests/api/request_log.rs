@@ -3,10 +3,9 @@
 use std::io::Write;
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
-use reqwest::Method;
 use serde_json::json;
 
-use crate::rig::Rig;
+use crate::rig::{Answer, Rig};
 
 /// The log of this process, which all its tests write.
 static LOG: LazyLock<Log> = LazyLock::new(|| {
@@ -94,21 +93,59 @@ async fn each_request_has_one_line_without_secrets() {
     }
 }
 
-/// The caller's key is deleted while its request runs, whose answer then belongs to no key.
+#[tokio::test]
+async fn the_line_of_a_write_names_its_object() {
+    let log = &*LOG;
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let line_of = |answer: &Answer| log.lines_with(answer.header("x-request-id")).remove(0);
+    let (credentials, sensor) = (
+        "/v1/tenants/acme/credentials",
+        json!({"username": "sensor"}),
+    );
+    let created = rig.post(credentials, &sensor).expect(201).await;
+    let id = format!("object_id=\"{}\"", created.field("/id"));
+    assert!(line_of(&created).contains(&id), "{}", line_of(&created));
+    let (policy, empty) = (
+        "/v1/tenants/acme/policies/devices",
+        json!({"statements": []}),
+    );
+    for (answer, name) in [
+        (created, "sensor"),
+        (
+            rig.delete(&format!("{credentials}/sensor"))
+                .expect(204)
+                .await,
+            "sensor",
+        ),
+        (rig.put(policy, &empty).expect(201).await, "devices"),
+        (rig.delete(policy).expect(204).await, "devices"),
+    ] {
+        let line = line_of(&answer);
+        assert!(line.contains(&format!("object=\"{name}\"")), "{line}");
+    }
+    let refused = rig
+        .delete(&format!("{credentials}/tsd_by-mistake"))
+        .expect(404)
+        .await;
+    assert!(!line_of(&refused).contains("tsd_by"));
+}
+
+/// An organization is deleted while a request creates a tenant in it.
 #[tokio::test]
 async fn a_lost_race_is_no_error() {
     let log = &*LOG;
     let rig = Rig::start().await;
-    let tenant = rig.tenant("acme").await;
+    rig.post("/v1/organizations", &json!({"slug": "corp"}))
+        .expect(201)
+        .await;
     let mut other = rig.database.owner().await;
-    for statement in ["begin", "delete from api_keys where role = 'tenant-admin'"] {
+    for statement in ["begin", "delete from organizations"] {
         sqlx::query(statement).execute(&mut other).await.unwrap();
     }
+    let tenant = json!({"slug": "acme", "plan": "free", "organization": "corp"});
     let racing = rig
-        .call(Method::POST, "/v1/tenants/acme/credentials")
-        .by(&tenant.admin)
-        .json(&json!({"username": "sensor"}))
-        .header("idempotency-key", "k")
+        .post("/v1/tenants", &tenant)
         .header("x-request-id", "lost-race");
     let (refused, ()) = tokio::join!(racing.send(), async {
         let mut watching = rig.database.owner().await;

@@ -222,7 +222,7 @@ fn end_of(client: &ClientStatus) -> String {
     }
 }
 
-fn time_text(at: OffsetDateTime) -> String {
+pub(super) fn time_text(at: OffsetDateTime) -> String {
     let (hour, minute, second) = (at.hour(), at.minute(), at.second());
     format!("{} {hour:02}:{minute:02}:{second:02} UTC", at.date())
 }

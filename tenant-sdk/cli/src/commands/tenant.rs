@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use std::collections::BTreeMap;
 
 use tessera_api_types::{
-    Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantSettings, TenantStatus,
+    NewTenant, TenantChange, TenantCreate, TenantDetails, TenantSettings, TenantStatus,
 };
 use tessera_sdk::rest::Client;
 use tessera_tenancy::{SETTINGS, SettingRow};
@@ -30,7 +30,11 @@ pub(crate) struct TenantArgs {
 #[derive(Debug, clap::Subcommand)]
 enum Action {
     /// Lists all tenants.
-    List,
+    List {
+        /// Only those with this status.
+        #[arg(long)]
+        status: Option<Status>,
+    },
     /// Shows one tenant.
     Get {
         /// The tenant's id or slug.
@@ -47,24 +51,7 @@ enum Action {
         tenant: String,
     },
     /// Creates a tenant.
-    Create {
-        /// The short name that user names begin with: 1 to 63 of the characters a-z, 0-9 and -, beginning with a letter.
-        slug: String,
-        /// The plan, which sets the tenant's quotas.
-        #[arg(long, default_value = "free")]
-        plan: String,
-        /// The organization that owns the tenant: its id or slug.
-        #[arg(long)]
-        organization: Option<String>,
-        /// A label that you choose. May be given several times.
-        #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
-        labels: Vec<(String, String)>,
-        /// If a tenant with this slug exists, shows it and changes nothing.
-        #[arg(long)]
-        if_missing: bool,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
+    Create(CreateArgs),
     /// Sets labels of a tenant, or removes them.
     Label {
         /// The tenant's id or slug.
@@ -112,6 +99,20 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
+    /// Protects a tenant against deletion: requests to delete it are refused.
+    Protect {
+        /// The tenant's id or slug.
+        tenant: String,
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+    /// Lets a tenant be deleted again after protect.
+    Unprotect {
+        /// The tenant's id or slug.
+        tenant: String,
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
     /// Deletes a tenant and all its data.
     Delete {
         /// The tenant's id or slug.
@@ -127,33 +128,54 @@ enum Action {
     },
 }
 
+#[derive(Debug, clap::Args)]
+struct CreateArgs {
+    /// The short name that user names begin with: 1 to 63 of the characters a-z, 0-9 and -, beginning with a letter.
+    slug: String,
+    /// The plan, which sets the tenant's quotas.
+    #[arg(long, default_value = "free")]
+    plan: String,
+    /// The organization that owns the tenant: its id or slug.
+    #[arg(long)]
+    organization: Option<String>,
+    /// A label that you choose. May be given several times.
+    #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
+    labels: Vec<(String, String)>,
+    /// Refuses requests to delete the tenant until `tessera tenant unprotect`.
+    #[arg(long)]
+    deletion_protection: bool,
+    /// If a tenant with this slug exists, shows it and changes nothing.
+    #[arg(long)]
+    if_missing: bool,
+    #[command(flatten)]
+    wait: WaitArgs,
+}
+
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+enum Status {
+    Active,
+    Suspended,
+}
+
+impl From<Status> for TenantStatus {
+    fn from(status: Status) -> Self {
+        match status {
+            Status::Active => Self::Active,
+            Status::Suspended => Self::Suspended,
+        }
+    }
+}
+
 impl TenantArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
         let format = self.api.output;
         match self.action {
-            Action::List => list(&client, format).await,
+            Action::List { status } => list(&client, format, status).await,
             Action::Get { tenant } => get(&client, format, &tenant).await,
             Action::Endpoints { tenant } => endpoints(&client, format, &tenant).await,
             Action::Metrics { tenant } => metrics(&client, &tenant).await,
-            Action::Create {
-                slug,
-                plan,
-                organization,
-                labels,
-                if_missing,
-                wait,
-            } => {
-                let labels = labels.into_iter().collect();
-                let create = TenantCreate {
-                    slug,
-                    plan,
-                    organization,
-                    labels,
-                };
-                let made = create_tenant(&client, &create, if_missing, wait).await?;
-                changed(format, "created", &made)
-            }
+            Action::Create(args) => create(&client, format, args).await,
             Action::Label {
                 tenant,
                 labels,
@@ -164,10 +186,8 @@ impl TenantArgs {
                 update(&client, format, &tenant, &patch, wait).await
             }
             Action::Plan { tenant, plan, wait } => {
-                let patch = TenantPatch {
-                    plan: Some(plan),
-                    ..TenantPatch::default()
-                };
+                let mut patch = TenantChange::default();
+                patch.plan = Some(plan);
                 update(&client, format, &tenant, &patch, wait).await
             }
             Action::Set {
@@ -179,14 +199,26 @@ impl TenantArgs {
                 update(&client, format, &tenant, &patch, wait).await
             }
             Action::Suspend { tenant, wait } => {
-                let done = client.tenant(&tenant).suspend(wait.wait()).await;
+                let done = client
+                    .tenant(&tenant)
+                    .set_status(TenantStatus::Suspended, wait.wait())
+                    .await;
                 let done = done.with_context(|| format!("suspending tenant {tenant}"))?;
                 changed(format, "suspended", &done.value)
             }
             Action::Resume { tenant, wait } => {
-                let done = client.tenant(&tenant).resume(wait.wait()).await;
+                let done = client
+                    .tenant(&tenant)
+                    .set_status(TenantStatus::Active, wait.wait())
+                    .await;
                 let done = done.with_context(|| format!("resuming tenant {tenant}"))?;
                 changed(format, "resumed", &done.value)
+            }
+            Action::Protect { tenant, wait } => {
+                update(&client, format, &tenant, &protection_patch(true), wait).await
+            }
+            Action::Unprotect { tenant, wait } => {
+                update(&client, format, &tenant, &protection_patch(false), wait).await
             }
             Action::Delete {
                 tenant,
@@ -203,7 +235,7 @@ impl TenantArgs {
 }
 
 async fn get(client: &Client, format: Format, tenant: &str) -> anyhow::Result<()> {
-    let found = client.tenant(tenant).get().await;
+    let found = client.tenant(tenant).details().await;
     let found = found.with_context(|| format!("reading tenant {tenant}"))?;
     show(format, &found.value)
 }
@@ -228,13 +260,18 @@ async fn metrics(client: &Client, tenant: &str) -> anyhow::Result<()> {
     print_text(&page.with_context(|| format!("reading the metrics of tenant {tenant}"))?)
 }
 
-fn label_patch(labels: Vec<(String, String)>, remove: Vec<String>) -> TenantPatch {
+fn label_patch(labels: Vec<(String, String)>, remove: Vec<String>) -> TenantChange {
     let set = labels.into_iter().map(|(key, value)| (key, Some(value)));
     let removed = remove.into_iter().map(|key| (key, None));
-    TenantPatch {
-        labels: Some(set.chain(removed).collect()),
-        ..TenantPatch::default()
-    }
+    let mut patch = TenantChange::default();
+    patch.labels = Some(set.chain(removed).collect());
+    patch
+}
+
+fn protection_patch(is_protected: bool) -> TenantChange {
+    let mut patch = TenantChange::default();
+    patch.deletion_protection = Some(is_protected);
+    patch
 }
 
 fn settings_help() -> String {
@@ -245,40 +282,38 @@ fn settings_help() -> String {
     format!("Settings:\n{}", SETTINGS.each_ref().map(row).join("\n"))
 }
 
-fn settings_patch(settings: Vec<(String, String)>) -> TenantPatch {
+fn settings_patch(settings: Vec<(String, String)>) -> TenantChange {
     let settings = settings.into_iter();
     let settings = settings.map(|(name, value)| (name, (value != DEFAULT).then_some(value)));
-    TenantPatch {
-        settings: Some(settings.collect()),
-        ..TenantPatch::default()
-    }
+    let mut patch = TenantChange::default();
+    patch.settings = Some(settings.collect());
+    patch
 }
 
-async fn create_tenant(
-    client: &Client,
-    create: &TenantCreate,
-    if_missing: bool,
-    wait: WaitArgs,
-) -> anyhow::Result<Tenant> {
-    let made = if if_missing {
-        let ensure = TenantEnsure {
-            plan: create.plan.clone(),
-            organization: create.organization.clone(),
-            labels: create.labels.clone(),
-        };
+async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Result<()> {
+    let mut new = NewTenant::from(TenantCreate {
+        slug: args.slug.clone(),
+        plan: args.plan,
+        organization: args.organization,
+        labels: args.labels.into_iter().collect(),
+    });
+    new.deletion_protection = args.deletion_protection;
+    let made = if args.if_missing {
+        let (slug, definition) = new.into_parts();
         client
-            .ensure_tenant(&create.slug, &ensure, wait.wait())
+            .tenant(slug)
+            .ensure(&definition, args.wait.wait())
             .await
     } else {
-        client.create_tenant(create, wait.wait()).await
+        client.add_tenant(&new, args.wait.wait()).await
     };
-    let made = made.with_context(|| format!("creating tenant {}", create.slug))?;
-    Ok(made.value)
+    let made = made.with_context(|| format!("creating tenant {}", args.slug))?;
+    changed(format, "created", &made.value)
 }
 
-async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
+async fn list(client: &Client, format: Format, status: Option<Status>) -> anyhow::Result<()> {
     let tenants = client
-        .tenants()
+        .tenants_in_detail(status.map(Into::into))
         .collect(TENANTS_MAX)
         .await
         .context("listing tenants")?;
@@ -289,26 +324,34 @@ async fn update(
     client: &Client,
     format: Format,
     tenant: &str,
-    patch: &TenantPatch,
+    patch: &TenantChange,
     wait: WaitArgs,
 ) -> anyhow::Result<()> {
-    let updated = client.tenant(tenant).update(patch, None, wait.wait()).await;
+    let updated = client.tenant(tenant).change(patch, None, wait.wait()).await;
     let updated = updated.with_context(|| format!("changing tenant {tenant}"))?;
     changed(format, "changed", &updated.value)
 }
 
-pub(super) fn changed(format: Format, what: &str, tenant: &Tenant) -> anyhow::Result<()> {
+pub(super) fn changed(format: Format, what: &str, tenant: &TenantDetails) -> anyhow::Result<()> {
     show(format, tenant)?;
     note_applied(what, tenant.applied);
     Ok(())
 }
 
-fn show(format: Format, tenant: &Tenant) -> anyhow::Result<()> {
+fn show(format: Format, tenant: &TenantDetails) -> anyhow::Result<()> {
     print(format, tenant, || table(std::slice::from_ref(tenant)))
 }
 
-fn table(tenants: &[Tenant]) -> Table {
-    let mut table = Table::new(&["slug", "plan", "status", "settings", "labels", "id"]);
+fn table(tenants: &[TenantDetails]) -> Table {
+    let mut table = Table::new(&[
+        "slug",
+        "plan",
+        "status",
+        "settings",
+        "labels",
+        "id",
+        "protected",
+    ]);
     for tenant in tenants {
         let status = match tenant.status {
             TenantStatus::Active => "active",
@@ -322,6 +365,12 @@ fn table(tenants: &[Tenant]) -> Table {
             settings(tenant.settings),
             labels(&tenant.labels),
             tenant.id.to_string(),
+            if tenant.deletion_protection {
+                "yes"
+            } else {
+                "no"
+            }
+            .to_owned(),
         ]);
     }
     table

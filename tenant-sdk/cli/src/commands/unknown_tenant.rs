@@ -81,7 +81,7 @@ impl UnknownTenantArgs {
                 let made = client.adopt_unknown_tenant(&tenant, &adopt, wait.wait());
                 let made = made.await;
                 let made = made.with_context(|| format!("adopting unknown tenant {tenant}"))?;
-                changed(format, "adopted", &made.value)
+                changed(format, "adopted", &made.value.into())
             }
         }
     }

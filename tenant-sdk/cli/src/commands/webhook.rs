@@ -1,15 +1,19 @@
 //! `tessera login-webhook` and `tessera event-webhook`: web services that decide who may connect, or that get events.
 
+use std::time::Duration;
+
 use anyhow::Context as _;
 use tessera_api_types::{
     EventWebhook, EventWebhookPut, LoginWebhook, LoginWebhookPut, ObjectInfo, Secret,
 };
+use time::OffsetDateTime;
 
 use super::WaitArgs;
+use super::client::time_text;
 use super::objects::{ObjectAction, Printed, SetArgs, show_written};
 use super::policy_args::{PolicyArgs, policy_text};
 use crate::access::ApiArgs;
-use crate::output::Table;
+use crate::output::{Table, note};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct LoginWebhookArgs {
@@ -36,7 +40,7 @@ enum LoginAction {
         #[command(flatten)]
         policy: PolicyArgs,
     },
-    /// Creates a new secret and shows it. Requests are signed with it from then on.
+    /// Creates a new secret and shows it. For a while, requests are signed with both the new and the former one.
     Rotate(RotateArgs),
 }
 
@@ -63,7 +67,7 @@ enum EventAction {
         #[arg(long = "event", value_name = "TYPE")]
         events: Vec<String>,
     },
-    /// Creates a new secret and shows it. Requests are signed with it from then on.
+    /// Creates a new secret and shows it. For a while, requests are signed with both the new and the former one.
     Rotate(RotateArgs),
 }
 
@@ -73,6 +77,9 @@ struct RotateArgs {
     tenant: String,
     /// Its name.
     name: String,
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Default: a day.
+    #[arg(long, value_name = "SECONDS")]
+    overlap_seconds: Option<u64>,
     #[command(flatten)]
     wait: WaitArgs,
 }
@@ -94,10 +101,24 @@ impl LoginWebhookArgs {
                 put.cache_seconds = cache_seconds;
                 set.put::<LoginWebhook>(&client, format, &put).await
             }
-            LoginAction::Rotate(RotateArgs { tenant, name, wait }) => {
+            LoginAction::Rotate(RotateArgs {
+                tenant,
+                name,
+                overlap_seconds,
+                wait,
+            }) => {
                 let webhooks = client.tenant(tenant).login_webhooks();
-                let rotated = webhooks.rotate(&name, wait.wait()).await;
-                show_written(format, rotated.with_context(|| format!("rotating {name}"))?)
+                let rotated = match overlap_seconds.map(Duration::from_secs) {
+                    Some(overlap) => {
+                        webhooks
+                            .rotate_with_overlap(&name, overlap, wait.wait())
+                            .await
+                    }
+                    None => webhooks.rotate(&name, wait.wait()).await,
+                };
+                let rotated = rotated.with_context(|| format!("rotating {name}"))?;
+                note_former_secret(rotated.former_secret_expires_at);
+                show_written(format, rotated)
             }
         }
     }
@@ -114,12 +135,35 @@ impl EventWebhookArgs {
                 put.events = events;
                 set.put::<EventWebhook>(&client, format, &put).await
             }
-            EventAction::Rotate(RotateArgs { tenant, name, wait }) => {
+            EventAction::Rotate(RotateArgs {
+                tenant,
+                name,
+                overlap_seconds,
+                wait,
+            }) => {
                 let webhooks = client.tenant(tenant).event_webhooks();
-                let rotated = webhooks.rotate(&name, wait.wait()).await;
-                show_written(format, rotated.with_context(|| format!("rotating {name}"))?)
+                let rotated = match overlap_seconds.map(Duration::from_secs) {
+                    Some(overlap) => {
+                        webhooks
+                            .rotate_with_overlap(&name, overlap, wait.wait())
+                            .await
+                    }
+                    None => webhooks.rotate(&name, wait.wait()).await,
+                };
+                let rotated = rotated.with_context(|| format!("rotating {name}"))?;
+                note_former_secret(rotated.former_secret_expires_at);
+                show_written(format, rotated)
             }
         }
+    }
+}
+
+fn note_former_secret(expires_at: Option<OffsetDateTime>) {
+    match expires_at.map(time_text) {
+        Some(time) => note(&format!(
+            "Requests are also signed with the former secret until {time}."
+        )),
+        None => note("Requests are no longer signed with the former secret."),
     }
 }
 

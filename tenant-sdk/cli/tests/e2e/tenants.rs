@@ -1,6 +1,10 @@
-//! Tenants are isolated, even if they use the same client identifiers and topics.
+//! Tenants are isolated, even if they use the same client identifiers and topics. How the command line manages them.
 
 use rumqttc::QoS;
+use serde_json::Value;
+use tessera_egress::SigningKey;
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpListener;
 
 use crate::clients::{Login, v311};
 use crate::dev::{Place, text};
@@ -10,7 +14,7 @@ async fn tenants_with_the_same_client_identifiers_and_topics_are_isolated() {
     let place = Place::new();
     let mut dev = place.start().await;
     let created = place.tessera("credential create tiny same -o json").await;
-    let created: serde_json::Value = serde_json::from_slice(&created.stdout).unwrap();
+    let created: Value = serde_json::from_slice(&created.stdout).unwrap();
     let demo = Login::of(&dev.ready, 0);
     let tiny = Login {
         port: demo.port,
@@ -53,5 +57,86 @@ async fn tenants_with_the_same_client_identifiers_and_topics_are_isolated() {
         .tessera(&format!("pub -u tiny.same -P {} a b", demo.password))
         .await;
     assert_eq!(crossed.status.code(), Some(3), "{}", text(&crossed.stderr));
+    dev.stop().await;
+}
+
+async fn json_of(place: &Place, line: &str) -> Value {
+    let output = place.tessera(&format!("{line} -o json")).await;
+    assert!(output.status.success(), "{line}: {}", text(&output.stderr));
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+#[tokio::test]
+async fn tenants_are_listed_by_status_and_protected_and_dots_delete_nothing() {
+    let place = Place::new();
+    let mut dev = place.start().await;
+    for line in [
+        "client delete tiny ..",
+        "credential delete tiny ..",
+        "policy delete tiny ..",
+    ] {
+        assert!(!place.tessera(line).await.status.success(), "{line}");
+    }
+    json_of(&place, "tenant protect tiny").await;
+    json_of(&place, "tenant suspend tiny").await;
+    let listed = json_of(&place, "tenant list --status suspended").await;
+    let [tiny] = listed.as_array().unwrap().as_slice() else {
+        panic!("{listed}")
+    };
+    assert_eq!(
+        (&tiny["slug"], &tiny["deletion_protection"]),
+        (&"tiny".into(), &true.into())
+    );
+    let delete = async || {
+        place
+            .tessera("tenant delete tiny --yes")
+            .await
+            .status
+            .code()
+    };
+    assert_eq!(delete().await, Some(5));
+    json_of(&place, "tenant unprotect tiny").await;
+    assert_eq!(delete().await, Some(0));
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn dev_sends_events_to_this_machine_and_signs_with_both_secrets_after_a_rotation() {
+    let place = Place::new();
+    let mut dev = place.start().await;
+    let receiver = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!(
+        "http://localhost:{}/",
+        receiver.local_addr().unwrap().port()
+    );
+    let set =
+        format!("event-webhook set demo mine --url {url} --event tessera.client.connected.v1");
+    let former = json_of(&place, &set).await;
+    let new = json_of(
+        &place,
+        "event-webhook rotate demo mine --overlap-seconds 600",
+    )
+    .await;
+    v311::Client::connect(&Login::of(&dev.ready, 0), "guest", true).await;
+
+    let (mut stream, _) = receiver.accept().await.unwrap();
+    let mut request = Vec::new();
+    // The body is a list of events.
+    while !request.ends_with(b"}]") {
+        assert_ne!(stream.read_buf(&mut request).await.unwrap(), 0);
+    }
+    let request = text(&request);
+    let (head, body) = request.split_once("\r\n\r\n").unwrap();
+    let header = |name: &str| {
+        head.lines()
+            .find_map(|line| line.strip_prefix(name))
+            .unwrap()
+    };
+    let seconds = header("webhook-timestamp: ").parse().unwrap();
+    let signatures = [new, former].map(|webhook| {
+        let key = SigningKey::parse(webhook["secret"].as_str().unwrap()).unwrap();
+        key.sign(header("webhook-id: "), seconds, body.as_bytes())
+    });
+    assert_eq!(header("webhook-signature: "), signatures.join(" "));
     dev.stop().await;
 }

@@ -178,8 +178,10 @@ impl Request {
         Self::new(Method::GET, path)
     }
 
+    /// A second DELETE would report that nothing was found, or end what has taken the name since, such as the new
+    /// session of a device.
     pub(crate) fn delete(path: PathAndQuery) -> Self {
-        Self::new(Method::DELETE, path)
+        Self::new(Method::DELETE, path).at_most_once()
     }
 
     /// A POST is made safe to repeat by a new idempotency key, the same for each sending.
@@ -210,6 +212,12 @@ impl Request {
             body: None,
             repeat: Repeat::Always,
         }
+    }
+
+    /// It is repeated only if it is certain that nothing was done.
+    pub(crate) const fn at_most_once(mut self) -> Self {
+        self.repeat = Repeat::IfNotDone;
+        self
     }
 
     pub(crate) fn json(mut self, body: &impl Serialize) -> Result<Self, Error> {
@@ -337,7 +345,7 @@ impl Client {
     }
 
     async fn send_once(&self, request: &Request, left: Duration) -> Result<Answer, Error> {
-        let url = format!("{}{}", self.inner.address, request.path.as_str());
+        let url = format!("{}{}", self.inner.address, request.path.text()?);
         let mut sending = self
             .inner
             .http

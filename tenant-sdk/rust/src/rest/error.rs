@@ -30,7 +30,7 @@ pub enum Error {
         /// What did not fit.
         detail: String,
     },
-    /// The client cannot be built with these options.
+    /// The client cannot be built with these options, or the request with these arguments. Nothing was sent.
     #[error("{0}")]
     Options(String),
 }

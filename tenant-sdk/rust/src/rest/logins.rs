@@ -24,7 +24,7 @@ impl TenantClient {
         &self,
         name: &str,
     ) -> Result<Versioned<CredentialDetails>, Error> {
-        let path = self.path(&["credentials", name]);
+        let path = self.credential_path(name, &[]);
         self.client.send(Request::get(path)).await?.versioned()
     }
 
@@ -49,7 +49,7 @@ impl TenantClient {
         etag: Option<&str>,
         wait: Wait,
     ) -> Result<Versioned<CredentialDetails>, Error> {
-        let path = self.path(&["credentials", name]).waiting(wait);
+        let path = self.credential_path(name, &[]).waiting(wait);
         let request = Request::patch(path).json(change)?.if_match(etag)?;
         self.client.send(request).await?.versioned()
     }
@@ -62,7 +62,7 @@ impl TenantClient {
         form: SecretForm,
         wait: Wait,
     ) -> Result<CreatedCredential, Error> {
-        let path = self.path(&["credentials", name, "rotate"]);
+        let path = self.credential_path(name, &["rotate"]);
         let path = if form == SecretForm::Short {
             path.with("secret_form", "short")
         } else {

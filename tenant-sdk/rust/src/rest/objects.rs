@@ -1,6 +1,7 @@
 //! What a tenant has besides its credentials: shared policies, token issuers, certificate authorities, webhooks.
 
 use std::marker::PhantomData;
+use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -23,6 +24,8 @@ pub trait TenantObject: DeserializeOwned {
     type Put: Serialize;
     /// The last fixed part of its path.
     const PATH: &'static str;
+    /// Whether the answer that creates one has a secret that is never shown again.
+    const HAS_SECRET: bool = false;
 }
 
 impl TenantObject for SharedPolicy {
@@ -43,11 +46,13 @@ impl TenantObject for CertificateAuthority {
 impl TenantObject for LoginWebhook {
     type Put = LoginWebhookPut;
     const PATH: &'static str = "login-webhooks";
+    const HAS_SECRET: bool = true;
 }
 
 impl TenantObject for EventWebhook {
     type Put = EventWebhookPut;
     const PATH: &'static str = "event-webhooks";
+    const HAS_SECRET: bool = true;
 }
 
 /// The objects of one type that a tenant has, each by its name.
@@ -125,6 +130,11 @@ impl<T: TenantObject> Objects<T> {
     ) -> Result<Versioned<T>, Error> {
         let path = self.path(name).waiting(wait);
         let request = Request::put(path).json(put)?.if_match(etag)?;
+        let request = if T::HAS_SECRET {
+            request.at_most_once()
+        } else {
+            request
+        };
         self.tenant.client.send(request).await?.versioned()
     }
 
@@ -135,8 +145,16 @@ impl<T: TenantObject> Objects<T> {
     }
 
     /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again. Only webhooks have one.
-    async fn rotated(&self, name: &str, wait: Wait) -> Result<Versioned<T>, Error> {
-        let path = self.tenant.path(&[T::PATH, name, "rotate"]).waiting(wait);
+    async fn rotated(
+        &self,
+        name: &str,
+        overlap: Option<Duration>,
+        wait: Wait,
+    ) -> Result<Versioned<T>, Error> {
+        let mut path = self.tenant.path(&[T::PATH, name, "rotate"]).waiting(wait);
+        if let Some(overlap) = overlap {
+            path = path.with("overlap_seconds", &overlap.as_secs().to_string());
+        }
         let request = Request::post(path)?;
         self.tenant.client.send(request).await?.versioned()
     }
@@ -161,15 +179,37 @@ impl Objects<SharedPolicy> {
 }
 
 impl Objects<LoginWebhook> {
-    /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again.
+    /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again. The former one also signs, until
+    /// `former_secret_expires_at`.
     pub async fn rotate(&self, name: &str, wait: Wait) -> Result<Versioned<LoginWebhook>, Error> {
-        self.rotated(name, wait).await
+        self.rotated(name, None, wait).await
+    }
+
+    /// The same, with the time for which the former secret also signs. Zero ends it at once.
+    pub async fn rotate_with_overlap(
+        &self,
+        name: &str,
+        overlap: Duration,
+        wait: Wait,
+    ) -> Result<Versioned<LoginWebhook>, Error> {
+        self.rotated(name, Some(overlap), wait).await
     }
 }
 
 impl Objects<EventWebhook> {
-    /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again.
+    /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again. The former one also signs, until
+    /// `former_secret_expires_at`.
     pub async fn rotate(&self, name: &str, wait: Wait) -> Result<Versioned<EventWebhook>, Error> {
-        self.rotated(name, wait).await
+        self.rotated(name, None, wait).await
+    }
+
+    /// The same, with the time for which the former secret also signs. Zero ends it at once.
+    pub async fn rotate_with_overlap(
+        &self,
+        name: &str,
+        overlap: Duration,
+        wait: Wait,
+    ) -> Result<Versioned<EventWebhook>, Error> {
+        self.rotated(name, Some(overlap), wait).await
     }
 }

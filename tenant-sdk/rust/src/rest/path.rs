@@ -1,5 +1,7 @@
 //! Paths and queries with their parts encoded.
 
+use super::error::Error;
+
 /// Whether a write returns as soon as it is committed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Wait {
@@ -16,6 +18,8 @@ pub enum Wait {
 pub(crate) struct PathAndQuery {
     text: String,
     has_query: bool,
+    /// A name that no path can hold. Then the request is not sent.
+    unsafe_segment: Option<String>,
 }
 
 impl PathAndQuery {
@@ -26,9 +30,11 @@ impl PathAndQuery {
             text.push('/');
             encode(segment, &mut text);
         }
+        let unsafe_segment = segments.iter().find(|segment| !is_safe_segment(segment));
         Self {
             text,
             has_query: false,
+            unsafe_segment: unsafe_segment.map(ToString::to_string),
         }
     }
 
@@ -49,18 +55,31 @@ impl PathAndQuery {
         }
     }
 
-    pub(crate) fn as_str(&self) -> &str {
-        &self.text
+    /// The text to send. An error if it could arrive as the path of another resource.
+    pub(crate) fn text(&self) -> Result<&str, Error> {
+        match &self.unsafe_segment {
+            None => Ok(&self.text),
+            Some(name) => Err(Error::Options(format!(
+                "{name:?} is no valid name: as a part of a path it could lead to another resource"
+            ))),
+        }
     }
 }
 
+/// Whether a name arrives as one segment of the path. Encoding does not protect it: HTTP libraries resolve `%2E%2E` like
+/// `..`, and some proxies decode slashes, merge them, or cut off what follows a semicolon.
+pub(crate) fn is_safe_segment(name: &str) -> bool {
+    name.split(['/', '\\']).all(|part| {
+        let before_semicolon = part.split(';').next().unwrap_or_default();
+        !matches!(before_semicolon, "" | "." | "..")
+    })
+}
+
 /// Percent-encodes all but the unreserved characters (RFC 3986, 2.3): a name of any form stays one
-/// segment or one value. A segment `.` or `..` is encoded, too, since it would change the path.
+/// segment or one value.
 fn encode(part: &str, out: &mut String) {
-    let is_step = matches!(part, "." | "..");
     for byte in part.bytes() {
-        let plain = byte.is_ascii_alphanumeric() || b"-_~".contains(&byte);
-        if plain || (byte == b'.' && !is_step) {
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
             out.push(char::from(byte));
         } else {
             out.push('%');
@@ -77,7 +96,8 @@ mod tests {
     fn a_name_of_any_form_stays_one_segment() {
         let path = |name| {
             PathAndQuery::new(&["v1", "tenants", name])
-                .as_str()
+                .text()
+                .unwrap()
                 .to_owned()
         };
         assert_eq!(path("demo"), "/v1/tenants/demo");
@@ -91,6 +111,6 @@ mod tests {
         let path = PathAndQuery::new(&["x"])
             .with("limit", "5")
             .with("cursor", "a+b&c=");
-        assert_eq!(path.as_str(), "/x?limit=5&cursor=a%2Bb%26c%3D");
+        assert_eq!(path.text().unwrap(), "/x?limit=5&cursor=a%2Bb%26c%3D");
     }
 }

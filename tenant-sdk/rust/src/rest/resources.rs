@@ -11,7 +11,7 @@ use super::client::{Client, Request};
 use super::error::Error;
 use super::listing::Listing;
 use super::operations::Deletion;
-use super::path::{PathAndQuery, Wait};
+use super::path::{PathAndQuery, Wait, is_safe_segment};
 use super::versioned::Versioned;
 
 impl Client {
@@ -278,7 +278,7 @@ impl TenantClient {
 
     /// `GET …/credentials/{credential}`, by id or user name
     pub async fn credential(&self, name: &str) -> Result<Versioned<Credential>, Error> {
-        let path = self.path(&["credentials", name]);
+        let path = self.credential_path(name, &[]);
         self.client.send(Request::get(path)).await?.versioned()
     }
 
@@ -291,7 +291,7 @@ impl TenantClient {
         etag: Option<&str>,
         wait: Wait,
     ) -> Result<Versioned<Credential>, Error> {
-        let path = self.path(&["credentials", name]).waiting(wait);
+        let path = self.credential_path(name, &[]).waiting(wait);
         let request = Request::patch(path).json(patch)?.if_match(etag)?;
         self.client.send(request).await?.versioned()
     }
@@ -303,7 +303,7 @@ impl TenantClient {
         name: &str,
         wait: Wait,
     ) -> Result<CredentialWithSecret, Error> {
-        let path = self.path(&["credentials", name, "rotate"]).waiting(wait);
+        let path = self.credential_path(name, &["rotate"]).waiting(wait);
         self.client.send(Request::post(path)?).await?.json()
     }
 
@@ -313,7 +313,7 @@ impl TenantClient {
         name: &str,
         wait: Wait,
     ) -> Result<Option<WriteAccepted>, Error> {
-        let path = self.path(&["credentials", name]).waiting(wait);
+        let path = self.credential_path(name, &[]).waiting(wait);
         self.client
             .send(Request::delete(path))
             .await?
@@ -327,7 +327,7 @@ impl TenantClient {
         name: &str,
         wait: Wait,
     ) -> Result<Option<WriteAccepted>, Error> {
-        let path = self.path(&["credentials", name]).waiting(wait);
+        let path = self.credential_path(name, &[]).waiting(wait);
         self.client
             .send(Request::delete(path.with("purge", "messages")))
             .await?
@@ -368,6 +368,16 @@ impl TenantClient {
             .send(Request::get(self.path(&["quotas"])))
             .await?
             .versioned()
+    }
+
+    /// The name goes into the query only if it must: older servers know only the path.
+    pub(super) fn credential_path(&self, name: &str, below: &[&str]) -> PathAndQuery {
+        // `credentials/import` is another route.
+        if is_safe_segment(name) && name != "import" {
+            return self.path(&[&["credentials", name], below].concat());
+        }
+        self.path(&[&["credential"], below].concat())
+            .with("username", name)
     }
 
     pub(super) fn path(&self, below: &[&str]) -> PathAndQuery {

@@ -8,10 +8,12 @@ use super::error::Error;
 
 /// How often a client repeats a request, and how long it pauses.
 ///
-/// Requests that are safe to repeat are repeated: reads, `DELETE`, `PUT` without a condition, and
-/// `POST`, which always carries an `Idempotency-Key`. A write with `If-Match` is repeated only if
-/// the server said that it did nothing: after a lost answer the write itself may have changed the
-/// `ETag`.
+/// After a lost answer, a 500, or a 503 other than `overloaded`, a write may have been done. Then only requests that are
+/// safe to repeat are repeated: reads, `PUT` and `PATCH` without a condition, and `POST`, which always carries an
+/// `Idempotency-Key`. The others give the error to the caller, who reads the resource to find out:
+/// - a write with `If-Match`, which may itself have changed the `ETag`;
+/// - a `DELETE`, which may meet a new resource of the same name;
+/// - the `PUT` of a webhook, whose secret is only in the first answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
     /// How often a request is sent at most, the first time included. Default 4; 1 never repeats.
@@ -71,7 +73,8 @@ fn may_help(error: &Error, repeat: Repeat) -> bool {
         }
         Error::Api(refusal) => match refusal.problem.status {
             // Refused before anything was done.
-            429 | 503 => true,
+            429 => true,
+            503 if refusal.problem.code == ErrorCode::Overloaded => true,
             409 => refusal.problem.code == ErrorCode::IdempotencyInProgress,
             408 | 500..=599 => repeat == Repeat::Always,
             _ => false,
@@ -139,7 +142,9 @@ mod tests {
             (lost(true), true, true),
             (lost(false), true, false),
             (refusal(ErrorCode::Overloaded, None), true, true),
-            (refusal(ErrorCode::StoreUnavailable, None), true, true),
+            (refusal(ErrorCode::RateLimited, None), true, true),
+            (refusal(ErrorCode::StoreUnavailable, None), true, false),
+            (refusal(ErrorCode::NodesUnavailable, None), true, false),
             (refusal(ErrorCode::Internal, None), true, false),
             (refusal(ErrorCode::IdempotencyInProgress, None), true, true),
             (refusal(ErrorCode::SlugTaken, None), false, false),

@@ -96,6 +96,11 @@ pub(super) async fn add_credentials(
     page: &CredentialPage,
 ) -> Result<(), ApiError> {
     page.check()?;
+    if let CredentialPage::Live(credentials) = page {
+        let secrets = credentials.iter().flat_map(|one| &one.record.secrets);
+        let key_ids: Vec<_> = secrets.map(|secret| secret.key_id).collect();
+        app.store.purge_secrets(&key_ids).await?;
+    }
     for username in page.usernames() {
         check_nodes_read(app, username)?;
     }
@@ -200,6 +205,7 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
         plan: saved.plan.clone(),
         organization: organization.map(|row| row.id),
         labels: saved.labels.clone(),
+        deletion_protection: saved.deletion_protection,
     };
     Ok(tx.create_tenant(&new).await?)
 }

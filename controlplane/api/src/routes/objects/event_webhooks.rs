@@ -7,12 +7,12 @@ use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::webhook_secret::{RotateParams, Rotation};
 use super::{ObjectResource, Place, Shown, name_schema, object_operations, webhook_secret};
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::logins::check_url;
 use crate::resource::Resource;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -59,6 +59,7 @@ impl ObjectResource for EventWebhook {
         put.url = object.url;
         put.events = object.events;
         let mut shown = Self::new(info, put);
+        shown.former_secret_expires_at = webhook_secret::former_expires_at(&object.secret);
         shown.secret = how
             .has_new_secret
             .then(|| Secret::new(object.secret.expose().to_owned()));
@@ -68,17 +69,18 @@ impl ObjectResource for EventWebhook {
 
 /// Gives an event webhook a new secret, which is shown here only.
 ///
-/// Requests are signed with it from then on. Let the receiver accept both while you change it.
+/// Until `former_secret_expires_at`, requests carry a signature of each secret, so the receiver may verify with either.
+/// The next rotation ends the former secret at once.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/event-webhooks/{event_webhook}/rotate", tag = "webhooks",
     params(("tenant" = String, Path, description = "Its id or slug"),
-        ("event_webhook" = String, Path, description = "Its name"), WriteParams,
+        ("event_webhook" = String, Path, description = "Its name"), RotateParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
     responses((status = 200, body = EventWebhook, description = "Rotated"),
     (status = 202, body = EventWebhook, description = "Rotated; some node has not applied it yet")))]
 async fn rotate_event_webhook(
-    write: Write,
+    rotation: Rotation,
     At((tenant, name)): At<(String, String)>,
     body: NoBody,
 ) -> Result<Response, ApiError> {
-    webhook_secret::rotate::<EventWebhook>(write, &tenant, name, body).await
+    webhook_secret::rotate::<EventWebhook>(rotation, &tenant, name, body).await
 }

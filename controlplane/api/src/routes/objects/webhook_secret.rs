@@ -1,14 +1,68 @@
 //! The secret with which the requests to a webhook are signed: the server makes it, and shows it once.
 
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
 use axum::response::Response;
+use serde::Deserialize;
+use tessera_api_types::ErrorCode;
+use tessera_domain::object::{OVERLAP_SECONDS_DEFAULT, OVERLAP_SECONDS_MAX};
 use tessera_tenancy::TenantObject;
 use tessera_tenancy::object::WebhookSecret;
+use time::OffsetDateTime;
 
 use super::{ObjectResource, change};
+use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::NoBody;
+use crate::list::unix_now;
 use crate::logins::webhook_secret;
-use crate::write::Write;
+use crate::write::{Wait, Write};
+
+/// How the secret of a webhook is rotated.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct RotateParams {
+    /// `applied` waits up to five seconds until every live node has applied the write; 202 if one
+    /// has not.
+    #[param(value_type = Option<String>, inline)]
+    wait: Option<Wait>,
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
+    /// while a node is not upgraded.
+    overlap_seconds: Option<u32>,
+}
+
+/// A request to rotate the secret of a webhook.
+pub(super) struct Rotation {
+    write: Write,
+    overlap_seconds: Option<u32>,
+}
+
+impl FromRequestParts<Arc<App>> for Rotation {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self, ApiError> {
+        let read = Write::read(parts, app, |params: &RotateParams| params.wait);
+        let (
+            write,
+            RotateParams {
+                overlap_seconds, ..
+            },
+        ) = read.await?;
+        if let Some(seconds) = overlap_seconds.filter(|seconds| *seconds > OVERLAP_SECONDS_MAX) {
+            let detail = format!(
+                "`overlap_seconds` must be a whole number from 0 to {OVERLAP_SECONDS_MAX}; is {seconds}"
+            );
+            return Err(ApiError::new(ErrorCode::InvalidParameter, detail));
+        }
+        Ok(Self {
+            write,
+            overlap_seconds,
+        })
+    }
+}
 
 /// The secret that the webhook has so far, or a new one if there is no such webhook yet.
 pub(super) fn kept_or_new(former: Option<&TenantObject>) -> Result<WebhookSecret, ApiError> {
@@ -19,23 +73,43 @@ pub(super) fn kept_or_new(former: Option<&TenantObject>) -> Result<WebhookSecret
     }
 }
 
+/// When the former secret expires, if it still signs.
+pub(super) fn former_expires_at(secret: &WebhookSecret) -> Option<OffsetDateTime> {
+    let seconds = secret.former_expires_at(unix_now())?;
+    OffsetDateTime::from_unix_timestamp(seconds.try_into().ok()?).ok()
+}
+
 /// Gives a webhook a new secret.
 pub(super) async fn rotate<T: ObjectResource>(
-    write: Write,
+    Rotation {
+        write,
+        overlap_seconds,
+    }: Rotation,
     tenant: &str,
     name: String,
     body: NoBody,
 ) -> Result<Response, ApiError> {
-    let secret = webhook_secret()?;
-    let with_new_secret = |mut object: TenantObject| {
-        match &mut object {
-            TenantObject::LoginWebhook(webhook) => webhook.secret = secret,
-            TenantObject::EventWebhook(webhook) => webhook.secret = secret,
-            TenantObject::Policy(_)
-            | TenantObject::TokenIssuer(_)
-            | TenantObject::CertificateAuthority(_) => {}
+    let (new, app) = (webhook_secret()?, Arc::clone(&write.app));
+    let with_new_secret = move |mut object: TenantObject| {
+        let seconds = overlap(&app, overlap_seconds)?;
+        if let Some(secret) = object.webhook_secret_mut() {
+            *secret = match seconds {
+                0 => new,
+                _ => new.overlapping(secret, unix_now() + u64::from(seconds)),
+            };
         }
-        object
+        Ok(object)
     };
     change::<T>(write, tenant, name, body, with_new_secret).await
+}
+
+/// Older nodes cannot read two secrets. A request that does not ask for an overlap is then served without one, because
+/// it must stay possible to replace a secret during an upgrade.
+fn overlap(app: &App, asked: Option<u32>) -> Result<u32, ApiError> {
+    let upgraded = || app.require_upgraded_nodes("signing with two secrets");
+    match asked {
+        Some(0) => Ok(0),
+        Some(seconds) => upgraded().map(|()| seconds),
+        None => Ok(upgraded().map_or(0, |()| OVERLAP_SECONDS_DEFAULT)),
+    }
 }

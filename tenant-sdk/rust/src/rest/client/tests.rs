@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_api_types::{ErrorCode, QuotasPatch, TenantCreate};
+use tessera_api_types::{ErrorCode, EventWebhookPut, QuotasPatch, TenantCreate, TenantPatch};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -166,6 +166,83 @@ async fn a_conditional_write_sends_its_etag_and_is_not_repeated_blindly() {
         "{lost:?}"
     );
     assert_eq!(served.await.unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_write_that_may_have_been_done_is_not_repeated_unless_that_is_harmless() {
+    // A repetition would get the next answer, or none, and fail with another error.
+    let codes = [ErrorCode::StoreUnavailable, ErrorCode::NodesUnavailable];
+    let answers = codes.iter().cycle().take(4).map(|code| problem(*code, ""));
+    let (client, served) = serve(answers.collect()).await;
+    let (tenant, wait) = (client.tenant("a"), Wait::Committed);
+    let (webhooks, put) = (tenant.event_webhooks(), EventWebhookPut::default());
+    let errors = [
+        tenant
+            .update(&TenantPatch::default(), Some("\"r1\""), wait)
+            .await
+            .unwrap_err(),
+        tenant.delete_client("c").await.unwrap_err(),
+        webhooks.put("w", &put, None, wait).await.unwrap_err(),
+        tenant.delete(wait).await.unwrap_err(),
+    ];
+    for (error, code) in errors.iter().zip(codes.iter().cycle()) {
+        assert_eq!(error.code(), Some(*code), "{error}");
+    }
+    assert_eq!(served.await.unwrap().len(), 4);
+}
+
+#[tokio::test]
+async fn names_that_a_path_cannot_hold_go_into_the_query() {
+    let expected = [
+        "client?client_id=..",
+        "client/connection?client_id=.",
+        "client/subscription?client_id=c&filter=..",
+        "client/subscription?client_id=c&filter=a%2F%2Fb",
+        "credential?username=a%2F..%2F..",
+        "credential?username=import",
+        "clients/a.b%2Fc",
+    ];
+    let (client, served) = serve(vec![answer(204, "", ""); expected.len()]).await;
+    let tenant = client.tenant("t");
+    tenant.delete_client("..").await.unwrap();
+    tenant.disconnect_client(".").await.unwrap();
+    for filter in ["..", "a//b"] {
+        tenant.unsubscribe_client("c", filter).await.unwrap();
+    }
+    for name in ["a/../..", "import"] {
+        tenant
+            .delete_credential(name, Wait::Committed)
+            .await
+            .unwrap();
+    }
+    tenant.delete_client("a.b/c").await.unwrap();
+    let requests = served.await.unwrap();
+    let sent = requests
+        .iter()
+        .map(|request| request.split(' ').nth(1).unwrap());
+    assert_eq!(
+        sent.collect::<Vec<_>>(),
+        expected.map(|rest| format!("/v1/tenants/t/{rest}"))
+    );
+}
+
+#[tokio::test]
+async fn no_other_name_is_sent_as_a_dot_segment_or_an_empty_one() {
+    let (client, _served) = serve(Vec::new()).await;
+    for name in ["", ".", "..", "../x", "x\\..", "..;x"] {
+        let tenant = client.tenant("t");
+        for error in [
+            client.tenant(name).delete_client("c").await.unwrap_err(),
+            tenant.delete_api_key(name).await.unwrap_err(),
+            tenant
+                .policies()
+                .delete(name, Wait::Committed)
+                .await
+                .unwrap_err(),
+        ] {
+            assert!(matches!(error, Error::Options(_)), "{name:?}: {error}");
+        }
+    }
 }
 
 #[tokio::test]

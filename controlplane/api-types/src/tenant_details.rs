@@ -1,0 +1,208 @@
+//! Tenants with their protection against deletion. [`tenants`](crate::tenants) has the same as programs of the first
+//! release know them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSettings, TenantSlug};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+
+use crate::named::{Labels, LabelsPatch, OrganizationName, PlanName, Slug, TenantSettingsPatch};
+use crate::page::Applied;
+use crate::tenants::{Tenant, TenantCreate, TenantStatus, not_null, null_is_default};
+
+/// A tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(examples(json!({
+    "id": "ten_01jd4m8x2k9v7c3n5q6r0t1w2y", "slug": "acme", "status": "active", "plan": "free",
+    "organization": null, "labels": {"env": "prod"}, "revision": 42, "config_revision": 17,
+    "settings": {"shared_subscription_strategy": "round_robin", "queue_overflow": "drop_oldest"},
+    "deletion_protection": false, "created_at": "2027-01-01T00:00:00Z", "updated_at": "2027-01-01T00:00:00Z",
+})))]
+#[schema(as = Tenant)]
+#[non_exhaustive]
+pub struct TenantDetails {
+    /// `ten_…`
+    #[schema(value_type = String)]
+    pub id: TenantId,
+    /// Its name in paths and in MQTT user names, unique in the installation.
+    #[schema(value_type = String)]
+    pub slug: TenantSlug,
+    /// Whether it serves devices.
+    pub status: TenantStatus,
+    /// The plan that grants its quotas.
+    #[schema(value_type = String)]
+    pub plan: PlanSlug,
+    /// The organization that owns it.
+    #[schema(value_type = Option<String>)]
+    pub organization: Option<OrganizationId>,
+    /// Labels that the caller chose, by name.
+    pub labels: BTreeMap<String, String>,
+    /// How it behaves.
+    #[serde(default)]
+    #[schema(value_type = crate::named::TenantSettings)]
+    pub settings: TenantSettings,
+    /// While it is true, a request to delete the tenant is refused.
+    #[serde(default)]
+    pub deletion_protection: bool,
+    /// The number in its `ETag`.
+    pub revision: u64,
+    /// The number of the configuration change that nodes get for it.
+    pub config_revision: u64,
+    /// When it was created.
+    #[serde(with = "time::serde::rfc3339")]
+    pub created_at: OffsetDateTime,
+    /// When it was last changed.
+    #[serde(with = "time::serde::rfc3339")]
+    pub updated_at: OffsetDateTime,
+    /// After a write with `?wait=applied`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub applied: Option<Applied>,
+}
+
+/// `POST /v1/tenants`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"slug": "acme", "plan": "free", "labels": {"env": "prod"}})))]
+#[schema(as = TenantCreate)]
+#[non_exhaustive]
+pub struct NewTenant {
+    /// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
+    #[schema(value_type = Slug)]
+    pub slug: String,
+    /// The slug of a plan.
+    #[schema(value_type = PlanName)]
+    pub plan: String,
+    /// The id or slug of the organization that owns it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<OrganizationName>)]
+    pub organization: Option<String>,
+    /// At most 32; a key is 1 to 63 of `a-z 0-9 . _ -`, a letter first; a value has at most 256
+    /// characters.
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeMap::is_empty",
+        deserialize_with = "null_is_default"
+    )]
+    #[schema(value_type = Option<Labels>)]
+    pub labels: BTreeMap<String, String>,
+    /// Refuses requests to delete the tenant until it is set to false again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deletion_protection: bool,
+}
+
+/// `PUT /v1/tenants/{slug}`: creates the tenant, or returns the one that has the slug, unchanged.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"plan": "free"})))]
+#[schema(as = TenantEnsure)]
+#[non_exhaustive]
+pub struct TenantDefinition {
+    /// The slug of a plan.
+    #[schema(value_type = PlanName)]
+    pub plan: String,
+    /// The id or slug of the organization that owns it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<OrganizationName>)]
+    pub organization: Option<String>,
+    /// As in `POST /v1/tenants`.
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeMap::is_empty",
+        deserialize_with = "null_is_default"
+    )]
+    #[schema(value_type = Option<Labels>)]
+    pub labels: BTreeMap<String, String>,
+    /// Refuses requests to delete the tenant until it is set to false again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deletion_protection: bool,
+}
+
+/// `PATCH /v1/tenants/{tenant}`, a merge patch: what is absent stays.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"labels": {"env": "test"}, "settings": {"queue_overflow": "drop_newest"}})))]
+#[schema(as = TenantPatch)]
+#[non_exhaustive]
+pub struct TenantChange {
+    /// The slug of another plan. Needs the scope `plans:assign`.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = PlanName, required = false)]
+    pub plan: Option<String>,
+    /// Labels to set; a label that is null is removed. Null in place of them all removes all.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<LabelsPatch>)]
+    pub labels: Option<BTreeMap<String, Option<String>>>,
+    /// Settings to change, by name; one that is null goes back to its default.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = TenantSettingsPatch, required = false)]
+    pub settings: Option<BTreeMap<String, Option<String>>>,
+    /// Whether requests to delete the tenant are refused. Needs the scope `tenants:manage`, as deleting does.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = bool, required = false)]
+    pub deletion_protection: Option<bool>,
+}
+
+impl From<Tenant> for TenantDetails {
+    /// Without protection.
+    fn from(tenant: Tenant) -> Self {
+        Self {
+            id: tenant.id,
+            slug: tenant.slug,
+            status: tenant.status,
+            plan: tenant.plan,
+            organization: tenant.organization,
+            labels: tenant.labels,
+            settings: tenant.settings,
+            deletion_protection: false,
+            revision: tenant.revision,
+            config_revision: tenant.config_revision,
+            created_at: tenant.created_at,
+            updated_at: tenant.updated_at,
+            applied: tenant.applied,
+        }
+    }
+}
+
+impl From<TenantCreate> for NewTenant {
+    /// Without protection.
+    fn from(create: TenantCreate) -> Self {
+        Self {
+            slug: create.slug,
+            plan: create.plan,
+            organization: create.organization,
+            labels: create.labels,
+            deletion_protection: false,
+        }
+    }
+}
+
+impl NewTenant {
+    /// Its slug, and all else.
+    pub fn into_parts(self) -> (String, TenantDefinition) {
+        let definition = TenantDefinition {
+            plan: self.plan,
+            organization: self.organization,
+            labels: self.labels,
+            deletion_protection: self.deletion_protection,
+        };
+        (self.slug, definition)
+    }
+}

@@ -1,0 +1,128 @@
+//! What is special about webhooks: rotating their secrets, and the types of events.
+
+use reqwest::Method;
+use serde_json::{Value, json};
+use tessera_tenancy::ChangeBody;
+use tessera_tenancy::object::{EVENT_TYPES, WebhookSecret};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+use crate::push::Node;
+use crate::rig::{Answer, Rig};
+
+const EVENTS: &str = "/v1/tenants/acme/event-webhooks/main";
+const LOGINS: &str = "/v1/tenants/acme/login-webhooks/main";
+
+fn webhook() -> Value {
+    json!({"url": "https://example.com/"})
+}
+
+/// The secret in the next change that the node gets.
+async fn pushed_secret(node: &mut Node) -> WebhookSecret {
+    let ChangeBody::Object { mut object, .. } = node.change().await.body else {
+        panic!("an object is pushed")
+    };
+    object.webhook_secret_mut().unwrap().clone()
+}
+
+async fn rotate(rig: &Rig, path: &str, query: &str) -> Answer {
+    rig.post(&format!("{path}/rotate{query}"), &json!({}))
+        .send()
+        .await
+}
+
+async fn report_level(rig: &Rig, number: u64, level_max: u16) {
+    let report = json!({"node": 7, "incarnation": 1, "number": number, "timeline": null, "revision": 0, "level_max": level_max}).to_string();
+    let signature = Rig::push_key().sign(report.as_bytes());
+    let call = rig.call(Method::POST, "/internal/v1/push/applied");
+    call.header("x-tessera-signature", &signature)
+        .raw("application/json", report)
+        .expect(204)
+        .await;
+}
+
+#[tokio::test]
+async fn after_a_rotation_nodes_sign_with_both_secrets_for_the_time_that_was_asked() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    for path in [EVENTS, LOGINS] {
+        let mut former = rig.put(path, &webhook()).expect(201).await.field("/secret");
+        pushed_secret(&mut node).await;
+        for (query, seconds) in [("", 86_400), ("?overlap_seconds=600", 600)] {
+            let before = OffsetDateTime::now_utc().unix_timestamp();
+            let rotated = rotate(&rig, path, query).await;
+            let after = OffsetDateTime::now_utc().unix_timestamp();
+            let expires_at = rotated.field("/former_secret_expires_at");
+            let expires_at = OffsetDateTime::parse(&expires_at, &Rfc3339)
+                .unwrap()
+                .unix_timestamp();
+            assert!(
+                (before..=after).contains(&(expires_at - seconds)),
+                "{}",
+                rotated.text
+            );
+            let (pushed, new) = (pushed_secret(&mut node).await, rotated.field("/secret"));
+            let keys = |now: i64| {
+                pushed
+                    .signing_keys(now.try_into().unwrap())
+                    .collect::<Vec<_>>()
+            };
+            assert_eq!(keys(expires_at - 1), [&new, &former]);
+            assert_eq!(keys(expires_at), [&new]);
+            former = new;
+        }
+        let replaced = rig.put(path, &webhook()).expect(200).await;
+        assert!(replaced.json()["former_secret_expires_at"].is_string());
+        assert!(!replaced.text.contains("whsec_"));
+        assert_eq!(
+            rotate(&rig, path, "?overlap_seconds=2592001").await.status,
+            400
+        );
+        let leaked = rotate(&rig, path, "?overlap_seconds=0").await;
+        assert_eq!(leaked.json().get("former_secret_expires_at"), None);
+        assert_eq!(
+            pushed_secret(&mut node).await,
+            WebhookSecret::new(leaked.field("/secret"))
+        );
+    }
+}
+
+#[tokio::test]
+async fn an_older_node_is_never_pushed_two_secrets() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    rig.put(EVENTS, &webhook()).expect(201).await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    report_level(&rig, 1, 3).await;
+    let refused = rotate(&rig, EVENTS, "?overlap_seconds=60").await;
+    assert_eq!(refused.field("/code"), "upgrade_needed");
+    let rotated = rotate(&rig, EVENTS, "").await;
+    assert_eq!(
+        pushed_secret(&mut node).await,
+        WebhookSecret::new(rotated.field("/secret"))
+    );
+    report_level(&rig, 2, 4).await;
+    assert_eq!(
+        rotate(&rig, EVENTS, "?overlap_seconds=60").await.status,
+        200
+    );
+}
+
+#[tokio::test]
+async fn an_unknown_type_of_events_is_refused_with_the_known_ones() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut body = webhook();
+    body["events"] = json!([EVENT_TYPES[0], "client.connected"]);
+    let refused = rig
+        .put(EVENTS, &body)
+        .refused(422, "validation_failed")
+        .await;
+    assert_eq!(refused.field("/errors/0/pointer"), "/events/1");
+    assert!(refused.field("/detail").contains(&EVENT_TYPES.join(", ")));
+    body["events"] = json!(EVENT_TYPES);
+    rig.put(EVENTS, &body).expect(201).await;
+}
