@@ -196,8 +196,6 @@ pub(crate) struct Outbox {
     wake: Wake,
     /// The client took bytes that had to wait for it: it is still reading.
     reads: AtomicBool,
-    /// Only the connection's task uses it. It is here because that task has no room for it.
-    is_large_packet_due: AtomicBool,
 }
 
 impl Outbox {
@@ -230,7 +228,6 @@ impl Outbox {
             fence: Mutex::default(),
             wake: Wake::default(),
             reads: AtomicBool::new(false),
-            is_large_packet_due: AtomicBool::new(false),
         }
     }
 

@@ -16,14 +16,16 @@ const PART_BYTES: usize = 128 * 1024;
 impl Outbox {
     /// Whether the connection's task has a large packet to write.
     pub(crate) fn is_large_packet_due(&self) -> bool {
-        self.is_large_packet_due.load(Ordering::Relaxed)
+        self.wake.is_large_packet_due.load(Ordering::Relaxed)
     }
 
     /// The next bytes of the large packet that is due. `None`: the connection ends, so the packet is given up.
     pub(crate) fn next_part(&self) -> Option<Bytes> {
         let state = self.state.lock();
         let Some([head, payload]) = state.outbound.large_packet().filter(|_| !state.ended) else {
-            self.is_large_packet_due.store(false, Ordering::Relaxed);
+            self.wake
+                .is_large_packet_due
+                .store(false, Ordering::Relaxed);
             return None;
         };
         let unsent = if head.is_empty() { payload } else { head };
@@ -35,7 +37,9 @@ impl Outbox {
         self.note_sent(bytes as u64, true);
         let is_complete = self.with(|outbound, out| outbound.advance_large_packet(bytes, out));
         if is_complete {
-            self.is_large_packet_due.store(false, Ordering::Relaxed);
+            self.wake
+                .is_large_packet_due
+                .store(false, Ordering::Relaxed);
             // No other signal tells of the messages that have waited for it.
             self.wake.set();
         }
@@ -51,7 +55,7 @@ impl Outbox {
         let unsent = state.outbound.large_packet().into_iter().flatten();
         let bytes = unsent.map(Bytes::len).sum();
         if !self.counts.limits.limits_sending() || self.charge_within_rates(state, bytes) {
-            self.is_large_packet_due.store(true, Ordering::Relaxed);
+            self.wake.is_large_packet_due.store(true, Ordering::Relaxed);
         }
     }
 }
