@@ -1,6 +1,7 @@
 //! A device's connection over WebSocket (MQTT 5, 6: "Using WebSocket as a network transport").
 
 mod forwarded;
+pub(crate) mod frames;
 mod request;
 
 use std::fmt;
@@ -8,37 +9,36 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use bytes::{Buf as _, Bytes};
-use futures_util::{Sink as _, Stream as _};
+use bytes::{Buf as _, BufMut as _, BytesMut};
 use ipnet::IpNet;
 use tessera_frontend::{DeviceStream, Peer};
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
-use tokio_tungstenite::WebSocketStream;
-use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
-use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
-use tokio_tungstenite::tungstenite::{Error, Message};
+use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Control, Data, OpCode};
+use tokio_util::io::{poll_read_buf, poll_write_buf};
 
+use self::frames::{FrameReader, Input};
 pub(crate) use self::request::WebSocketError;
 
-/// Bytes of one message of a client. MQTT packets may be spread over messages, and share one.
-const MESSAGE_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Bytes that are read at once: each connection has a buffer of this size.
-const READ_BYTES: usize = 4 * 1024;
+/// Bytes that are read at once.
+const READ_BYTES: usize = 16 * 1024;
 /// Bytes of one message of the server.
 const FRAME_BYTES_MAX: usize = 64 * 1024;
-/// Bytes that may wait for the network: one message, and answers to pings of a client that does not read them. If there
-/// is no room, only the last ping is answered.
-const OUTPUT_BYTES_MAX: usize = 2 * FRAME_BYTES_MAX;
 
-/// A WebSocket connection after its handshake.
+/// A WebSocket connection after its handshake. While it is idle, it has no buffers.
 pub(crate) struct WebSocketDevice<S> {
-    socket: WebSocketStream<S>,
-    /// What was not read yet of the last message.
-    unread: Bytes,
+    stream: S,
+    frames: FrameReader,
+    /// Bytes of the client that `frames` has not read.
+    unread: BytesMut,
+    /// Frames that the network has not taken.
+    unwritten: BytesMut,
+    /// The answer to the last ping, until `unwritten` is empty. So answers that the client does not read do not pile up.
+    pong: Option<Box<[u8]>>,
     /// The last read found something, so there may be more in memory.
     may_have_input: bool,
-    /// Something was written since the last flush.
-    has_output: bool,
+    /// A close frame was written: nothing may follow it, and nothing more is read.
+    is_closed: bool,
 }
 
 impl<S: DeviceStream> WebSocketDevice<S> {
@@ -51,18 +51,14 @@ impl<S: DeviceStream> WebSocketDevice<S> {
         proxies: &[IpNet],
     ) -> Result<Self, WebSocketError> {
         let rest = request::answer(&mut stream, peer, proxies).await?;
-        let config = WebSocketConfig::default()
-            .read_buffer_size(READ_BYTES)
-            .write_buffer_size(0)
-            .max_write_buffer_size(OUTPUT_BYTES_MAX)
-            .max_message_size(Some(MESSAGE_BYTES_MAX))
-            .max_frame_size(Some(MESSAGE_BYTES_MAX));
-        let socket = WebSocketStream::from_partially_read(stream, rest, Role::Server, Some(config));
         Ok(Self {
-            socket: socket.await,
-            unread: Bytes::new(),
+            stream,
+            frames: FrameReader::default(),
+            unread: BytesMut::from(&rest[..]),
+            unwritten: BytesMut::new(),
+            pong: None,
             may_have_input: true,
-            has_output: false,
+            is_closed: false,
         })
     }
 }
@@ -79,7 +75,7 @@ impl<S: DeviceStream> DeviceStream for WebSocketDevice<S> {
     }
 
     fn has_buffered_output(&self) -> bool {
-        self.has_output || self.socket.get_ref().has_buffered_output()
+        !self.unwritten.is_empty() || self.pong.is_some() || self.stream.has_buffered_output()
     }
 
     fn poll_network_ready(
@@ -87,77 +83,104 @@ impl<S: DeviceStream> DeviceStream for WebSocketDevice<S> {
         cx: &mut Context<'_>,
         interest: Interest,
     ) -> Poll<io::Result<Ready>> {
-        self.socket.get_ref().poll_network_ready(cx, interest)
+        self.stream.poll_network_ready(cx, interest)
     }
 }
 
 impl<S: DeviceStream> WebSocketDevice<S> {
-    /// The next bytes of MQTT; none at the end.
-    fn poll_message(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Bytes>> {
-        loop {
-            let message = match ready!(Pin::new(&mut self.socket).poll_next(cx)) {
-                Some(Ok(message)) => message,
-                Some(Err(error)) => {
-                    if let Some(code) = close_code(&error) {
-                        self.close_with(code, cx);
-                    }
-                    return Poll::Ready(Err(into_io(error)));
-                }
-                None => return Poll::Ready(Ok(Bytes::new())),
-            };
-            match message {
-                Message::Binary(bytes) if bytes.is_empty() => {}
-                Message::Binary(bytes) => return Poll::Ready(Ok(bytes)),
-                // The library has put the answer in line.
-                Message::Ping(_) => self.has_output = true,
-                Message::Pong(_) | Message::Frame(_) => {}
-                Message::Close(_) => {
-                    self.has_output = true;
-                    return Poll::Ready(Ok(Bytes::new()));
-                }
-                Message::Text(_) => {
-                    self.close_with(CloseCode::Unsupported, cx);
-                    let text = "a WebSocket message of text: MQTT needs binary ones";
+    /// Fills `buffer` with bytes of MQTT, as far as there are some. It stays empty at the end of the connection.
+    fn poll_data(
+        &mut self,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let room = buffer.remaining();
+        while !self.is_closed && buffer.remaining() > 0 {
+            match self.read_frames(buffer) {
+                Ok(true) => {}
+                Ok(false) if buffer.remaining() < room => break,
+                Ok(false) if ready!(self.poll_fill(cx))? == 0 => break,
+                Ok(false) => {}
+                Err(code) => {
+                    self.close_with(Some(code));
+                    // Whoever reads ends the connection now, so the client is told as far as the network takes it.
+                    let _told = Pin::new(&mut *self).poll_flush(cx);
+                    let text = format!("a wrong WebSocket frame, closed with {code}");
                     return Poll::Ready(Err(io::Error::new(io::ErrorKind::InvalidData, text)));
                 }
             }
         }
+        Poll::Ready(Ok(()))
     }
 
-    /// Tells the client why the connection ends, as far as the network takes it now.
-    fn close_with(&mut self, code: CloseCode, cx: &mut Context<'_>) {
-        let reason = "".into();
-        let close = Message::Close(Some(CloseFrame { code, reason }));
-        if Pin::new(&mut self.socket).start_send(close).is_ok() {
-            // Whoever reads ends the connection now, whatever this returns.
-            let _told = Pin::new(&mut self.socket).poll_flush(cx);
+    /// Handles the next bytes of `unread`. `false`: more are needed.
+    fn read_frames(&mut self, buffer: &mut ReadBuf<'_>) -> Result<bool, CloseCode> {
+        let Some((len, input)) = self.frames.read(&mut self.unread, buffer.remaining())? else {
+            return Ok(false);
+        };
+        match input {
+            Input::Data(bytes) => buffer.put_slice(bytes),
+            Input::Ping(content) => self.pong = Some(content.into()),
+            Input::Close(code) => self.close_with(code),
+            Input::Skipped => {}
+        }
+        self.unread.advance(len);
+        Ok(true)
+    }
+
+    /// Reads from the network into `unread`.
+    fn poll_fill(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<usize>> {
+        self.unread.reserve(READ_BYTES);
+        poll_read_buf(Pin::new(&mut self.stream), cx, &mut self.unread)
+    }
+
+    fn close_with(&mut self, code: Option<CloseCode>) {
+        if !std::mem::replace(&mut self.is_closed, true) {
+            self.pong = None;
+            let code = code.map(|code| u16::from(code).to_be_bytes());
+            self.add_frame(
+                OpCode::Control(Control::Close),
+                code.as_ref().map_or(&[], |code| code),
+            );
         }
     }
-}
 
-/// What a client is told that has sent a wrong frame. None: there is nobody to tell.
-fn close_code(error: &Error) -> Option<CloseCode> {
-    match error {
-        Error::Protocol(_) => Some(CloseCode::Protocol),
-        Error::Capacity(_) => Some(CloseCode::Size),
-        Error::Utf8(_) => Some(CloseCode::Invalid),
-        Error::ConnectionClosed
-        | Error::AlreadyClosed
-        | Error::Io(_)
-        | Error::Tls(_)
-        | Error::WriteBufferFull(_)
-        | Error::AttackAttempt
-        | Error::Url(_)
-        | Error::Http(_)
-        | Error::HttpFormat(_) => None,
+    fn add_frame(&mut self, opcode: OpCode, content: &[u8]) {
+        let (header, len) = (
+            FrameHeader {
+                opcode,
+                ..FrameHeader::default()
+            },
+            content.len() as u64,
+        );
+        self.unwritten.reserve(header.len(len) + content.len());
+        // Writing to memory does not fail.
+        header
+            .format(len, &mut (&mut self.unwritten).writer())
+            .unwrap_or_default();
+        self.unwritten.extend_from_slice(content);
     }
-}
 
-fn into_io(error: Error) -> io::Error {
-    if let Error::Io(error) = error {
-        return error;
+    /// Gives the network all frames that wait.
+    fn poll_write_frames(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        loop {
+            while !self.unwritten.is_empty() {
+                if ready!(poll_write_buf(
+                    Pin::new(&mut self.stream),
+                    cx,
+                    &mut self.unwritten
+                ))? == 0
+                {
+                    return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
+                }
+            }
+            self.unwritten = BytesMut::new();
+            let Some(content) = self.pong.take() else {
+                return Poll::Ready(Ok(()));
+            };
+            self.add_frame(OpCode::Control(Control::Pong), &content);
+        }
     }
-    io::Error::other(error)
 }
 
 impl<S: DeviceStream> AsyncRead for WebSocketDevice<S> {
@@ -166,15 +189,12 @@ impl<S: DeviceStream> AsyncRead for WebSocketDevice<S> {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.unread.is_empty() {
-            let message = self.poll_message(cx);
-            self.may_have_input = message.is_ready();
-            self.unread = ready!(message)?;
+        let read = self.poll_data(cx, buffer);
+        self.may_have_input = read.is_ready();
+        if read.is_pending() && self.unread.is_empty() {
+            self.unread = BytesMut::new();
         }
-        let length = self.unread.len().min(buffer.remaining());
-        buffer.put_slice(&self.unread[..length]);
-        self.unread.advance(length);
-        Poll::Ready(Ok(()))
+        read
     }
 }
 
@@ -184,33 +204,24 @@ impl<S: DeviceStream> AsyncWrite for WebSocketDevice<S> {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let bytes = &bytes[..bytes.len().min(FRAME_BYTES_MAX)];
-        loop {
-            ready!(Pin::new(&mut self.socket).poll_ready(cx)).map_err(into_io)?;
-            let message = Message::Binary(Bytes::copy_from_slice(bytes));
-            self.has_output = true;
-            match Pin::new(&mut self.socket).start_send(message) {
-                // Answers to pings take the room. It is there once the client has read them.
-                Err(Error::WriteBufferFull(_)) => {
-                    ready!(Pin::new(&mut self.socket).poll_flush(cx)).map_err(into_io)?;
-                }
-                sent => {
-                    sent.map_err(into_io)?;
-                    return Poll::Ready(Ok(bytes.len()));
-                }
-            }
+        ready!(self.poll_write_frames(cx))?;
+        if self.is_closed {
+            return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
         }
+        let bytes = &bytes[..bytes.len().min(FRAME_BYTES_MAX)];
+        self.add_frame(OpCode::Data(Data::Binary), bytes);
+        Poll::Ready(Ok(bytes.len()))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(Pin::new(&mut self.socket).poll_flush(cx)).map_err(into_io)?;
-        self.has_output = false;
-        Poll::Ready(Ok(()))
+        ready!(self.poll_write_frames(cx))?;
+        Pin::new(&mut self.stream).poll_flush(cx)
     }
 
     /// Says goodbye as WebSocket does, then closes what is below.
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(Pin::new(&mut self.socket).poll_close(cx)).map_err(into_io)?;
-        Pin::new(self.socket.get_mut()).poll_shutdown(cx)
+        self.close_with(None);
+        ready!(self.poll_write_frames(cx))?;
+        Pin::new(&mut self.stream).poll_shutdown(cx)
     }
 }
