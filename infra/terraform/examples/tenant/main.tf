@@ -1,4 +1,4 @@
-# A tenant with limits, settings, a policy, two kinds of login and an API key.
+# A tenant with limits, settings, a policy, three kinds of login and an API key.
 
 terraform {
   required_version = ">= 1.11"
@@ -54,6 +54,15 @@ resource "tessera_credential" "backend" {
   username            = "backend"
   password_wo         = var.backend_password
   password_wo_version = 1
+}
+
+resource "tessera_token_issuer" "app" {
+  tenant_id   = tessera_tenant.factory.id
+  name        = "app"
+  issuer      = "https://login.example.com"
+  audience    = "mqtt.example.com"
+  keys_url    = "https://login.example.com/.well-known/jwks.json"
+  policy_name = tessera_policy.sensor.name
 }
 
 resource "tessera_api_key" "support" {

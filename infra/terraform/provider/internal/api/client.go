@@ -4,7 +4,6 @@ package api
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -14,17 +13,11 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 )
 
-const (
-	requestTimeout = time.Minute
-	// attemptsMax is how often a request is sent while Tessera is busy.
-	attemptsMax = 10
-	pauseMax    = 10 * time.Second
-)
+const requestTimeout = time.Minute
 
 // Client talks to one installation with one API key.
 type Client struct {
@@ -102,10 +95,12 @@ func List[Item any](ctx context.Context, c *Client, path string) ([]Item, error)
 // Object is a JSON object.
 type Object = map[string]any
 
-// Request is one call of the API. Body and IfMatch are optional.
+// Request is one call of the API. Query, Body and IfMatch are optional.
 type Request struct {
-	Method  string
-	Path    string
+	Method string
+	Path   string
+	// Query is for writes, without the question mark.
+	Query   string
 	Body    Object
 	IfMatch string
 }
@@ -114,29 +109,14 @@ type Request struct {
 // change is stored in any case. answer may be nil.
 func (c *Client) Write(ctx context.Context, request Request, answer any) (applied bool, err error) {
 	request.Path += "?wait=applied"
+	if request.Query != "" {
+		request.Path += "&" + request.Query
+	}
 	response, err := c.send(ctx, request, answer)
 	if err != nil {
 		return false, err
 	}
 	return response.StatusCode != http.StatusAccepted, nil
-}
-
-// send returns the response with its body closed. It repeats the request if Tessera asks for that.
-func (c *Client) send(ctx context.Context, request Request, answer any) (*http.Response, error) {
-	// With the same key in each attempt, a POST has one effect.
-	idempotencyKey := rand.Text()
-	for attempt := 1; ; attempt++ {
-		response, err := c.sendOnce(ctx, request, idempotencyKey, answer)
-		var refusal *problem
-		if !errors.As(err, &refusal) || refusal.retryAfter == nil || attempt == attemptsMax {
-			return response, err
-		}
-		select {
-		case <-ctx.Done():
-			return nil, err
-		case <-time.After(min(*refusal.retryAfter, pauseMax)):
-		}
-	}
 }
 
 func (c *Client) sendOnce(ctx context.Context, request Request, idempotencyKey string, answer any) (*http.Response, error) {
@@ -149,7 +129,7 @@ func (c *Client) sendOnce(ctx context.Context, request Request, idempotencyKey s
 	}
 	response, err := c.http.Do(encoded)
 	if err != nil {
-		return nil, err
+		return nil, connectionError(err)
 	}
 	defer response.Body.Close()
 	if err := decode(response, answer); err != nil {
@@ -181,17 +161,14 @@ func (c *Client) encode(ctx context.Context, request Request) (*http.Request, er
 func decode(response *http.Response, answer any) error {
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		return err
+		return connectionError(err)
 	}
 	if response.StatusCode >= http.StatusMultipleChoices {
 		var refusal problem
 		if json.Unmarshal(body, &refusal) != nil || refusal.Code == "" {
-			return fmt.Errorf("the answer %q is not from Tessera", response.Status)
+			return responseError(response, fmt.Errorf("the answer %q is not from Tessera", response.Status))
 		}
-		if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil {
-			refusal.retryAfter = new(time.Duration(seconds) * time.Second)
-		}
-		return &refusal
+		return responseError(response, &refusal)
 	}
 	if answer == nil {
 		return nil
@@ -203,8 +180,6 @@ type problem struct {
 	Code      string `json:"code"`
 	Detail    string `json:"detail"`
 	RequestID string `json:"request_id"`
-	// retryAfter is nil if repeating the request does not help.
-	retryAfter *time.Duration
 }
 
 func (p *problem) Error() string {
@@ -216,6 +191,9 @@ func IsNotFound(err error) bool { return hasCode(err, "not_found") }
 
 // IsStale reports whether the resource has another ETag than the request named.
 func IsStale(err error) bool { return hasCode(err, "stale_revision") }
+
+// IsPolicyInUse reports whether a policy was not deleted because logins use it.
+func IsPolicyInUse(err error) bool { return hasCode(err, "policy_in_use") }
 
 func hasCode(err error, code string) bool {
 	var refusal *problem

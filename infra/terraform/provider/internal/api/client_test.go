@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -77,5 +78,40 @@ func TestABusyServerGetsTheSameRequestAgainButNotForEver(t *testing.T) {
 		if keys[0] == "" || len(slices.Compact(keys)) != 1 {
 			t.Fatalf("got the keys %q", keys)
 		}
+	}
+}
+
+func TestALostAnswerGetsTheSameRequestAgain(t *testing.T) {
+	for name, fail := range map[string]http.HandlerFunc{
+		"lost connection": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		"half an answer":  func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Length", "9") },
+		"502 of a proxy":  func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<html>", http.StatusBadGateway) },
+		"504 of a proxy":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGatewayTimeout) },
+		"still running": func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"code": "idempotency_in_progress"}`, http.StatusConflict)
+		},
+	} {
+		keys := make(chan string, attemptsMax)
+		client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+			if keys <- r.Header.Get("Idempotency-Key"); len(keys) == 1 {
+				fail(w, r)
+			}
+		})
+		_, err := client.Write(t.Context(), Request{Method: http.MethodPost, Path: "/"}, nil)
+		if err != nil || len(keys) != 2 || <-keys != <-keys {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestAnUntrustedCertificateIsNotRetried(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	client, err := New(server.URL, "key", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err = client.Get(t.Context(), "/", nil); err == nil || strings.Contains(err.Error(), "attempts") {
+		t.Fatalf("got %v", err)
 	}
 }

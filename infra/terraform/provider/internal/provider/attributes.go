@@ -2,12 +2,17 @@ package provider
 
 import (
 	"regexp"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/setdefault"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringdefault"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
+	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"terraform-provider-tessera/internal/api"
 )
@@ -53,6 +58,41 @@ func tenantReference() schema.StringAttribute {
 func optional(attribute schema.StringAttribute) schema.StringAttribute {
 	attribute.Required, attribute.Optional = false, true
 	return attribute
+}
+
+func optionalText(description string) schema.StringAttribute {
+	return schema.StringAttribute{Description: description, Optional: true}
+}
+
+// textWithDefault needs the default that the API has, or each plan would show a change.
+func textWithDefault(description, value string) schema.StringAttribute {
+	return schema.StringAttribute{
+		Description: description + " Default: " + value + ".",
+		Optional:    true,
+		Computed:    true,
+		Default:     stringdefault.StaticString(value),
+	}
+}
+
+func setWithDefault(description string, values ...string) schema.SetAttribute {
+	elements := make([]attr.Value, len(values))
+	for i, value := range values {
+		elements[i] = types.StringValue(value)
+	}
+	return schema.SetAttribute{
+		Description: description,
+		ElementType: types.StringType,
+		Optional:    true,
+		Computed:    true,
+		Default:     setdefault.StaticValue(types.SetValueMust(types.StringType, elements)),
+	}
+}
+
+// asSet returns a list of the API without repetitions, which Terraform refuses in a set.
+func asSet(list []string) []string {
+	set := append([]string{}, list...)
+	slices.Sort(set)
+	return slices.Compact(set)
 }
 
 // mergePatch returns the JSON merge patch that turns one map into another.

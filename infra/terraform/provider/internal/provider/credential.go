@@ -32,18 +32,16 @@ type credential struct {
 	PasswordVersion types.Int64  `tfsdk:"password_wo_version"`
 	PasswordSetAt   types.String `tfsdk:"password_set_at"`
 	Fingerprints    []string     `tfsdk:"certificate_fingerprints"`
-	PolicyName      *string      `tfsdk:"policy_name"`
-	Statements      []statement  `tfsdk:"statements"`
+	loginPolicy
 }
 
 type credentialAnswer struct {
-	ID           string       `json:"id"`
-	Username     string       `json:"username"`
-	MQTTUsername string       `json:"mqtt_username"`
-	Secret       *string      `json:"secret"`
-	PolicyName   *string      `json:"policy_name"`
-	Policy       policyAnswer `json:"policy"`
-	Secrets      []struct {
+	ID           string  `json:"id"`
+	Username     string  `json:"username"`
+	MQTTUsername string  `json:"mqtt_username"`
+	Secret       *string `json:"secret"`
+	loginPolicyAnswer
+	Secrets []struct {
 		KeyID string `json:"key_id"`
 	} `json:"secrets"`
 	Passwords []struct {
@@ -109,13 +107,8 @@ func (*credential) schema() schema.Schema {
 				Default:     setdefault.StaticValue(types.SetValueMust(types.StringType, nil)),
 				Validators:  []validator.Set{setvalidator.ValueStringsAre(fingerprint)},
 			},
-			"policy_name": schema.StringAttribute{Description: "The name of a shared policy.", Optional: true},
-			"statements": schema.SetNestedAttribute{
-				Description:  "A policy of its own.",
-				NestedObject: statementSchema,
-				Optional:     true,
-				Validators:   []validator.Set{setvalidator.ConflictsWith(path.MatchRoot("policy_name"))},
-			},
+			"policy_name": loginPolicyAttributes["policy_name"],
+			"statements":  loginPolicyAttributes["statements"],
 		},
 	}
 }
@@ -134,7 +127,7 @@ func (c *credential) read(ctx context.Context, op operation) (string, error) {
 	var answer credentialAnswer
 	etag, err := op.client.Get(ctx, c.path(), &answer)
 	// Somebody else has changed the password. Without a version in the state, the next apply sets it again.
-	if !c.PasswordSetAt.Equal(answer.passwordSetAt()) {
+	if !c.PasswordSetAt.IsUnknown() && !c.PasswordSetAt.Equal(answer.passwordSetAt()) {
 		c.PasswordVersion = types.Int64Null()
 	}
 	c.setComputed(answer)
@@ -143,10 +136,7 @@ func (c *credential) read(ctx context.Context, op operation) (string, error) {
 	for _, certificate := range answer.Certificates {
 		c.Fingerprints = append(c.Fingerprints, certificate.Fingerprint)
 	}
-	c.PolicyName, c.Statements = answer.PolicyName, nil
-	if answer.PolicyName == nil {
-		c.Statements = answer.Policy.statements()
-	}
+	c.loginPolicy = answer.loginPolicy()
 	return etag, err
 }
 
@@ -157,15 +147,7 @@ func (c *credential) setComputed(answer credentialAnswer) {
 
 // body returns what both create and update send.
 func (c *credential) body(ctx context.Context, op operation, before credential) api.Object {
-	body := api.Object{"certificates": c.Fingerprints}
-	switch {
-	case c.PolicyName != nil:
-		body["policy_name"] = c.PolicyName
-	case c.Statements != nil:
-		body["policy"] = api.Object{"statements": c.Statements}
-	default:
-		body["policy"] = nil
-	}
+	body := c.withPolicy(api.Object{"certificates": c.Fingerprints})
 	if !c.PasswordVersion.Equal(before.PasswordVersion) {
 		var password *string
 		op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("password_wo"), &password)...)

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/datasource/schema"
@@ -36,12 +37,13 @@ type tenantData struct {
 func (*tenantSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema.Description = "A tenant that exists."
 	resp.Schema.Attributes = map[string]schema.Attribute{
-		"slug":            schema.StringAttribute{Description: "Its slug.", Required: true},
-		"id":              schema.StringAttribute{Description: "Its id.", Computed: true},
-		"plan":            schema.StringAttribute{Description: "The slug of its plan.", Computed: true},
-		"status":          schema.StringAttribute{Description: "active or suspended.", Computed: true},
-		"organization_id": schema.StringAttribute{Description: "The id of its owner.", Computed: true},
-		"labels":          schema.MapAttribute{Description: "Its labels.", ElementType: types.StringType, Computed: true},
+		"slug":                schema.StringAttribute{Description: "Its slug.", Required: true},
+		"id":                  schema.StringAttribute{Description: "Its id.", Computed: true},
+		"plan":                schema.StringAttribute{Description: "The slug of its plan.", Computed: true},
+		"status":              schema.StringAttribute{Description: "active or suspended.", Computed: true},
+		"organization_id":     schema.StringAttribute{Description: "The id of its owner.", Computed: true},
+		"labels":              schema.MapAttribute{Description: "Its labels.", ElementType: types.StringType, Computed: true},
+		"deletion_protection": schema.BoolAttribute{Description: "Whether the API refuses to delete it.", Computed: true},
 		"limits": schema.MapAttribute{
 			Description: "Its limits by name, with overrides. Null is unlimited.",
 			ElementType: types.Int64Type,
@@ -131,6 +133,38 @@ func (s *endpointsSource) Read(ctx context.Context, req datasource.ReadRequest, 
 		return
 	}
 	if _, err := s.client.Get(ctx, api.Path("tenants", data.TenantID, "endpoints"), &data); err != nil {
+		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
+		return
+	}
+	resp.Diagnostics.Append(resp.State.Set(ctx, data)...)
+}
+
+type verificationCodeSource struct{ source }
+
+type verificationCodeData struct {
+	TenantID string `json:"-" tfsdk:"tenant_id"`
+	Code     string `json:"code" tfsdk:"code"`
+}
+
+func (*verificationCodeSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
+	resp.Schema.Description = "The code with which a tenant shows that a certificate authority is its own."
+	resp.Schema.Attributes = map[string]schema.Attribute{
+		"tenant_id": schema.StringAttribute{Description: "The id of the tenant.", Required: true},
+		"code": schema.StringAttribute{
+			Description: "The common name of a certificate that the authority must issue. It changes every week.",
+			Computed:    true,
+		},
+	}
+}
+
+func (s *verificationCodeSource) Read(ctx context.Context, req datasource.ReadRequest, resp *datasource.ReadResponse) {
+	var data verificationCodeData
+	if resp.Diagnostics.Append(req.Config.GetAttribute(ctx, path.Root("tenant_id"), &data.TenantID)...); resp.Diagnostics.HasError() {
+		return
+	}
+	// This POST changes nothing.
+	request := api.Request{Method: http.MethodPost, Path: api.Path("tenants", data.TenantID, certificateAuthorities, "verification-code")}
+	if _, err := s.client.Write(ctx, request, &data); err != nil {
 		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
 		return
 	}

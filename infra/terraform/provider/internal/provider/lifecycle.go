@@ -3,12 +3,14 @@ package provider
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"terraform-provider-tessera/internal/api"
 )
@@ -47,6 +49,18 @@ func (op operation) delete(ctx context.Context, path string) error {
 	return op.write(ctx, api.Request{Method: http.MethodDelete, Path: path}, nil)
 }
 
+// requireAbsent is for resources whose create request would also overwrite one that exists.
+func (op operation) requireAbsent(ctx context.Context, path, name string) error {
+	_, err := op.client.Get(ctx, path, nil)
+	if err == nil {
+		return fmt.Errorf("%q exists: import it", name)
+	}
+	if api.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
+
 // lifecycle makes a Terraform resource of a model.
 type lifecycle[M any, P model[M]] struct {
 	name   string
@@ -76,7 +90,11 @@ func (l *lifecycle[M, P]) Create(ctx context.Context, req resource.CreateRequest
 		return
 	}
 	op := operation{client: l.client, diagnostics: &resp.Diagnostics, config: req.Config}
-	if err := P(&planned).create(ctx, op); err != nil {
+	err := P(&planned).create(ctx, op)
+	if api.IsStaleAfterRetry(err) && l.readIfAsPlanned(ctx, op, req.Plan, &planned) {
+		err = nil
+	}
+	if err != nil {
 		resp.Diagnostics.AddError("Cannot create "+l.name, err.Error())
 		return
 	}
@@ -110,32 +128,71 @@ func (l *lifecycle[M, P]) Update(ctx context.Context, req resource.UpdateRequest
 		return
 	}
 	op := operation{client: l.client, diagnostics: &resp.Diagnostics, config: req.Config}
-	write := func(etag string) error { return P(&planned).update(ctx, op, before, etag) }
-	if err := l.ifUnchanged(ctx, op, req.State, write); err != nil {
+	if err := l.updateIfUnchanged(ctx, op, req, before, &planned); err != nil {
 		resp.Diagnostics.AddError("Cannot update "+l.name, err.Error())
 		return
 	}
 	resp.Diagnostics.Append(resp.State.Set(ctx, planned)...)
 }
 
-// ifUnchanged calls write with the current ETag, if the resource still has the attributes that the plan was made for.
+// updateIfUnchanged writes with the current ETag, if that overwrites nothing that the plan has not shown.
 // The ETag from the time of the plan would often be stale: a tenant shares it with its settings, and a new plan also
 // changes that of its quotas.
-func (l *lifecycle[M, P]) ifUnchanged(ctx context.Context, op operation, before tfsdk.State, write func(string) error) error {
+func (l *lifecycle[M, P]) updateIfUnchanged(ctx context.Context, op operation, req resource.UpdateRequest, before M, planned P) error {
 	const attempts = 3
+	mayBeDone := false
 	for attempt := 1; ; attempt++ {
-		current := before
+		current := req.State
 		etag, err := l.refresh(ctx, op, &current)
 		if err != nil {
 			return err
 		}
-		if !current.Raw.Equal(before.Raw) {
+		if mayBeDone && !current.Raw.Equal(req.State.Raw) && l.readIfAsPlanned(ctx, op, req.Plan, planned) {
+			return nil
+		}
+		if !isBeforeOrPlanned(current.Raw, req.State.Raw, req.Plan.Raw) {
 			return errors.New("it was changed after the plan was made: plan again")
 		}
-		if err := write(etag); !api.IsStale(err) || attempt == attempts {
+		if err = planned.update(ctx, op, before, etag); !api.IsStale(err) || attempt == attempts {
 			return err
 		}
+		mayBeDone = mayBeDone || api.IsStaleAfterRetry(err)
 	}
+}
+
+// readIfAsPlanned finds out whether a write was done although its answer was lost. If so, it fills in result.
+func (l *lifecycle[M, P]) readIfAsPlanned(ctx context.Context, op operation, plan tfsdk.Plan, result P) bool {
+	current := tfsdk.State(plan)
+	if _, err := l.refresh(ctx, op, &current); err != nil || !current.Raw.IsFullyKnown() {
+		return false
+	}
+	found := attributesOf(current.Raw)
+	for name, planned := range attributesOf(plan.Raw) {
+		if planned.IsKnown() && !planned.Equal(found[name]) {
+			return false
+		}
+	}
+	op.diagnostics.Append(current.Get(ctx, result)...)
+	return true
+}
+
+// isBeforeOrPlanned reports whether each attribute has one of the two values that the plan has shown. It can have the
+// planned one already: renaming a policy changes the policy_name of all logins that use it.
+func isBeforeOrPlanned(current, before, planned tftypes.Value) bool {
+	from, to := attributesOf(before), attributesOf(planned)
+	for name, value := range attributesOf(current) {
+		if !value.Equal(from[name]) && !value.Equal(to[name]) {
+			return false
+		}
+	}
+	return true
+}
+
+func attributesOf(resource tftypes.Value) map[string]tftypes.Value {
+	var attributes map[string]tftypes.Value
+	// It cannot fail: a resource is an object.
+	_ = resource.As(&attributes)
+	return attributes
 }
 
 func (l *lifecycle[M, P]) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {

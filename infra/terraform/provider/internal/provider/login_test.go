@@ -37,14 +37,13 @@ func TestAccPasswordAndPolicy(t *testing.T) {
 	allowing := func(topic string) string {
 		return alone + inTenant("tessera_policy", "name = \"shared\"\n"+allowPublish(topic))
 	}
-	const shared = "policy_name = tessera_policy.it.name"
-	second := allowing("b") + device(shared, password("second password", 2))
+	second := allowing("b") + device(sharedPolicy, password("second password", 2))
 	certificate := fmt.Sprintf("certificate_fingerprints = [%q]", strings.Repeat("ab", 32))
 	denyAll := i.change(http.MethodPut, i.path("policies", "shared"), api.Object{"statements": []any{}})
 	setPassword := i.change(http.MethodPatch, i.path("credentials", "device"), api.Object{"password": "other password"})
 	i.run([]resource.TestStep{
 		{
-			Config: allowing("a") + device(shared, password("first password", 1)),
+			Config: allowing("a") + device(sharedPolicy, password("first password", 1)),
 			Check: all(
 				i.accepts("first password", "a"),
 				i.refuses("first password", "b", notAuthorized),

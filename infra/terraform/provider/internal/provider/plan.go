@@ -60,12 +60,7 @@ func (p *plan) read(ctx context.Context, op operation) (string, error) {
 }
 
 func (p *plan) create(ctx context.Context, op operation) error {
-	// The same request would change a plan that exists.
-	_, err := op.client.Get(ctx, api.Path("plans", p.Slug), nil)
-	if err == nil {
-		return fmt.Errorf("the plan %q exists: import it", p.Slug)
-	}
-	if !api.IsNotFound(err) {
+	if err := op.requireAbsent(ctx, api.Path("plans", p.Slug), p.Slug); err != nil {
 		return err
 	}
 	return p.update(ctx, op, plan{}, "")

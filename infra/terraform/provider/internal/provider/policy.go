@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -14,9 +15,10 @@ import (
 	"terraform-provider-tessera/internal/api"
 )
 
+const policies = "policies"
+
 type policy struct {
-	TenantID   string      `tfsdk:"tenant_id"`
-	Name       string      `tfsdk:"name"`
+	object
 	Statements []statement `tfsdk:"statements"`
 }
 
@@ -27,7 +29,6 @@ type statement struct {
 }
 
 type policyAnswer struct {
-	Name       string      `json:"name"`
 	Statements []statement `json:"statements"`
 }
 
@@ -60,49 +61,80 @@ var statementSchema = schema.NestedAttributeObject{
 }
 
 func (*policy) schema() schema.Schema {
-	return schema.Schema{
-		Description: "A policy that credentials share.",
-		Attributes: map[string]schema.Attribute{
-			"tenant_id": tenantReference(),
-			"name":      immutable("Its name in the tenant."),
-			"statements": schema.SetNestedAttribute{
-				Description:  "What devices may do. What no statement allows is denied.",
-				NestedObject: statementSchema,
-				Required:     true,
-			},
+	return objectSchema("A policy that logins share.", attributes{
+		"name": schema.StringAttribute{Description: "Its name in the tenant. After a change, the same logins use it.", Required: true},
+		"statements": schema.SetNestedAttribute{
+			Description:  "What devices may do. What no statement allows is denied.",
+			NestedObject: statementSchema,
+			Required:     true,
 		},
-	}
-}
-
-func (p *policy) path() string { return api.Path("tenants", p.TenantID, "policies", p.Name) }
-
-func (p *policy) identify(ctx context.Context, op operation, id string) (err error) {
-	p.TenantID, p.Name, err = splitImportID(ctx, op.client, id)
-	return err
+	})
 }
 
 func (p *policy) read(ctx context.Context, op operation) (string, error) {
 	var answer policyAnswer
-	etag, err := op.client.Get(ctx, p.path(), &answer)
-	p.Name, p.Statements = answer.Name, answer.statements()
+	etag, err := op.client.Get(ctx, p.pathIn(policies), &answer)
+	p.Statements = answer.statements()
 	return etag, err
 }
 
-func (p *policy) create(ctx context.Context, op operation) error {
-	// PUT alone would overwrite a policy that devices already use.
-	_, err := op.client.Get(ctx, p.path(), nil)
-	if err == nil {
-		return fmt.Errorf("the policy %q exists: import it", p.Name)
-	}
-	if !api.IsNotFound(err) {
+func (p *policy) create(ctx context.Context, op operation) error { return p.update(ctx, op, *p, "") }
+
+// update renames last: after an error, the state still has the name under which the policy is found.
+func (p *policy) update(ctx context.Context, op operation, before policy, etag string) error {
+	err := before.put(ctx, op, policies, api.Object{"statements": p.Statements}, etag, nil)
+	if err != nil || p.Name == before.Name {
 		return err
 	}
-	return p.update(ctx, op, policy{}, "")
+	body := api.Object{"name": p.Name}
+	return op.write(ctx, api.Request{Method: http.MethodPost, Path: before.pathIn(policies) + "/rename", Body: body}, nil)
 }
 
-func (p *policy) update(ctx context.Context, op operation, _ policy, etag string) error {
-	body := api.Object{"statements": p.Statements}
-	return op.write(ctx, api.Request{Method: http.MethodPut, Path: p.path(), Body: body, IfMatch: etag}, nil)
+func (p *policy) delete(ctx context.Context, op operation) error {
+	err := op.delete(ctx, p.pathIn(policies))
+	if api.IsPolicyInUse(err) {
+		return fmt.Errorf("%w. Terraform moves logins to another policy first only if this one has create_before_destroy", err)
+	}
+	return err
 }
 
-func (p *policy) delete(ctx context.Context, op operation) error { return op.delete(ctx, p.path()) }
+// loginPolicy is the policy of a credential, a token issuer, a certificate authority or a login webhook.
+type loginPolicy struct {
+	PolicyName *string     `tfsdk:"policy_name"`
+	Statements []statement `tfsdk:"statements"`
+}
+
+type loginPolicyAnswer struct {
+	PolicyName *string      `json:"policy_name"`
+	Policy     policyAnswer `json:"policy"`
+}
+
+func (a loginPolicyAnswer) loginPolicy() loginPolicy {
+	if a.PolicyName != nil {
+		return loginPolicy{PolicyName: a.PolicyName}
+	}
+	return loginPolicy{Statements: a.Policy.statements()}
+}
+
+var loginPolicyAttributes = attributes{
+	"policy_name": schema.StringAttribute{Description: "The name of a shared policy.", Optional: true},
+	"statements": schema.SetNestedAttribute{
+		Description:  "A policy of its own. Without this and policy_name, its devices may do everything in their tenant.",
+		NestedObject: statementSchema,
+		Optional:     true,
+		Validators:   []validator.Set{setvalidator.ConflictsWith(path.MatchRoot("policy_name"))},
+	},
+}
+
+// withPolicy adds the policy to the body of a request.
+func (l loginPolicy) withPolicy(body api.Object) api.Object {
+	switch {
+	case l.PolicyName != nil:
+		body["policy_name"] = l.PolicyName
+	case l.Statements != nil:
+		body["policy"] = api.Object{"statements": l.Statements}
+	default:
+		body["policy"] = nil
+	}
+	return body
+}

@@ -71,13 +71,17 @@ func (tessera) Configure(ctx context.Context, req provider.ConfigureRequest, res
 func (tessera) Resources(context.Context) []func() resource.Resource {
 	return []func() resource.Resource{
 		newResource[apiKey]("tessera_api_key"),
+		newResource[certificateAuthority]("tessera_certificate_authority"),
 		newResource[credential]("tessera_credential"),
+		newResource[eventWebhook]("tessera_event_webhook"),
+		newResource[loginWebhook]("tessera_login_webhook"),
 		newResource[organization]("tessera_organization"),
 		newResource[plan]("tessera_plan"),
 		newResource[policy]("tessera_policy"),
 		newResource[quotaOverride]("tessera_quota_override"),
 		newResource[settings]("tessera_settings"),
 		newResource[tenant]("tessera_tenant"),
+		newResource[tokenIssuer]("tessera_token_issuer"),
 	}
 }
 
@@ -86,5 +90,8 @@ func (tessera) DataSources(context.Context) []func() datasource.DataSource {
 		func() datasource.DataSource { return &endpointsSource{source{name: "tessera_endpoints"}} },
 		func() datasource.DataSource { return &plansSource{source{name: "tessera_plans"}} },
 		func() datasource.DataSource { return &tenantSource{source{name: "tessera_tenant"}} },
+		func() datasource.DataSource {
+			return &verificationCodeSource{source{name: "tessera_verification_code"}}
+		},
 	}
 }

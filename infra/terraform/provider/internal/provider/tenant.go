@@ -7,32 +7,43 @@ import (
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/boolplanmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/mapdefault"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"terraform-provider-tessera/internal/api"
 )
 
 type tenant struct {
-	ID             types.String      `tfsdk:"id"`
-	Slug           string            `tfsdk:"slug"`
-	Plan           string            `tfsdk:"plan"`
-	OrganizationID *string           `tfsdk:"organization_id"`
-	Labels         map[string]string `tfsdk:"labels"`
+	ID                 types.String      `tfsdk:"id"`
+	Slug               string            `tfsdk:"slug"`
+	Plan               string            `tfsdk:"plan"`
+	OrganizationID     *string           `tfsdk:"organization_id"`
+	Labels             map[string]string `tfsdk:"labels"`
+	DeletionProtection types.Bool        `tfsdk:"deletion_protection"`
 }
 
 type tenantAnswer struct {
-	ID           string            `json:"id"`
-	Slug         string            `json:"slug"`
-	Plan         string            `json:"plan"`
-	Status       string            `json:"status"`
-	Organization *string           `json:"organization"`
-	Labels       map[string]string `json:"labels"`
-	Settings     api.Object        `json:"settings"`
+	ID                 string            `json:"id"`
+	Slug               string            `json:"slug"`
+	Plan               string            `json:"plan"`
+	Status             string            `json:"status"`
+	Organization       *string           `json:"organization"`
+	Labels             map[string]string `json:"labels"`
+	Settings           api.Object        `json:"settings"`
+	DeletionProtection bool              `json:"deletion_protection"`
 }
 
 func (a tenantAnswer) attributes() tenant {
-	return tenant{ID: types.StringValue(a.ID), Slug: a.Slug, Plan: a.Plan, OrganizationID: a.Organization, Labels: a.Labels}
+	return tenant{
+		ID:                 types.StringValue(a.ID),
+		Slug:               a.Slug,
+		Plan:               a.Plan,
+		OrganizationID:     a.Organization,
+		Labels:             a.Labels,
+		DeletionProtection: types.BoolValue(a.DeletionProtection),
+	}
 }
 
 func getTenant(ctx context.Context, client *api.Client, slugOrID string) (answer tenantAnswer, etag string, err error) {
@@ -58,6 +69,13 @@ func (*tenant) schema() schema.Schema {
 			"slug":            immutable("Its name in paths and in MQTT user names."),
 			"plan":            schema.StringAttribute{Description: "The slug of its plan.", Required: true},
 			"organization_id": optional(reference("org_", "The id of the organization that owns it.")),
+			// It has no default: a configuration that does not name it must not end a protection.
+			"deletion_protection": schema.BoolAttribute{
+				Description:   "Whether the API refuses to delete it. If it is left out, it stays as it is.",
+				Optional:      true,
+				Computed:      true,
+				PlanModifiers: []planmodifier.Bool{boolplanmodifier.UseStateForUnknown()},
+			},
 			"labels": schema.MapAttribute{
 				Description: "All of its labels.",
 				ElementType: types.StringType,
@@ -84,17 +102,23 @@ func (t *tenant) read(ctx context.Context, op operation) (string, error) {
 
 func (t *tenant) create(ctx context.Context, op operation) error {
 	body := api.Object{"slug": t.Slug, "plan": t.Plan, "organization": t.OrganizationID, "labels": t.Labels}
+	if t.DeletionProtection.ValueBool() {
+		body["deletion_protection"] = true
+	}
 	var answer tenantAnswer
 	err := op.write(ctx, api.Request{Method: http.MethodPost, Path: api.Path("tenants"), Body: body}, &answer)
-	t.ID = types.StringValue(answer.ID)
+	t.ID, t.DeletionProtection = types.StringValue(answer.ID), types.BoolValue(answer.DeletionProtection)
 	return err
 }
 
 func (t *tenant) update(ctx context.Context, op operation, before tenant, etag string) error {
 	body := api.Object{"labels": mergePatch(before.Labels, t.Labels)}
-	// The key of a tenant may change labels, but not the plan.
+	// The key of a tenant may change labels, but neither the plan nor the protection.
 	if t.Plan != before.Plan {
 		body["plan"] = t.Plan
+	}
+	if !t.DeletionProtection.Equal(before.DeletionProtection) {
+		body["deletion_protection"] = t.DeletionProtection.ValueBool()
 	}
 	return op.write(ctx, api.Request{Method: http.MethodPatch, Path: t.path(), Body: body, IfMatch: etag}, nil)
 }

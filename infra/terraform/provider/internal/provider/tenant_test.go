@@ -43,6 +43,18 @@ func TestAccTenant(t *testing.T) {
 	})
 }
 
+func TestAccDeletionProtection(t *testing.T) {
+	i := connect(t, "protected")
+	config := func(arguments string) string { return i.tenant("plan = \"free\"\n" + arguments) }
+	isProtected := i.has(i.path(), `"deletion_protection":true`)
+	i.run([]resource.TestStep{
+		{Config: config("deletion_protection = true"), Check: isProtected},
+		{Config: config(`labels = { a = "1" }`), Check: isProtected},
+		{Config: config(""), Destroy: true, ExpectError: message("deletion_protected")},
+		{Config: config("deletion_protection = false")},
+	})
+}
+
 func TestAccQuotasAndSettings(t *testing.T) {
 	i := connect(t, "quotas")
 	config := func(plan, limits, overflow string) string {
