@@ -4,6 +4,7 @@ import secrets
 from copy import copy
 from dataclasses import dataclass, replace
 from typing import Any
+from urllib.parse import quote
 
 from device import Device
 from failure import require
@@ -88,7 +89,7 @@ class Tenant:
 
     def rotate(self, name: str) -> Login:
         """Adds a secret. The one before the last is no longer valid."""
-        made = self.change("POST", f"/credentials/{name}/rotate")
+        made = self.change("POST", f"/credentials/{quote(name, safe='')}/rotate")
         return Login(made["mqtt_username"], made["secret"])
 
     def is_refused(self, name: str) -> bool:
