@@ -259,6 +259,29 @@ async fn a_thousand_credentials_are_imported_at_once() {
 }
 
 #[tokio::test]
+async fn a_hash_with_any_salt_position_is_accepted_once_all_nodes_verify_it() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    rig.post(PATH, &json!({"username": "a"})).expect(201).await;
+    let hash = "$salted-md5$p=any$cGVwcGVyMTI$QY2f1rcHounNziyVE2XWIg";
+    let new = |name: &str| json!({"username": name, "password_hash": hash});
+    let (one, import) = (format!("{PATH}/a"), format!("{PATH}/import"));
+    for (number, level, statuses) in [(1, 3, [409; 3]), (2, 4, [201, 200, 200])] {
+        report_with(&rig, &node, number, json!({"level_max": level})).await;
+        let calls = [
+            rig.post(PATH, &new("b")),
+            rig.patch(&one, &json!({"password_hash": hash})),
+            rig.post(&import, &json!({"credentials": [new("c")]})),
+        ];
+        for (call, status) in calls.into_iter().zip(statuses) {
+            call.expect(status).await;
+        }
+    }
+}
+
+#[tokio::test]
 async fn user_names_that_others_chose_are_accepted_once_all_nodes_read_them() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;

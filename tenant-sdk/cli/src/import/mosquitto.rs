@@ -22,6 +22,11 @@ use acl::Acl;
 pub(super) fn read(passwords: &[u8], acl: Option<&[u8]>) -> Found {
     let mut found = Found::default();
     found.devices = read_passwords(&text::decode(passwords), &mut found.remarks);
+    if found.devices.is_empty() && found.remarks.is_empty() {
+        found
+            .remarks
+            .push(Remark::loss(Place::WholeFile, "it names no user"));
+    }
     let Some(acl) = acl else { return found };
     let remarks = &mut found.acl_remarks;
     let acl = Acl::read(&text::decode(acl), remarks);

@@ -41,7 +41,7 @@ pub(super) fn read_csv(text: &str) -> anyhow::Result<Vec<Record>> {
     for separator in SEPARATORS {
         let mut rows = read_rows(text, separator)?.into_iter();
         let header = rows.by_ref().take(ROWS_ABOVE_MAX).find_map(|(_, row)| {
-            let names: Vec<String> = row.iter().map(|name| name.to_ascii_lowercase()).collect();
+            let names: Vec<String> = row.iter().map(|name| column_name(name)).collect();
             (names.len() > 1 && names.iter().any(|name| name == "user_id")).then_some(names)
         });
         if let Some(header) = header {
@@ -49,7 +49,7 @@ pub(super) fn read_csv(text: &str) -> anyhow::Result<Vec<Record>> {
             // Files that were joined have their header several times.
             let is_header = |row: &[String]| {
                 row.iter()
-                    .map(|name| name.to_ascii_lowercase())
+                    .map(|name| column_name(name))
                     .eq(header.iter().cloned())
             };
             let rows = rows.filter(is_filled).filter(|(_, row)| !is_header(row));
@@ -62,6 +62,11 @@ pub(super) fn read_csv(text: &str) -> anyhow::Result<Vec<Record>> {
         }
     }
     bail!("found no header line, such as `user_id,password_hash,salt,is_superuser`")
+}
+
+/// People write `User ID` for `user_id`.
+fn column_name(heading: &str) -> String {
+    heading.to_ascii_lowercase().replace([' ', '-'], "_")
 }
 
 fn read_rows(text: &str, separator: u8) -> anyhow::Result<Vec<Row>> {
@@ -88,7 +93,7 @@ pub(super) fn read_json(text: &str) -> anyhow::Result<Vec<Record>> {
         has_extra_fields: false,
         fields: entry
             .into_iter()
-            .filter_map(|(name, value)| Some((name.to_ascii_lowercase(), text_of(&value)?)))
+            .filter_map(|(name, value)| Some((column_name(&name), text_of(&value)?)))
             .collect(),
     });
     Ok(users.collect())

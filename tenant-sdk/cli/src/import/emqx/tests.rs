@@ -83,7 +83,7 @@ fn users_keep_their_passwords() {
 #[test]
 fn files_of_spreadsheets_are_read() {
     let text = format!(
-        "Devices of 2027;;;\n;;;\nUser_ID;Password_Hash; Salt ;Is_SuperUser\n\"a\"; {SUFFIX} ;{SALT};TRUE\n;;;\nb;{SUFFIX};{SALT};FALSE\n"
+        "Devices of 2027;;;\n;;;\nUser ID;Password_Hash; Salt ;Is_SuperUser\n\"a\"; {SUFFIX} ;{SALT};TRUE\n;;;\nb;{SUFFIX};{SALT};FALSE\n"
     );
     for separator in [";", ",", "\t"] {
         let (devices, remarks) = read(&text.replace(';', separator), "");
