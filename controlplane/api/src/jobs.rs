@@ -7,8 +7,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tessera_store::store::STEP_ROWS_MAX;
-use tessera_store::{NodeRow, Store, StoreError};
+use tessera_store::{NodeRow, StoreError};
 
 use crate::app::App;
 use crate::list::unix_now;
@@ -139,49 +138,28 @@ async fn end_overrides_once(app: &App) -> Result<(), StoreError> {
 
 async fn purge_deleted_tenants(app: Arc<App>) {
     loop {
-        match throttled(app.store.purge_deleted_tenant()).await {
-            Ok(true) => continue,
-            Ok(false) => {}
-            Err(error) => tracing::debug!(%error, "the rows of deleted tenants are purged later"),
-        }
-        tokio::time::sleep(PULSE).await;
+        let began = Instant::now();
+        let pause = match app.store.purge_deleted_tenant().await {
+            // So a long purge leaves the database alone for half of the time.
+            Ok(true) => began.elapsed(),
+            Ok(false) => PULSE,
+            Err(error) => {
+                tracing::debug!(%error, "the rows of deleted tenants are purged later");
+                PULSE
+            }
+        };
+        tokio::time::sleep(pause).await;
     }
 }
 
 async fn prune(app: Arc<App>) {
     loop {
+        tokio::time::sleep(PRUNE_EVERY).await;
         app.request_rates.forget_idle(Instant::now());
-        match prune_all(&app.store).await {
+        match app.store.prune().await {
             Ok(0) => {}
             Ok(rows) => tracing::debug!(rows, "forgot what has run out"),
             Err(error) => tracing::debug!(%error, "nothing pruned"),
         }
-        tokio::time::sleep(PRUNE_EVERY).await;
     }
-}
-
-/// Repeats the steps until none is full, since a busy installation writes more rows in a minute than one step deletes.
-/// The tables take turns.
-async fn prune_all(store: &Store) -> Result<u64, StoreError> {
-    let mut pruned = 0;
-    loop {
-        let steps = [
-            throttled(store.prune_answers()).await?,
-            throttled(store.prune_changes()).await?,
-            throttled(store.prune_unknown_tenants()).await?,
-            throttled(store.prune_refused_connections()).await?,
-        ];
-        pruned += steps.iter().sum::<u64>();
-        if !steps.contains(&u64::from(STEP_ROWS_MAX)) {
-            return Ok(pruned);
-        }
-    }
-}
-
-/// Takes a step, then pauses for as long as it took. So a job uses at most half of one database connection.
-async fn throttled<T>(step: impl Future<Output = T>) -> T {
-    let began = Instant::now();
-    let outcome = step.await;
-    tokio::time::sleep(began.elapsed()).await;
-    outcome
 }

@@ -10,7 +10,7 @@
 //!   configuration at one revision.
 //! - [`deletions`]: deleted tenants, until every node has removed their data; [`unknown_tenants`]: data that
 //!   nodes have of others.
-//! - `purge`: deletes the rows of a deleted tenant in steps.
+//! - `purge`: deletes the rows of a deleted tenant in steps. `prune`: the same for expired rows.
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`idempotency`]: stored answers; [`listen`]: notifications of changes.
@@ -49,6 +49,7 @@ pub mod objects;
 pub mod older_secrets;
 pub mod organizations;
 pub mod plans;
+mod prune;
 mod purge;
 pub mod quotas;
 pub mod refused_connections;

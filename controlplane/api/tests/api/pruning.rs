@@ -73,7 +73,7 @@ async fn changes_beyond_what_is_kept_are_forgotten() {
 
 #[tokio::test]
 async fn pruning_goes_on_until_nothing_expired_is_left() {
-    let mut rig = Rig::start().await;
+    let rig = Rig::start().await;
     let mut owner = rig.database.owner().await;
     sqlx::query(
         "insert into idempotent_answers (api_key_id, lookup, fingerprint, salt, sealed, created_at)
@@ -84,14 +84,8 @@ async fn pruning_goes_on_until_nothing_expired_is_left() {
     .execute(&mut owner)
     .await
     .unwrap();
-    // A control plane prunes when it starts, and again after a minute.
-    rig.restart().await;
-    let emptied = async {
-        let any = "select exists (select from idempotent_answers)";
-        while sqlx::query_scalar(any).fetch_one(&mut owner).await.unwrap() {}
-    };
-    let in_one_round = tokio::time::timeout(Duration::from_secs(50), emptied);
-    in_one_round.await.unwrap();
+    let pruned = store(&rig).await.prune().await.unwrap();
+    assert_eq!(pruned, u64::from(6 * STEP_ROWS_MAX) + 1);
 }
 
 #[tokio::test]
