@@ -56,9 +56,12 @@ impl SessionsCheck {
                 true => self.payloads.add_row(&key, value),
                 false => Row::parse(&key).and_then(|(_, row)| self.add_row(row, value)),
             };
-            checked
-                .filter(|()| key > self.last_key)
-                .ok_or(BadSessions::Row)?;
+            // Loading begins with the tenant's own row, after the present data is erased. So it must not be missing.
+            let is_in_order = match self.last_key.is_empty() {
+                true => matches!(Row::parse(&key), Some((_, Row::Tenant))),
+                false => key > self.last_key,
+            };
+            checked.filter(|()| is_in_order).ok_or(BadSessions::Row)?;
             self.last_key = key;
         }
         Ok(())

@@ -82,15 +82,12 @@ async fn read_binary(
 
 /// A header without an address comes from the proxy itself, which checks whether this port answers.
 fn note_text(header: &TextHeader<'_>, peer: &mut Peer) {
-    match header.addresses {
-        TextAddresses::Tcp4(addresses) => {
-            peer.address = (addresses.source_address, addresses.source_port).into();
-        }
-        TextAddresses::Tcp6(addresses) => {
-            peer.address = (addresses.source_address, addresses.source_port).into();
-        }
-        TextAddresses::Unknown => {}
-    }
+    let source: SocketAddr = match header.addresses {
+        TextAddresses::Tcp4(addresses) => (addresses.source_address, addresses.source_port).into(),
+        TextAddresses::Tcp6(addresses) => (addresses.source_address, addresses.source_port).into(),
+        TextAddresses::Unknown => return,
+    };
+    peer.address = peer::at(source).address;
 }
 
 fn note_binary(header: &Header<'_>, peer: &mut Peer) {

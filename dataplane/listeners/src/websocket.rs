@@ -1,7 +1,7 @@
 //! A device's connection over WebSocket (MQTT 5, 6: "Using WebSocket as a network transport").
 
 mod forwarded;
-pub(crate) mod frames;
+mod frames;
 mod request;
 
 use std::fmt;
@@ -35,6 +35,8 @@ pub(crate) struct WebSocketDevice<S> {
     unwritten: BytesMut,
     /// The answer to the last ping, until `unwritten` is empty. So answers that the client does not read do not pile up.
     pong: Option<Box<[u8]>>,
+    /// A wrong frame has followed bytes that the last read returned. The next read fails.
+    fault: Option<CloseCode>,
     /// The last read found something, so there may be more in memory.
     may_have_input: bool,
     /// A close frame was written: nothing may follow it, and nothing more is read.
@@ -57,6 +59,7 @@ impl<S: DeviceStream> WebSocketDevice<S> {
             unread: BytesMut::from(&rest[..]),
             unwritten: BytesMut::new(),
             pong: None,
+            fault: None,
             may_have_input: true,
             is_closed: false,
         })
@@ -96,11 +99,16 @@ impl<S: DeviceStream> WebSocketDevice<S> {
     ) -> Poll<io::Result<()>> {
         let room = buffer.remaining();
         while !self.is_closed && buffer.remaining() > 0 {
-            match self.read_frames(buffer) {
+            match self.fault.map_or_else(|| self.read_frames(buffer), Err) {
                 Ok(true) => {}
                 Ok(false) if buffer.remaining() < room => break,
                 Ok(false) if ready!(self.poll_fill(cx))? == 0 => break,
                 Ok(false) => {}
+                // A read that fails returns no bytes, and those before the wrong frame must not be lost.
+                Err(code) if buffer.remaining() < room => {
+                    self.fault = Some(code);
+                    break;
+                }
                 Err(code) => {
                     self.close_with(Some(code));
                     // Whoever reads ends the connection now, so the client is told as far as the network takes it.

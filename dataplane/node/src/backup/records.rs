@@ -81,8 +81,11 @@ impl<F: Read> Records<F> {
     pub(super) fn open(file: F) -> Result<Self, BackupError> {
         let mut records = Self::new(file);
         let header = records.take(FORM.len() + size_of::<u64>())?;
-        let is_known = header.starts_with(FORM);
-        is_known.then_some(records).ok_or(BackupError::UnknownForm)
+        match header.strip_prefix(FORM) {
+            None => Err(BackupError::UnknownForm),
+            Some(time) if time.len() < size_of::<u64>() => Err(BackupError::Damaged),
+            Some(_) => Ok(records),
+        }
     }
 
     /// The next record; `None` at the end.
@@ -138,6 +141,8 @@ mod tests {
             let read = read_all(&GOLDEN[..GOLDEN.len() - cut]);
             assert!(matches!(read, Err(BackupError::Damaged)), "{cut}");
         }
+        let header = read_all(&GOLDEN[..FORM.len() + 1]);
+        assert!(matches!(header, Err(BackupError::Damaged)));
         let later = [b"tessera data 2\n", &GOLDEN[FORM.len()..]].concat();
         assert!(matches!(read_all(&later), Err(BackupError::UnknownForm)));
     }

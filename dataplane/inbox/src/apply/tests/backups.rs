@@ -60,9 +60,13 @@ fn rows_that_would_stop_a_replica_do_not_pass_the_check() {
         let rest = [&pages[..missing], &pages[missing + 1..]].concat();
         assert_eq!(check(&rest), Err(BadSessions::Blocks), "{missing}");
     }
+    assert_eq!(check(&pages[1..]), Err(BadSessions::Row));
     let session = Row::Session { client: b"c" }.key(tenant(1));
     let later_form = row_in_page(&(session, vec![2]));
-    assert_eq!(check(&[later_form]), Err(BadSessions::Row));
+    assert_eq!(
+        check(&[pages[0].clone(), later_form]),
+        Err(BadSessions::Row)
+    );
     let twice = [&pages[..], &pages[5..]].concat();
     assert_eq!(check(&twice), Err(BadSessions::Row));
 }

@@ -35,6 +35,8 @@ struct Rule {
     actions: &'static [Action],
     /// Empty if a `deny` has no equivalent. No policy can hold it then.
     filter: String,
+    /// A `+` in the filter stands for a level with `%u`.
+    has_lost_username: bool,
 }
 
 impl Acl {
@@ -127,7 +129,10 @@ impl Acl {
         }
         let mut rules = Vec::new();
         for pattern in &self.patterns {
-            let filter = with_username(&pattern.filter, name);
+            // `+` matches neither several levels nor a first one that begins with `$`.
+            let escapes =
+                pattern.has_lost_username && (name.contains('/') || name.starts_with('$'));
+            let filter = with_username(&pattern.filter, name).filter(|_| !escapes);
             if filter.is_none() && pattern.effect == Effect::Allow {
                 let text = format!(
                     "not allowed for {name:?}: a policy cannot hold `{{` and `}}` in a topic"
@@ -195,6 +200,7 @@ impl Rule {
             effect,
             actions,
             filter,
+            has_lost_username: converted.has_lost_username,
         })
     }
 

@@ -316,3 +316,16 @@ fn the_largest_groups_get_the_shared_policies_that_a_tenant_has_room_for() {
     );
     assert!(found.devices[409].rights.policy_name().is_some());
 }
+
+#[test]
+fn a_widened_deny_also_holds_for_a_name_with_several_levels() {
+    let text = "pattern readwrite #\npattern deny %u-%c/secret";
+    assert_eq!(
+        allowed(text, "a", &["a-client/secret", "other"]),
+        ["a-client/secret ", "other ps"]
+    );
+    assert_eq!(
+        allowed(text, "a/b", &["a/b-client/secret"]),
+        ["a/b-client/secret "]
+    );
+}

@@ -9,11 +9,13 @@ pub(super) struct Converted {
     /// What could not be converted, so that `filter` takes in more: `+` is in its place. If even that is impossible,
     /// `filter` is empty.
     pub(super) widened: Option<&'static str>,
+    /// A level with `%u` is among those that became `+`.
+    pub(super) has_lost_username: bool,
 }
 
 /// Converts the topic of a `topic` line, or of a `pattern` line, which has the variables `%u` and `%c`.
 pub(super) fn convert(topic: &str, is_pattern: bool) -> Converted {
-    let mut widened = None;
+    let (mut widened, mut has_lost_username) = (None, false);
     let count = topic.split('/').count();
     let levels = topic.split('/').enumerate().map(|(at, level)| {
         let fault = fault(level, at + 1 == count, is_pattern);
@@ -23,6 +25,7 @@ pub(super) fn convert(topic: &str, is_pattern: bool) -> Converted {
             (_, None) => level,
             (_, Some(fault)) => {
                 widened = Some(fault);
+                has_lost_username |= is_pattern && level.contains("%u");
                 "+"
             }
         }
@@ -32,7 +35,11 @@ pub(super) fn convert(topic: &str, is_pattern: bool) -> Converted {
     if topic.starts_with('$') && !filter.starts_with('$') {
         filter.clear();
     }
-    Converted { filter, widened }
+    Converted {
+        filter,
+        widened,
+        has_lost_username,
+    }
 }
 
 /// The filter of a `pattern` line for one user, whose name has no wildcard. `None`: a policy cannot hold it.
