@@ -114,3 +114,6 @@ pub(crate) async fn write(
     stream.write_all(&answer).await?;
     stream.shutdown().await
 }
+
+#[cfg(test)]
+mod golden;

@@ -6,6 +6,8 @@
 //!   answers there can also serve.
 
 mod detector;
+#[cfg(test)]
+mod golden;
 mod list;
 mod member;
 mod store;

@@ -1,6 +1,8 @@
 //! What travels on a connection: frames, and the queue from which they are written.
 
 mod frame;
+#[cfg(test)]
+mod golden;
 mod hello;
 mod reader;
 mod write_queue;

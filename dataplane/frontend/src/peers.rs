@@ -3,6 +3,8 @@
 //! A call may be lost, come twice, or arrive after a later one. So every request can be repeated, and messages
 //! travel in numbered batches. `cluster` answers the calls.
 
+#[cfg(test)]
+mod golden;
 mod link;
 mod nodes;
 mod parts;

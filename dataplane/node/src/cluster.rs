@@ -5,6 +5,8 @@
 //! - `operator` sends orders; `orders` carries them out, if the `rules` allow it. `status`: what operators see.
 
 mod facts;
+#[cfg(test)]
+mod golden;
 mod leave;
 mod operator;
 mod orders;

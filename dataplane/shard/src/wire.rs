@@ -10,6 +10,8 @@
 //! by its length. Votes, leadership transfers and answers are encoded with postcard.
 
 mod append;
+#[cfg(test)]
+mod golden;
 mod request;
 
 pub(crate) use request::{

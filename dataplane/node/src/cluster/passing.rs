@@ -31,7 +31,7 @@ const OPEN_MAX: Duration = Duration::from_secs(2);
 const OPENING_MAX: usize = 256;
 /// TLS allows 64 KiB of certificates, and each byte takes up to four in JSON.
 const INTRODUCTION_BYTES_MAX: u32 = 512 * 1024;
-const TAKEN: u8 = 1;
+pub(super) const TAKEN: u8 = 1;
 /// A node that leaves ends a connection this often, …
 const END_EVERY: Duration = Duration::from_millis(10);
 /// … and all within so many of these pauses: a minute.
@@ -39,7 +39,7 @@ const END_PAUSES_MAX: u32 = 6_000;
 
 /// What a node is told about a device. JSON, so that later versions can add fields.
 #[derive(Debug, Serialize, Deserialize)]
-struct Introduction {
+pub(super) struct Introduction {
     tenant: TenantId,
     peer: Peer,
 }

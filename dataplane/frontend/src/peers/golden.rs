@@ -1,0 +1,152 @@
+//! The bytes that front ends of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
+//! these never change.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tessera_inbox::{PublishOrigin, SessionIncarnation};
+use tessera_limits::{Demand, TenantRate};
+use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
+use tessera_tenancy::{TenantId, decode_hex, encode_hex};
+
+use super::wire::{
+    Batch, Copies, Item, Renewed, Request, Response, TenantDemand, WireMessage, WireOrigin,
+    client_id,
+};
+
+const TENANT: TenantId = TenantId::from_bytes([0xee; 16]);
+const TENANT_BYTES: &str = "eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee";
+
+#[track_caller]
+fn assert_bytes<T: Serialize + DeserializeOwned + Debug>(value: &T, fields: &[&str]) {
+    let released = fields.concat().replace(' ', "");
+    assert_eq!(encode_hex(&postcard::to_stdvec(value).unwrap()), released);
+    let read: T = postcard::from_bytes(&decode_hex(&released).unwrap()).unwrap();
+    assert_eq!(format!("{read:?}"), format!("{value:?}"));
+}
+
+#[test]
+fn requests_about_leases_and_clients_have_the_released_bytes() {
+    let tenant = TENANT.into();
+    assert_bytes(
+        &Request::Renew {
+            node: 300,
+            sessions: vec![(2, 3)],
+        },
+        &["00 ac02 01 0203"],
+    );
+    assert_bytes(&Request::CatchUp { tenant }, &["01", TENANT_BYTES]);
+    let fence = Request::Fence {
+        tenant,
+        client: b"c".to_vec(),
+        registration: 4,
+    };
+    assert_bytes(&fence, &["02", TENANT_BYTES, "0163 04"]);
+}
+
+/// A rate has no name in these bytes, only its position.
+#[test]
+fn spent_rates_have_the_released_bytes() {
+    let released_order = [
+        TenantRate::Publishes,
+        TenantRate::Connects,
+        TenantRate::Subscribes,
+        TenantRate::InboundBytes,
+        TenantRate::Deliveries,
+        TenantRate::OutboundBytes,
+        TenantRate::StoredBytes,
+    ];
+    assert_eq!(TenantRate::ALL, released_order);
+    let demands = [1, 2, 3, 4, 5, 6, 7].map(|spent| Demand {
+        spent,
+        per_second: 9,
+        wants_more: spent == 2,
+    });
+    let spent = Request::Spent {
+        node: 5,
+        round: 6,
+        tenants: vec![TenantDemand::new(TENANT, &demands)],
+    };
+    assert_bytes(
+        &spent,
+        &[
+            "04 05 06 01",
+            TENANT_BYTES,
+            "010900 020901 030900 040900 050900 060900 070900",
+        ],
+    );
+}
+
+#[test]
+fn batches_of_messages_have_the_released_bytes() {
+    let plain = Message::new(TopicName::try_from("t").unwrap(), "m");
+    let whole = Message {
+        qos: Qos::ExactlyOnce,
+        retain: true,
+        expiry_seconds: Some(60),
+        properties: ForwardedProperties::from_stored(Bytes::from_static(b"\x01\x01")).unwrap(),
+        ..plain.clone()
+    };
+    let origin = PublishOrigin {
+        client: client_id(b"p").unwrap(),
+        incarnation: SessionIncarnation(7),
+        number: 8,
+        floor: 9,
+    };
+    let everybody = Item::Everybody {
+        message: WireMessage::new(&whole, Some(Duration::from_secs(70))),
+        origin: Some(WireOrigin::from(&origin)),
+    };
+    let owner = Item::Owner {
+        message: WireMessage::new(&plain, None),
+        origin: None,
+        client: b"c".to_vec(),
+        incarnation: 10,
+        retain: true,
+        subscription_ids: vec![11, 12],
+    };
+    let batch = Batch {
+        tenant: TENANT.into(),
+        from: (1, 2),
+        to: 3,
+        stream: 4,
+        sequence: 5,
+        sent_at: Duration::new(6, 300),
+        items: vec![everybody, owner],
+    };
+    let fields = [
+        "03",
+        TENANT_BYTES,
+        "01 02 03 04 05 06ac02 02",
+        "00 0174 016d 02 01 013c 020101 014600 01 0170 07 08 09",
+        "01 0174 016d 00 00 00 00 00 00 0163 0a 01 020b0c",
+    ];
+    assert_bytes(&Request::Deliver(batch), &fields);
+}
+
+#[test]
+fn responses_have_the_released_bytes() {
+    let renewed = vec![
+        Renewed::Granted { epoch: 7 },
+        Renewed::Ended,
+        Renewed::NotGranted,
+    ];
+    for (response, fields) in [
+        (Response::Renewed(renewed), "00 03 0007 01 02"),
+        (Response::Done, "01"),
+        (
+            Response::Delivered(Copies {
+                messages: 2,
+                bytes: 300,
+            }),
+            "02 02 ac02",
+        ),
+        (Response::Gone, "03"),
+        (Response::Unavailable, "04"),
+    ] {
+        assert_bytes(&response, &[fields]);
+    }
+}

@@ -1,0 +1,75 @@
+//! The JSON that members of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
+//! newer ones read it and write it in the same way.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::facts::Facts;
+use super::orders::{Answer, Request};
+use super::passing::{Introduction, TAKEN};
+use super::status::MemberReport;
+
+/// Nothing is missing after reading, and nothing is renamed or added in writing.
+#[track_caller]
+fn assert_kept<T: Serialize + DeserializeOwned>(released: &Value) {
+    let read: T = serde_json::from_str(&released.to_string()).unwrap();
+    assert_eq!(&serde_json::to_value(read).unwrap(), released);
+}
+
+#[test]
+fn facts_keep_the_released_form() {
+    for disk in ["ok", "nearly_full", "full", "slow"] {
+        assert_kept::<Facts>(&json!({
+            "version": "0.1.0 (3d58365)", "level": 2, "level_max": 3, "roles": ["devices", "dist", "inbox", "retain"],
+            "disk": disk, "ready": [u64::MAX, 0, 1, 2], "in_use": [3, 4, 5, 6],
+        }));
+    }
+}
+
+#[test]
+fn orders_and_their_answers_keep_the_released_form() {
+    for order in [
+        json!({"kind": "greet"}),
+        json!({"kind": "status"}),
+        json!({"kind": "leave", "node": 1}),
+        json!({"kind": "stay", "node": 1}),
+        json!({"kind": "remove", "node": u64::MAX}),
+        json!({"kind": "move_leader", "range": 2, "node": 1}),
+        json!({"kind": "raise_level", "level": 3}),
+        json!({"kind": "rotate_key"}),
+    ] {
+        assert_kept::<Request>(&json!({"order": order}));
+    }
+    assert_kept::<Request>(&json!("report"));
+    assert_kept::<Request>(&json!({"choose_leader": {"shard": 2, "leader": 1}}));
+    for step in ["accept", "use", "drop_others"] {
+        assert_kept::<Request>(&json!({"key_step": {"step": step, "key": "key"}}));
+    }
+    assert_kept::<Answer>(&json!({"Ok": null}));
+    assert_kept::<Answer>(&json!({"Err": "why"}));
+}
+
+#[test]
+fn the_report_of_a_member_keeps_the_released_form() {
+    let range = json!({
+        "id": "1", "store": "inbox", "first_key": "80", "leader": "2", "voters": ["2"], "learners": ["3"], "bytes": 4,
+        "is_placed": true,
+    });
+    let replica = json!({"range": range, "term": 5, "committed": 7, "applied": 6});
+    assert_kept::<MemberReport>(
+        &json!({"connections": 9, "connections_passed_on": 8, "replicas": [replica]}),
+    );
+}
+
+#[test]
+fn the_introduction_of_a_passed_connection_keeps_the_released_form() {
+    let handshake = json!({"server_names": ["acme.localhost"], "certificates": [[48, 0]], "is_passed_on": false});
+    for (address, details) in [("127.0.0.1:1", Value::Null), ("[::1]:1", handshake)] {
+        let peer = json!({"address": address, "details": details});
+        assert_kept::<Introduction>(
+            &json!({"tenant": "ten_00000000000000000000000005", "peer": peer}),
+        );
+    }
+    assert_eq!(TAKEN, 1);
+}
