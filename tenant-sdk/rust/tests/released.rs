@@ -1,6 +1,6 @@
 //! What programs written for the first release (commit 9e0f034) name of the SDK. They write out its types with
 //! all members and tell all cases apart, so a released type gets neither a new member nor a new case. Lines are
-//! added here, never changed. The program that e2e runs uses the functions.
+//! added here, never changed. The program that e2e runs uses the functions. `second` has what the next release added.
 
 use tessera_sdk::mqtt::{
     Closed, ConnAck, ConnectError, Connected, Message, ProtocolVersion, Qos, Received,
@@ -35,6 +35,9 @@ macro_rules! have_only_these_cases {
         };)*
     };
 }
+
+#[path = "released/second.rs"]
+mod second;
 
 have_only_these_members! {
     ApiError { problem, retry_after }

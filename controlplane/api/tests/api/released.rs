@@ -1,7 +1,9 @@
-//! A database that a released version filled is taken over whole. `tenant-sdk/cli/tests/released/make`
-//! made it: read there what is in it.
+//! A database that a released version filled is taken over whole. `tenant-sdk/cli/tests/released/make` and
+//! `make-cluster` made them: read there what is in them.
 
-use std::path::PathBuf;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -9,30 +11,86 @@ use serde_json::{Value, json};
 use crate::postgres::Database;
 use crate::rig::Rig;
 
-/// The first release.
-const RELEASE: &str = "9e0f034";
-
+/// `name` begins with the commit of the release.
 fn released(name: &str) -> PathBuf {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
     folder
         .join("../../tenant-sdk/cli/tests/released")
-        .join(RELEASE)
         .join(name)
+}
+
+/// The text in a compressed file of a release.
+pub(crate) fn unpacked(name: &str) -> String {
+    let output = Command::new("gzip")
+        .arg("-dc")
+        .arg(released(name))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{name}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Starts a control plane on this dump, with the keys of its release. Returns it, and the secrets of the release.
+async fn start_on(release: &str, dump: &Path) -> (Rig, Value) {
+    let database = Database::create().await;
+    database.load(dump).await;
+    let url = database.url();
+    let secrets = fs::read(released(release).join("secrets.json")).unwrap();
+    let secrets: Value = serde_json::from_slice(&secrets).unwrap();
+    let files = tempfile::tempdir().unwrap();
+    for name in ["server", "platform"] {
+        let key = secrets["keys"][name].as_str().unwrap();
+        fs::write(files.path().join(name).with_extension("key"), key).unwrap();
+    }
+    (Rig::start_with(database, url, files).await, secrets)
+}
+
+/// Whether an answer has all that the released one had. Objects may have more members, and lists more items.
+fn includes(now: &Value, released: &Value) -> bool {
+    match (now, released) {
+        (Value::Object(now), Value::Object(released)) => released
+            .iter()
+            .all(|(name, member)| now.get(name).is_some_and(|now| includes(now, member))),
+        (Value::Array(now), Value::Array(released)) => {
+            now.is_empty() == released.is_empty()
+                && released
+                    .iter()
+                    .all(|item| now.iter().any(|now| includes(now, item)))
+        }
+        _ => now == released,
+    }
+}
+
+#[tokio::test]
+async fn the_database_of_the_second_release_is_shown_as_that_release_showed_it() {
+    let dump = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&dump, unpacked("3d58365/database.sql.gz")).unwrap();
+    let (rig, secrets) = start_on("3d58365", dump.path()).await;
+
+    let answers: Value = serde_json::from_str(&unpacked("3d58365/answers.json.gz")).unwrap();
+    for (path, released) in answers.as_object().unwrap() {
+        let now = rig.get(path).expect(200).await.json();
+        assert!(
+            includes(&now, released),
+            "{path} was\n{released}\nand is\n{now}"
+        );
+    }
+    let key = secrets["logins"]["api key"]["password"].as_str().unwrap();
+    rig.get("/v1/tenants/acme").by(key).expect(200).await;
+
+    // This webhook names each type of event that the release had. An unknown one would be refused.
+    let webhooks = "/v1/tenants/hooks/event-webhooks";
+    let named = &answers[webhooks]["data"][1];
+    assert_eq!(named["events"].as_array().unwrap().len(), 14);
+    let again = json!({"url": named["url"], "events": named["events"]});
+    rig.put(&format!("{webhooks}/again"), &again)
+        .expect(201)
+        .await;
 }
 
 #[tokio::test]
 async fn the_database_of_the_first_release_is_taken_over_whole() {
-    let database = Database::create().await;
-    database.load(&released("database.sql")).await;
-    let url = database.url();
-    let secrets: Value =
-        serde_json::from_slice(&std::fs::read(released("secrets.json")).unwrap()).unwrap();
-    let files = tempfile::tempdir().unwrap();
-    for name in ["server", "platform"] {
-        let key = secrets["keys"][name].as_str().unwrap();
-        std::fs::write(files.path().join(name).with_extension("key"), key).unwrap();
-    }
-    let rig = Rig::start_with(database, url, files).await;
+    let (rig, secrets) = start_on("9e0f034", &released("9e0f034/database.sql")).await;
 
     let tenants = rig.get("/v1/tenants").expect(200).await.json();
     let slugs = tenants["data"].as_array().unwrap().iter();

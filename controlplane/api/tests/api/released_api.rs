@@ -1,14 +1,14 @@
-//! Programs written for the API of the first release go on to work. `rest-api.txt` has a line for each thing that
-//! they may rely on.
+//! Programs written for the API of a release go on to work. `contents` makes a line of each thing that they may rely
+//! on. Of the first release these lines are recorded, of the second one its document.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
 
 use crate::document::{Operation, operations_of};
+use crate::released::unpacked;
 
-const RELEASED: &str =
-    include_str!("../../../../tenant-sdk/cli/tests/released/9e0f034/rest-api.txt");
+const FIRST: &str = include_str!("../../../../tenant-sdk/cli/tests/released/9e0f034/rest-api.txt");
 
 /// Marks what a request cannot do without.
 const NEEDS: &str = " needs ";
@@ -17,7 +17,16 @@ const HAS: &str = " has ";
 
 #[test]
 fn the_api_has_what_the_first_release_had() {
-    let released: BTreeSet<&str> = RELEASED.lines().collect();
+    assert_keeps(&FIRST.lines().collect());
+}
+
+#[test]
+fn the_api_has_what_the_second_release_had() {
+    let document = serde_json::from_str(&unpacked("3d58365/openapi.json.gz")).unwrap();
+    assert_keeps(&contents(&document).iter().map(String::as_str).collect());
+}
+
+fn assert_keeps(released: &BTreeSet<&str>) {
     let document = serde_json::from_str(&tessera_api::document::document_text()).unwrap();
     let now = contents(&document);
     let gone = released.iter().filter(|line| !now.contains(**line));

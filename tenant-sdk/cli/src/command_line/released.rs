@@ -1,4 +1,4 @@
-//! Scripts written for the first release must still work. `command-line.txt` lists the commands, arguments, values
+//! Scripts written for a release must still work. Its `command-line.txt` lists the commands, arguments, values
 //! and defaults that they may use.
 
 use std::collections::BTreeSet;
@@ -7,17 +7,32 @@ use clap::{Arg, Command, CommandFactory as _};
 
 use super::CommandLine;
 
-const RELEASED: &str = include_str!("../../tests/released/9e0f034/command-line.txt");
+const FIRST: &str = include_str!("../../tests/released/9e0f034/command-line.txt");
+const SECOND: &str = include_str!("../../tests/released/3d58365/command-line.txt");
 
 /// Stands between a command and an argument that it requires.
 const REQUIRES: &str = " needs ";
 
+/// This default was wrong: that of EMQX is `prefix`. A login now tries each position, `suffix` too.
+const CORRECTED: &str = "tessera import emqx --salt-position is suffix by default";
+
 #[test]
 fn the_command_line_accepts_everything_that_the_first_release_accepted() {
-    let released: BTreeSet<&str> = RELEASED.lines().collect();
+    assert_accepts(FIRST);
+}
+
+#[test]
+fn the_command_line_accepts_everything_that_the_second_release_accepted() {
+    assert_accepts(SECOND);
+}
+
+fn assert_accepts(released: &str) {
+    let released: BTreeSet<&str> = released.lines().collect();
     let now = contents();
     let gone = released.iter().filter(|line| !now.contains(**line));
-    let gone: Vec<_> = gone.filter(|line| !line.contains(REQUIRES)).collect();
+    let gone: Vec<_> = gone
+        .filter(|line| !line.contains(REQUIRES) && **line != CORRECTED)
+        .collect();
     assert!(gone.is_empty(), "no longer accepted: {gone:#?}");
     let is_newly_required = |line: &&String| {
         let command = line.split_once(REQUIRES).map(|(command, _)| command);

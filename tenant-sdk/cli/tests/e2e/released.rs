@@ -1,19 +1,23 @@
-//! The node can open the data of the first release, and programs written for that release still work.
-//! `../released/make` created the data and describes it.
+//! Nodes open the data of both releases, and programs written for them still work.
+//! `../released/make` and `../released/make-cluster` created the data and describe it.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use rumqttc::QoS;
 use serde_json::Value;
+use tokio::process::Child;
 
 use crate::clients::{Login, v5, v311};
 use crate::dev::{Place, TIMEOUT, text};
 use crate::standalone::start_node;
 
+mod backup;
+mod cluster;
+mod devices;
 #[path = "../released/9e0f034/program.rs"]
 #[expect(
     clippy::wildcard_enum_match_arm,
@@ -21,44 +25,61 @@ use crate::standalone::start_node;
 )]
 mod program;
 
-/// The first release.
-const RELEASE: &str = "9e0f034";
+const FIRST: Release = Release("9e0f034");
+const SECOND: Release = Release("3d58365");
 const CONNACK: u8 = 0x20;
 const PUBREC: u8 = 0x50;
 const PUBREL: u8 = 0x62;
 const PUBCOMP: u8 = 0x70;
 
-fn released(name: &str) -> PathBuf {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/released");
-    folder.join(RELEASE).join(name)
-}
+/// The commit of a release.
+#[derive(Clone, Copy)]
+struct Release(&'static str);
 
-fn login(port: u16, name: &str) -> Login {
-    let secrets = fs::read(released("secrets.json")).unwrap();
-    let secrets: Value = serde_json::from_slice(&secrets).unwrap();
-    let member = |member: &str| {
-        let value = &secrets["logins"][name][member];
-        value.as_str().unwrap().to_owned()
-    };
-    Login {
-        port,
-        username: member("username"),
-        password: member("password"),
+impl Release {
+    fn file(self, name: &str) -> PathBuf {
+        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/released");
+        folder.join(self.0).join(name)
+    }
+
+    fn json(self, name: &str) -> Value {
+        serde_json::from_slice(&fs::read(self.file(name)).unwrap()).unwrap()
+    }
+
+    fn unpack(self, name: &str, folder: &Path) {
+        fs::create_dir(folder).unwrap();
+        let mut unpack = Command::new("tar");
+        unpack.arg("-xzf").arg(self.file(name));
+        assert!(unpack.arg("-C").arg(folder).status().unwrap().success());
+    }
+
+    fn login(self, port: u16, name: &str) -> Login {
+        let secrets = self.json("secrets.json");
+        let member = |member: &str| secrets["logins"][name][member].as_str().unwrap().to_owned();
+        Login {
+            port,
+            username: member("username"),
+            password: member("password"),
+        }
+    }
+
+    /// Asserts that each of these released metrics is on the page, with the same type.
+    fn assert_metrics(self, which: &str, page: &str) {
+        for metric in self.json("names.json")[which].as_array().unwrap() {
+            let line = format!("# TYPE {}", metric.as_str().unwrap());
+            assert!(page.lines().any(|found| found == line), "{which}: {line}");
+        }
     }
 }
 
-/// The arguments of a node on a copy of the released data, without a control plane.
-fn node_on_released_data(place: &Place) -> Vec<String> {
+/// The arguments of a node without a control plane, for this folder of the unpacked data.
+fn node_arguments(place: &Place, folder: &str, mqtt_port: u16, admin_port: u16) -> Vec<String> {
     let data = place.data();
-    fs::create_dir(&data).unwrap();
-    let mut unpack = Command::new("tar");
-    unpack.arg("-xzf").arg(released("node.tar.gz"));
-    assert!(unpack.arg("-C").arg(&data).status().unwrap().success());
     let file = |name: &str| data.join(name).display().to_string();
     let options = [
-        ("--data-dir", file("node")),
-        ("--mqtt-listen", format!("127.0.0.1:{}", place.mqtt_port)),
-        ("--admin-listen", "127.0.0.1:0".to_owned()),
+        ("--data-dir", file(folder)),
+        ("--mqtt-listen", format!("127.0.0.1:{mqtt_port}")),
+        ("--admin-listen", format!("127.0.0.1:{admin_port}")),
         (
             "--control-url",
             format!("http://127.0.0.1:{}", place.api_port),
@@ -71,19 +92,44 @@ fn node_on_released_data(place: &Place) -> Vec<String> {
     std::iter::once("node".to_owned()).chain(options).collect()
 }
 
-/// A simple MQTT 3.1.1 client that can continue a QoS 2 exchange of an earlier connection.
+async fn node_of_first_release(place: &Place) -> Child {
+    FIRST.unpack("node.tar.gz", &place.data());
+    let arguments = node_arguments(place, "node", place.mqtt_port, 0);
+    start_node(&arguments, &place.path("node.log"), place.mqtt_port).await
+}
+
+/// A text with its length, as MQTT writes it.
+fn with_length(text: &str) -> Vec<u8> {
+    let length = u16::try_from(text.len()).unwrap();
+    [&length.to_be_bytes(), text.as_bytes()].concat()
+}
+
+/// These bytes after their length as a Variable Byte Integer.
+fn with_variable_length(bytes: &[u8]) -> Vec<u8> {
+    let low = u8::try_from(bytes.len() % 128).unwrap();
+    match u8::try_from(bytes.len() / 128).unwrap() {
+        0 => [&[low], bytes].concat(),
+        high @ 1..128 => [&[low | 0x80, high], bytes].concat(),
+        128.. => panic!("the length must fit into two bytes"),
+    }
+}
+
+/// A simple client that can continue a QoS 2 exchange of an earlier connection.
 struct Resumed(TcpStream);
 
 impl Resumed {
-    /// Resumes the session, which must exist.
-    fn connect(login: &Login, client_id: &str) -> Self {
-        let stream = TcpStream::connect(("127.0.0.1", login.port)).unwrap();
+    fn open(port: u16) -> Self {
+        let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        let mut client = Self(stream);
+        Self(stream)
+    }
+
+    /// Resumes the session with MQTT 3.1.1. It must exist.
+    fn connect(login: &Login, client_id: &str) -> Self {
+        let mut client = Self::open(login.port);
         let mut body = b"\x00\x04MQTT\x04\xc0\x00\x00".to_vec();
         for field in [client_id, &login.username, &login.password] {
-            body.extend(u16::try_from(field.len()).unwrap().to_be_bytes());
-            body.extend(field.bytes());
+            body.extend(with_length(field));
         }
         client.send(0x10, &body);
         assert_eq!(client.read(), (CONNACK, vec![1, 0]), "{client_id}");
@@ -91,11 +137,8 @@ impl Resumed {
     }
 
     fn send(&mut self, first: u8, body: &[u8]) {
-        let length = u8::try_from(body.len()).unwrap();
-        assert!(length < 128, "the length must fit into one byte");
-        self.0
-            .write_all(&[&[first, length], body].concat())
-            .unwrap();
+        let packet = [vec![first], with_variable_length(body)].concat();
+        self.0.write_all(&packet).unwrap();
     }
 
     fn read(&mut self) -> (u8, Vec<u8>) {
@@ -142,11 +185,15 @@ async fn a_program_written_for_the_first_release_works() {
 #[tokio::test]
 async fn a_node_reads_all_sessions_queues_and_retained_messages_of_the_first_release() {
     let place = Place::new();
-    let arguments = node_on_released_data(&place);
-    let _node = start_node(&arguments, &place.path("node.log"), place.mqtt_port).await;
-    let device = login(place.mqtt_port, "device");
+    let _node = node_of_first_release(&place).await;
+    assert_sessions_and_messages(FIRST, place.mqtt_port).await;
+}
 
-    // The first release had already sent PUBREC for this QoS 2 message. Sent again, it must not be published twice.
+/// Looks for all that `content.py` has left in the tenant `acme`.
+async fn assert_sessions_and_messages(release: Release, port: u16) {
+    let device = release.login(port, "device");
+
+    // The release had already sent PUBREC for this QoS 2 message. Sent again, it must not be published twice.
     let mut writer = Resumed::connect(&device, "writer");
     writer.send(0x3C, b"\x00\x07queue/3\x00\x09three");
     assert_eq!(writer.until(PUBREC), [0, 9]);
@@ -207,13 +254,16 @@ async fn a_node_reads_all_sessions_queues_and_retained_messages_of_the_first_rel
 #[tokio::test]
 async fn a_node_accepts_the_same_credentials_as_the_first_release() {
     let place = Place::new();
-    let arguments = node_on_released_data(&place);
-    let _node = start_node(&arguments, &place.path("node.log"), place.mqtt_port).await;
+    let _node = node_of_first_release(&place).await;
+    assert_credentials(FIRST, place.mqtt_port).await;
+}
+
+async fn assert_credentials(release: Release, port: u16) {
     for name in ["device", "bounded", "rotated, old", "rotated, new"] {
-        v311::Client::connect(&login(place.mqtt_port, name), name, true).await;
+        v311::Client::connect(&release.login(port, name), name, true).await;
     }
     for name in ["paused", "gone"] {
-        let refused = v311::Client::refused(&login(place.mqtt_port, name), name).await;
+        let refused = v311::Client::refused(&release.login(port, name), name).await;
         assert!(refused, "{name}");
     }
 }

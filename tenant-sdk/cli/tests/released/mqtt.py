@@ -1,12 +1,17 @@
-"""A small MQTT client for `make`. It can stop in the middle of a QoS 2 exchange."""
+"""A small MQTT client for `make` and `make-cluster`. It can stop in the middle of a QoS 2 exchange."""
 
+import base64
+import hashlib
+import hmac
 import socket
+import ssl
 import struct
 from dataclasses import dataclass, field
 
 V311 = 4
 V5 = 5
-CONNACK, PUBLISH, PUBACK, PUBREC, SUBACK = 2, 3, 4, 5, 9
+CONNACK, PUBLISH, PUBACK, PUBREC, SUBACK, AUTH = 2, 3, 4, 5, 9, 15
+SCRAM = "SCRAM-SHA-256"
 
 
 def text(value: str | bytes) -> bytes:
@@ -25,6 +30,24 @@ def varint(value: int) -> bytes:
 
 def with_length(data: bytes) -> bytes:
     return varint(len(data)) + data
+
+
+def authentication(data: str) -> bytes:
+    """The properties with a message of SCRAM."""
+    return b"\x15" + text(SCRAM) + b"\x16" + text(data)
+
+
+def scram_client_key(secret: str, challenge: str) -> bytes:
+    _nonce, salt, rounds = (part[2:] for part in challenge.split(","))
+    salted = hashlib.pbkdf2_hmac("sha256", secret.encode(), base64.b64decode(salt), int(rounds))
+    return hmac.digest(salted, b"Client Key", "sha256")
+
+
+def scram_proof(key: bytes, greeting: str, challenge: str) -> str:
+    """The client's second message (RFC 5802, 3)."""
+    unproven = f"c=biws,{challenge.split(',')[0]}"
+    signature = hmac.digest(hashlib.sha256(key).digest(), f"{greeting},{challenge},{unproven}".encode(), "sha256")
+    return f"{unproven},p={base64.b64encode(bytes(a ^ b for a, b in zip(key, signature))).decode()}"
 
 
 @dataclass
@@ -47,13 +70,23 @@ class Client:
     # MQTT 5: how many QoS 1 and 2 messages may be unacknowledged.
     window: int = 100
     will: Will | None = None
+    # With a client certificate in it, the user name and the password may be empty.
+    tls: ssl.SSLContext | None = None
+    by_scram: bool = False
+    scram_key: bytes = field(init=False, default=b"")
     stream: socket.socket = field(init=False)
     packet_id: int = field(init=False, default=100)
 
     def __post_init__(self) -> None:
         self.stream = socket.create_connection(("127.0.0.1", self.port), timeout=20)
-        flags = 0xC0 | (0x02 if self.clean else 0)
+        if self.tls:
+            self.stream = self.tls.wrap_socket(self.stream, server_hostname="127.0.0.1")
+        sends_password = bool(self.password) and not self.by_scram
+        flags = (0xC0 if sends_password else 0) | (0x02 if self.clean else 0)
         properties = b"\x11\xff\xff\xff\xff" + b"\x21" + struct.pack(">H", self.window)
+        scram_greeting = f"n={self.username},r=nonce"
+        if self.by_scram:
+            properties += authentication(f"n,,{scram_greeting}")
         body = text("MQTT") + bytes([self.version])
         after = text(self.client_id)
         if self.will:
@@ -63,7 +96,14 @@ class Client:
             after += text(self.will.topic) + text(self.will.payload)
         body += bytes([flags]) + struct.pack(">H", 0)
         body += with_length(properties) if self.version == V5 else b""
-        self.send(0x10, body + after + text(self.username) + text(self.password))
+        after += text(self.username) + text(self.password) if sends_password else b""
+        self.send(0x10, body + after)
+        if self.by_scram:
+            answer = self.expect(AUTH)
+            challenge = answer[answer.index(b"r=nonce") :].decode()
+            self.scram_key = scram_client_key(self.password, challenge)
+            proof = scram_proof(self.scram_key, scram_greeting, challenge)
+            self.send(AUTH << 4, b"\x18" + with_length(authentication(proof)))
         packet = self.expect(CONNACK)
         assert packet[1] == 0, f"{self.client_id}: CONNACK {packet[1]:#x}"
 

@@ -1,0 +1,85 @@
+//! A new installation restores the backups of the second release, and has the names that programs of that release read.
+
+use std::fs;
+
+use serde_json::Value;
+
+use super::SECOND;
+use super::devices::{Server, assert_all_resume};
+use crate::dev::{Place, text};
+
+async fn run(place: &Place, line: &str) -> String {
+    let output = place.tessera(line).await;
+    assert!(output.status.success(), "{line}: {}", text(&output.stderr));
+    text(&output.stdout)
+}
+
+/// The secrets in a backup are hashed with the key of its installation.
+fn add_released_server_key(place: &Place) {
+    let file = place.data().join("keys/server.key");
+    let own = fs::read_to_string(&file).unwrap();
+    let secrets = SECOND.json("secrets.json");
+    let released = secrets["keys"]["server"].as_str().unwrap();
+    fs::write(file, format!("{}\n{released}", own.trim())).unwrap();
+}
+
+#[tokio::test]
+async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
+    let place = Place::new();
+    place.start().await.stop().await;
+    add_released_server_key(&place);
+    let mut dev = place.start().await;
+    for member in SECOND.json("names.json")["ready file"].as_array().unwrap() {
+        assert!(
+            dev.ready.get(member.as_str().unwrap()).is_some(),
+            "{member}"
+        );
+    }
+
+    SECOND.unpack("backups.tar.gz", &place.path("released"));
+    // Plans are not part of a tenant's backup.
+    run(&place, "plan set custom --like free").await;
+    for tenant in ["fleet", "hooks"] {
+        let backup = place.path("released/backups").join(tenant);
+        run(
+            &place,
+            &format!("restore tenant {tenant} --from {} --yes", backup.display()),
+        )
+        .await;
+    }
+    let port = |name: &str| u16::try_from(dev.ready[name].as_u64().unwrap()).unwrap();
+    let server = Server {
+        mqtt_port: port("mqtt_port"),
+        mqtts_port: port("mqtts_port"),
+        authority: fs::read_to_string(dev.ready["ca_file"].as_str().unwrap()).unwrap(),
+    };
+    assert_all_resume(&[server]).await;
+    for (kind, member, expected) in [
+        (
+            "event-webhook",
+            "url",
+            &["https://events.invalid/all", "https://events.invalid/named"][..],
+        ),
+        ("login-webhook", "url", &["https://logins.invalid"]),
+        (
+            "token-issuer",
+            "keys_url",
+            &[
+                "https://with-audience.invalid/keys",
+                "https://without-audience.invalid/keys",
+            ],
+        ),
+    ] {
+        let listed = run(&place, &format!("{kind} list hooks -o json")).await;
+        let listed: Vec<Value> = serde_json::from_str(&listed).unwrap();
+        let found: Vec<&str> = listed
+            .iter()
+            .map(|object| object[member].as_str().unwrap())
+            .collect();
+        assert_eq!(found, expected);
+    }
+
+    SECOND.assert_metrics("platform metrics", &run(&place, "platform metrics").await);
+    SECOND.assert_metrics("tenant metrics", &run(&place, "tenant metrics demo").await);
+    dev.stop().await;
+}

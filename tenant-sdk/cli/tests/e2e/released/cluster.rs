@@ -1,0 +1,174 @@
+//! Three nodes of today on the data of the second release, without a control plane.
+
+use std::fs;
+use std::num::NonZeroU32;
+
+use futures_util::future::join_all;
+use serde_json::{Value, json};
+use tessera_sdk::mqtt::{self, ConnAck, ConnectOptions};
+use tokio::process::Child;
+
+use super::devices::{Server, assert_all_resume};
+use super::{SECOND, assert_credentials, assert_sessions_and_messages, node_arguments};
+use crate::dev::{Place, TIMEOUT, free_port, text, until};
+use crate::figures::get;
+use crate::standalone::start_node;
+
+const MIB: u32 = 1 << 20;
+
+struct Cluster {
+    servers: Vec<Server>,
+    admin_addresses: Vec<String>,
+    _nodes: Vec<Child>,
+    place: Place,
+}
+
+impl Cluster {
+    /// `tenant_settings` is the operator's file of limits and settings.
+    async fn start(tenant_settings: &Value) -> Self {
+        let place = Place::new();
+        SECOND.unpack("nodes.tar.gz", &place.data());
+        let secrets = SECOND.json("secrets.json");
+        let pem = |name: &str| secrets["server"][name].as_str().unwrap();
+        let write = |name: &str, content: &str| {
+            fs::write(place.path(name), content).unwrap();
+            place.path(name).display().to_string()
+        };
+        let settings = write("tenants.json", &tenant_settings.to_string());
+        let config = format!("tenant-settings = {{ from = \"file\", file = {settings:?} }}");
+        let common = [
+            format!("--config={}", write("node.toml", &config)),
+            format!(
+                "--tls-certificate-file={}",
+                write("server.pem", pem("certificate"))
+            ),
+            format!("--tls-key-file={}", write("server.key", pem("key"))),
+            "--ask-client-certificates".to_owned(),
+        ];
+        let (mut servers, mut admin_addresses, mut starting) = (Vec::new(), Vec::new(), Vec::new());
+        for (folder, address) in move_to_free_ports(&place, &secrets["addresses"]) {
+            let [mqtt_port, mqtts_port, admin_port] = [(); 3].map(|()| free_port());
+            let mut arguments = node_arguments(&place, &folder, mqtt_port, admin_port);
+            arguments.push(format!("--cluster-listen={address}"));
+            arguments.push(format!("--listen=mqtts://127.0.0.1:{mqtts_port}"));
+            arguments.extend(common.clone());
+            let log = place.path(&format!("{folder}.log"));
+            starting.push(async move { start_node(&arguments, &log, mqtt_port).await });
+            servers.push(Server {
+                mqtt_port,
+                mqtts_port,
+                authority: pem("authority").to_owned(),
+            });
+            admin_addresses.push(format!("127.0.0.1:{admin_port}"));
+        }
+        let nodes = join_all(starting).await;
+        for address in &admin_addresses {
+            until("the node is ready", || async {
+                get(address, "/readyz").0 == 200
+            })
+            .await;
+        }
+        let cluster = Self {
+            servers,
+            admin_addresses,
+            _nodes: nodes,
+            place,
+        };
+        cluster.operate("wait").await;
+        cluster
+    }
+
+    /// Runs a subcommand of `tessera cluster`, and returns its output.
+    async fn operate(&self, command: &str) -> String {
+        let folder = self.place.data().join("node");
+        let line = format!("cluster {command} --data-dir {}", folder.display());
+        let output = self.place.tessera(&line).await;
+        assert!(output.status.success(), "{line}: {}", text(&output.stderr));
+        text(&output.stdout)
+    }
+
+    async fn level(&self) -> Value {
+        let mut status: Value =
+            serde_json::from_str(&self.operate("status -o json").await).unwrap();
+        status["level"].take()
+    }
+}
+
+/// Changes the ports in each node's list of members, because the recorded ones may be in use. A node would otherwise call
+/// the others there. Returns the folder and the new address of each node.
+fn move_to_free_ports(place: &Place, recorded: &Value) -> Vec<(String, String)> {
+    let recorded = recorded.as_object().unwrap();
+    let mut moved = Vec::new();
+    for (folder, former) in recorded {
+        let former = former.as_str().unwrap();
+        // Both ports have five digits.
+        let address = format!("{}:{}", former.rsplit_once(':').unwrap().0, free_port());
+        for holder in recorded.keys() {
+            let file = place.data().join(holder).join("members");
+            let mut list = fs::read(&file).unwrap();
+            let at = list
+                .windows(former.len())
+                .position(|bytes| bytes == former.as_bytes())
+                .unwrap();
+            list[at..at + former.len()].copy_from_slice(address.as_bytes());
+            fs::write(&file, list).unwrap();
+        }
+        moved.push((folder.clone(), address));
+    }
+    moved
+}
+
+/// What a device of this tenant is told.
+async fn connack(server: &Server, tenant: &str) -> ConnAck {
+    let secrets = SECOND.json("secrets.json");
+    let logins = [&secrets["logins"]["device"], &secrets["devices"][0]];
+    let is_of_tenant = |login: &&Value| login["username"].as_str().unwrap().starts_with(tenant);
+    let login = logins.into_iter().find(is_of_tenant).unwrap();
+    let [username, password] = ["username", "password"].map(|name| login[name].as_str().unwrap());
+    let options = ConnectOptions::new("127.0.0.1", server.mqtt_port).login(username, password);
+    let connected = mqtt::connect(options.timeout(TIMEOUT)).await.unwrap();
+    connected.client.disconnect().await;
+    connected.acknowledgement
+}
+
+async fn announced_packet_size(server: &Server, tenant: &str) -> Option<u32> {
+    connack(server, tenant)
+        .await
+        .packet_bytes_max
+        .map(NonZeroU32::get)
+}
+
+#[tokio::test]
+async fn three_nodes_have_all_logins_sessions_and_messages_of_the_second_release() {
+    let cluster = Cluster::start(&json!({})).await;
+    assert_eq!(cluster.level().await, 3);
+    assert_sessions_and_messages(SECOND, cluster.servers[0].mqtt_port).await;
+    for server in &cluster.servers {
+        assert_credentials(SECOND, server.mqtt_port).await;
+    }
+    assert_all_resume(&cluster.servers).await;
+    SECOND.assert_metrics(
+        "node metrics",
+        &get(&cluster.admin_addresses[0], "/metrics").1,
+    );
+}
+
+/// The release itself refuses such a limit, so it comes from the operator's file. `fleet` has the override `unlimited`.
+#[tokio::test]
+async fn a_cluster_of_the_second_release_allows_larger_packets_only_after_its_level_was_raised() {
+    let limits = json!({"packet_bytes_max": 16 * MIB, "receive_maximum": 7});
+    let cluster = Cluster::start(&json!({"acme": {"limits": limits}})).await;
+    for server in &cluster.servers {
+        let has_read_the_file =
+            || async { connack(server, "acme").await.receive_maximum.get() == 7 };
+        until("the limits of the file hold", has_read_the_file).await;
+        assert_eq!(announced_packet_size(server, "acme").await, Some(MIB));
+    }
+    cluster.operate("raise-level 4 --yes").await;
+    assert_eq!(cluster.level().await, 4);
+    for server in &cluster.servers {
+        let is_raised = || async { announced_packet_size(server, "acme").await == Some(16 * MIB) };
+        until("the node allows 16 MiB", is_raised).await;
+        assert_eq!(announced_packet_size(server, "fleet").await, Some(MIB));
+    }
+}
