@@ -62,6 +62,7 @@ pub mod unknown_tenants;
 pub mod usage;
 
 mod convert;
+mod tls_files;
 
 pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeletePlatformKeyError};
 pub use changes::{CommittedChange, ConfigHeadRow};

@@ -1,6 +1,5 @@
 //! The pool and its transactions.
 
-use std::str::FromStr as _;
 use std::time::Duration;
 
 use sqlx::postgres::{PgArguments, PgConnectOptions, PgPoolOptions};
@@ -9,6 +8,7 @@ use sqlx::{PgConnection, PgPool, Postgres, Transaction};
 use tessera_tenancy::{HistoryPoint, KeyId, TenantId, encode_hex};
 
 use crate::error::StoreError;
+use crate::tls_files;
 
 /// The role that the product runs as.
 pub(crate) const ROLE: &str = "tessera_app";
@@ -169,5 +169,5 @@ async fn leads_to_a_primary(connection: &mut PgConnection) -> Result<bool, sqlx:
 }
 
 pub(crate) fn connect_options(url: &str) -> Result<PgConnectOptions, StoreError> {
-    Ok(PgConnectOptions::from_str(url)?.application_name("tessera-control"))
+    Ok(tls_files::options_of(url)?.application_name("tessera-control"))
 }

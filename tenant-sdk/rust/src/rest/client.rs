@@ -146,11 +146,11 @@ impl ClientBuilder {
         let Some(pem) = &self.authorities else {
             return Ok(builder);
         };
-        let authorities = reqwest::Certificate::from_pem_bundle(pem).unwrap_or_default();
-        if authorities.is_empty() {
-            let text = "the authority's certificate is not in PEM form";
-            return Err(Error::Options(text.to_owned()));
-        }
+        let authorities = crate::authorities::read(pem).map_err(Error::Options)?;
+        // With rustls, this only copies the bytes.
+        let authorities = authorities
+            .iter()
+            .flat_map(|der| reqwest::Certificate::from_der(der));
         Ok(builder.tls_certs_only(authorities))
     }
 

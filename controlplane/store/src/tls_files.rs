@@ -1,0 +1,57 @@
+//! The files that `sslrootcert`, `sslcert` and `sslkey` name in the address of the database.
+//!
+//! sqlx reads them at each connection, so that a renewal needs no restart, but skips in silence what is not strict PEM.
+//! It gets such a file in a repaired form, which holds until the next start.
+
+use sqlx::ConnectOptions as _;
+use sqlx::postgres::PgConnectOptions;
+use tessera_pem::{PemError, certificates, encode_certificates, is_strict};
+
+/// The options of an address. Reads the files in it, which blocks.
+pub(crate) fn options_of(address: &str) -> Result<PgConnectOptions, sqlx::Error> {
+    let url = address.parse();
+    let url = url.map_err(|error| sqlx::Error::Configuration(Box::new(error)))?;
+    let mut options = PgConnectOptions::from_url(&url)?;
+    for (name, path) in url.query_pairs() {
+        let repair = match &*name {
+            "sslrootcert" | "ssl-root-cert" | "ssl-ca" => authorities,
+            "sslcert" | "ssl-cert" => chain,
+            "sslkey" | "ssl-key" => key,
+            _ => continue,
+        };
+        // sqlx reports a file that cannot be read, if it needs it.
+        if let Ok(file) = std::fs::read(&*path) {
+            match repair(options.clone(), &file) {
+                Ok(repaired) => options = repaired,
+                Err(fault) => tracing::warn!("{name} of the database: {path} {fault}"),
+            }
+        }
+    }
+    Ok(options)
+}
+
+fn authorities(options: PgConnectOptions, file: &[u8]) -> Result<PgConnectOptions, PemError> {
+    let found = certificates(file)?;
+    if is_strict(file, &found) {
+        return Ok(options);
+    }
+    Ok(options.ssl_root_cert_from_pem(encode_certificates(&found).into_bytes()))
+}
+
+fn chain(options: PgConnectOptions, file: &[u8]) -> Result<PgConnectOptions, PemError> {
+    let mut found = certificates(file)?;
+    let own = tessera_pem::end_entity(&found).cloned();
+    found.sort_by_key(|certificate| Some(certificate) != own.as_ref());
+    if is_strict(file, &found) {
+        return Ok(options);
+    }
+    Ok(options.ssl_client_cert_from_pem(encode_certificates(&found)))
+}
+
+fn key(options: PgConnectOptions, file: &[u8]) -> Result<PgConnectOptions, PemError> {
+    let found = tessera_pem::private_key(file)?;
+    if tessera_pem::is_strict_key(file) {
+        return Ok(options);
+    }
+    Ok(options.ssl_client_key_from_pem(tessera_pem::encode_private_key(&found)))
+}
