@@ -15,6 +15,7 @@ use crate::limits::amounts::Attempt;
 use crate::limits::device::{ARRIVAL, Device, Failure, Outcome, Refusal, Stop, holds, prepared};
 use crate::limits::nodes::Tenant;
 use crate::limits::probes::{Probe, Sees, Use};
+use crate::limits::settings::Feature;
 use crate::limits::traffic::{self, Worker};
 
 /// A setting is on from so many units on, and uses from this number on need it.
@@ -240,6 +241,8 @@ impl<'a> Case<'a> {
             Row::Setting(row) => row.name,
         };
         let (name, value) = match self.what {
+            // A client of another user gets the same answer, whatever the setting is, so it names none.
+            Use::Feature(Feature::Handover, _) => return refusal.text.is_some(),
             Use::Feature(feature, off) => {
                 let limit = feature.limit().map(|code| (code.name(), "1".to_owned()));
                 limit.unwrap_or_else(|| (name, off.to_owned()))
