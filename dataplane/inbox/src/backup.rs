@@ -82,9 +82,9 @@ impl SessionsCheck {
 
     fn add_row(&mut self, row: Row<'_>, value: &[u8]) -> Option<()> {
         match row {
-            Row::Tenant => TenantRow::decode(value)?.is_erased.then_some(()),
-            Row::Session { .. } => SessionRow::decode(value).map(drop),
-            Row::Ended { .. } => EndedRow::decode(value).map(drop),
+            Row::Tenant => check_tenant(&TenantRow::decode(value)?),
+            Row::Session { .. } => check_session(&SessionRow::decode(value)?),
+            Row::Ended { .. } => check_session(&EndedRow::decode(value)?.session),
             Row::Received { .. } => ReceivedRow::decode(value).map(drop),
             Row::Mark { .. } => Mark::decode(value).map(drop),
             Row::Publisher { .. } => PublisherRow::decode(value).map(drop),
@@ -94,7 +94,8 @@ impl SessionsCheck {
             }
             Row::Due { .. } | Row::Online { .. } if value.is_empty() => Some(()),
             Row::Due { .. } => decode_position(value).map(drop),
-            Row::Queue { .. } => {
+            Row::Queue { last, .. } => {
+                check_counters(&[last])?;
                 for block in Batch::decode(value)?.blocks() {
                     self.references = self.references.wrapping_add(self.hash(block)?);
                 }
@@ -124,6 +125,32 @@ impl SessionsCheck {
     fn hash(&self, BlockId { index, chunk }: BlockId) -> Option<u64> {
         (index >= INDEX_OFFSET).then(|| self.hasher.hash_one((index, chunk)))
     }
+}
+
+fn check_tenant(row: &TenantRow) -> Option<()> {
+    let counters = [
+        row.sessions,
+        row.subscriptions,
+        row.queue_messages,
+        row.queue_bytes,
+        row.last_incarnation,
+        row.registrations,
+    ];
+    check_counters(&counters).filter(|()| row.is_erased)
+}
+
+fn check_session(row: &SessionRow) -> Option<()> {
+    let small = [row.subscriptions, row.shares].map(|count| u64::from(count) << u32::BITS);
+    check_counters(&small)?;
+    check_counters(&[row.epoch, row.next, row.queue_bytes, row.publish_next])
+}
+
+/// Commands add to counters without a check, because none ever reaches the upper half of its range.
+fn check_counters(counters: &[u64]) -> Option<()> {
+    counters
+        .iter()
+        .all(|counter| *counter <= u64::MAX / 2)
+        .then_some(())
 }
 
 /// What a row becomes in a backup.

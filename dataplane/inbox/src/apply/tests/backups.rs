@@ -72,6 +72,20 @@ fn rows_that_would_stop_a_replica_do_not_pass_the_check() {
 }
 
 #[test]
+fn a_counter_that_the_next_command_would_overflow_does_not_pass_the_check() {
+    let changes: [fn(&mut SessionRow); 3] = [
+        |row| row.epoch = u64::MAX,
+        |row| row.next = u64::MAX,
+        |row| row.shares = u32::MAX,
+    ];
+    for change in changes {
+        let mut world = World::with_message();
+        world.change_session(tenant(1), b"c", change);
+        assert_eq!(check(&world.backup(tenant(1))), Err(BadSessions::Row));
+    }
+}
+
+#[test]
 fn pages_become_rows_of_the_tenant_of_the_command_and_only_while_it_is_loaded() {
     let mut world = World::with_message();
     let (pages, before) = (world.backup(tenant(1)), world.rows.0.clone());
