@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 
 use futures_util::future::join_all;
 use serde_json::{Value, json};
-use tessera_sdk::mqtt::{self, ConnAck, ConnectOptions};
+use tessera_sdk::mqtt::{self, ConnAck, ConnectOptions, Connected};
 use tokio::process::Child;
 
 use super::devices::{Server, assert_all_resume};
@@ -118,15 +118,19 @@ fn move_to_free_ports(place: &Place, recorded: &Value) -> Vec<(String, String)> 
     moved
 }
 
-/// What a device of this tenant is told.
-async fn connack(server: &Server, tenant: &str) -> ConnAck {
+/// Connects a device of this tenant.
+async fn connect(server: &Server, tenant: &str) -> Connected {
     let secrets = SECOND.json("secrets.json");
     let logins = [&secrets["logins"]["device"], &secrets["devices"][0]];
     let is_of_tenant = |login: &&Value| login["username"].as_str().unwrap().starts_with(tenant);
     let login = logins.into_iter().find(is_of_tenant).unwrap();
     let [username, password] = ["username", "password"].map(|name| login[name].as_str().unwrap());
     let options = ConnectOptions::new("127.0.0.1", server.mqtt_port).login(username, password);
-    let connected = mqtt::connect(options.timeout(TIMEOUT)).await.unwrap();
+    mqtt::connect(options.timeout(TIMEOUT)).await.unwrap()
+}
+
+async fn connack(server: &Server, tenant: &str) -> ConnAck {
+    let connected = connect(server, tenant).await;
     connected.client.disconnect().await;
     connected.acknowledgement
 }
@@ -158,6 +162,8 @@ async fn three_nodes_have_all_logins_sessions_and_messages_of_the_second_release
 async fn a_cluster_of_the_second_release_allows_larger_packets_only_after_its_level_was_raised() {
     let limits = json!({"packet_bytes_max": 16 * MIB, "receive_maximum": 7});
     let cluster = Cluster::start(&json!({"acme": {"limits": limits}})).await;
+    // A node reads the file only for tenants that have connections.
+    let _devices = join_all(cluster.servers.iter().map(|server| connect(server, "acme"))).await;
     for server in &cluster.servers {
         let has_read_the_file =
             || async { connack(server, "acme").await.receive_maximum.get() == 7 };
