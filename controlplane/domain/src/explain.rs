@@ -78,6 +78,10 @@ pub fn explain(policy: &Policy, question: &Question<'_>) -> Explanation {
         ),
         Verdict::AllowedBy(at) => ("this statement allows it, and none denies it", Some(at)),
         Verdict::DeniedBy(at) => ("this statement denies it, whatever others allow", Some(at)),
+        Verdict::NotAllowed if misses_own_level(statements, question.username) => (
+            "no statement allows it; `{username}` matches nothing for a name with `+`, `#` or `/`",
+            None,
+        ),
         Verdict::NotAllowed => ("no statement allows it", None),
     };
     let is_missing = verdict == Verdict::NotAllowed;
@@ -87,6 +91,13 @@ pub fn explain(policy: &Policy, question: &Question<'_>) -> Explanation {
         statement: by.and_then(|at| statements.get(at)).cloned(),
         nearest: is_missing.then(|| nearest(statements, question)).flatten(),
     }
+}
+
+/// Whether a statement allows something by `{username}`, but this name is not one level of a topic.
+fn misses_own_level(statements: &[Statement], username: &DeviceUsername) -> bool {
+    let allowing = statements.iter().filter(|one| one.effect == Effect::Allow);
+    let mut topics = allowing.flat_map(|one| &one.topics);
+    username.as_str().contains(['+', '#', '/']) && topics.any(|topic| topic.contains("{username}"))
 }
 
 /// The statement that allows the most similar: with the longest common beginning of the topic, and the same action if
@@ -171,6 +182,18 @@ mod tests {
         let other = ask(Action::Publish, "v1/sensor-8/up/x");
         assert_eq!(other.nearest, Some(up));
         assert!(ask(Action::Connect, "").allowed);
+        let slashed = Question {
+            action: Action::Publish,
+            username: &"site/1".parse().unwrap(),
+            client_id: "c",
+            topic: "v1/site/1/up/x",
+            wide_subscriptions: WideSubscriptions::Refuse,
+        };
+        assert!(
+            explain(&policy, &slashed)
+                .reason
+                .contains("`{username}` matches nothing")
+        );
         let everything = Question {
             action: Action::Will,
             username: &username,

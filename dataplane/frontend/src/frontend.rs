@@ -341,7 +341,10 @@ impl Listener for ConfigListener {
             }
             ConfigChange::CredentialSet { tenant, id, record } => {
                 registry.end_old_secrets(tenant, id, record);
-                registry.credential_changed(tenant, id);
+                registry.rights_changed(tenant, id.into());
+                for principal in shared.login.denied_with(tenant, record) {
+                    registry.rights_changed(tenant, principal);
+                }
             }
             ConfigChange::CredentialRemoved { tenant, id } => {
                 registry.end_credential(tenant, id);

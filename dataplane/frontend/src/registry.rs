@@ -206,12 +206,8 @@ impl Registry {
     }
 
     /// Has the connections of a principal check what they may do now.
-    pub(crate) fn credential_changed(&self, tenant: TenantId, principal: impl Into<PrincipalId>) {
-        self.for_each(
-            tenant,
-            span_of(principal.into()),
-            Outbox::credential_changed,
-        );
+    pub(crate) fn rights_changed(&self, tenant: TenantId, principal: PrincipalId) {
+        self.for_each(tenant, span_of(principal), Outbox::credential_changed);
     }
 
     /// Has all connections of a tenant check their policies: a shared one may have changed.

@@ -1,11 +1,23 @@
 //! Who a device is, as it finds out: PROTOCOLS.md, Who is the device.
 
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use sha2::Sha256;
 use tessera_mqtt::{Password, Qos, ReasonCode};
 use tessera_proofs::password::hash_password;
-use tessera_tenancy::{ChangeBody, CredentialRecord, Policy, TenantId};
+use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
+use tessera_tenancy::{
+    Action, ChangeBody, CredentialRecord, Effect, LimitCode, ObjectId, Policy, SessionHandover,
+    Statement, TenantId, TenantObject, TenantSettings,
+};
 
-use crate::client::{Hello, text};
-use crate::harness::{ACME, BETA, Harness, credential_id, tenant_id};
+use crate::client::{Hello, message, text};
+use crate::harness::{
+    ACME, BETA, Harness, credential_id, free, free_but, set_policy, set_tenant_with, tenant_id,
+};
+
+const ISSUER_KEY: [u8; 32] = [7; 32];
 
 /// The change that gives a tenant the credential `three`, with this password.
 fn set_password(tenant: u8, password: &str) -> (TenantId, ChangeBody) {
@@ -79,4 +91,120 @@ async fn x_13_another_credential_gets_no_session_of_the_tenant() {
     let answer = other.hello_with_password(&hello, "chosen").await;
     assert_eq!(answer.reason, ReasonCode::ClientIdentifierNotValid);
     owner.expect_nothing().await;
+}
+
+/// The change that gives `acme` an issuer whose devices may do everything.
+pub(crate) fn set_issuer() -> (TenantId, ChangeBody) {
+    let key = BASE64_URL_SAFE_NO_PAD.encode(ISSUER_KEY);
+    let object = TenantObject::TokenIssuer(TokenIssuer {
+        name: "main".parse().unwrap(),
+        issuer: "login".into(),
+        audience: None,
+        any_audience: None,
+        keys: TokenKeys::Inline(format!(r#"{{"keys":[{{"kty":"oct","k":"{key}"}}]}}"#)),
+        algorithms: vec![TokenAlgorithm::HS256],
+        username_claim: "sub".into(),
+        client_id_claim: None,
+        policy_claim: None,
+        policy: Policy::AllowAll,
+    });
+    let id = ObjectId::from_bytes([5; 16]);
+    (tenant_id(ACME), ChangeBody::Object { id, object })
+}
+
+/// A token of that issuer.
+pub(crate) fn token(username: &str) -> String {
+    let claims = format!(r#"{{"iss":"login","sub":"{username}","exp":4000000000}}"#);
+    let parts = [r#"{"alg":"HS256"}"#, &claims].map(|part| BASE64_URL_SAFE_NO_PAD.encode(part));
+    let signed = parts.join(".");
+    let mac = Hmac::<Sha256>::new_from_slice(&ISSUER_KEY).unwrap();
+    let signature = mac.chain_update(&signed).finalize().into_bytes();
+    format!("{signed}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature))
+}
+
+pub(crate) fn between_all_logins() -> TenantSettings {
+    TenantSettings {
+        session_handover: SessionHandover::AllLogins,
+        ..TenantSettings::default()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_passes_to_a_token_of_its_user_name_only_if_the_tenant_says_so() {
+    let harness = Harness::start().await;
+    harness.change(set_issuer());
+    let hello = Hello::persistent(ACME, "client");
+    let mut first = harness.connected(&hello).await;
+    first.subscribe("t", Qos::AtLeastOnce).await;
+    let answer_to = async |username| {
+        let mut device = harness.device().await;
+        let answer = device.hello_with_password(&hello, &token(username)).await;
+        (answer, device)
+    };
+    let taken = ReasonCode::ClientIdentifierNotValid;
+    assert_eq!(answer_to("one").await.0.reason, taken);
+    harness.change(set_tenant_with(ACME, free(), between_all_logins()));
+    assert_eq!(answer_to("two").await.0.reason, taken);
+    // A device replaces its own connection also at the limit.
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    let full = free_but(LimitCode::Connections, 2);
+    harness.change(set_tenant_with(ACME, full, between_all_logins()));
+    let (answer, mut second) = answer_to("one").await;
+    assert!(answer.session_present, "{answer:?}");
+    assert_eq!(first.ended_with().await, ReasonCode::SessionTakenOver);
+    publisher
+        .publish_message(message("t", "kept", Qos::AtLeastOnce))
+        .await;
+    assert_eq!(second.receive_payload().await, "kept");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_handover_a_will_has_the_rights_of_the_new_login() {
+    let harness = Harness::start().await;
+    harness.change(set_issuer());
+    harness.change(set_tenant_with(ACME, free(), between_all_logins()));
+    let mut watcher = harness
+        .connected(&Hello::new(ACME, "watcher").by("two"))
+        .await;
+    watcher.subscribe("left", Qos::AtMostOnce).await;
+    harness.change(set_policy(ACME, "one", &[]));
+    let hello = Hello::persistent(ACME, "client");
+    drop(harness.connected(&hello).await);
+    let mut device = harness.device().await;
+    let answer = device
+        .hello_with_password(&hello.watched(), &token("one"))
+        .await;
+    assert!(answer.session_present, "{answer:?}");
+    drop(device);
+    assert_eq!(watcher.receive_payload().await, "left");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_credential_that_denies_connect_ends_and_refuses_the_tokens_of_its_user_name() {
+    let harness = Harness::start().await;
+    harness.change(set_issuer());
+    let connect = async |client, username| {
+        let mut device = harness.device().await;
+        let hello = Hello::new(ACME, client);
+        let answer = device.hello_with_password(&hello, &token(username)).await;
+        (answer.reason, device)
+    };
+    let (reason, mut lost) = connect("a", "auth0|lost").await;
+    assert_eq!(reason, ReasonCode::Success);
+    let (_, mut other) = connect("b", "auth0|other").await;
+    let statement = Statement {
+        effect: Effect::Deny,
+        actions: vec![Action::Connect],
+        topics: Vec::new(),
+    };
+    let policy = Policy::Statements(vec![statement].try_into().unwrap());
+    let record = CredentialRecord::new("auth0|lost".parse().unwrap(), policy);
+    let id = credential_id(ACME, "lost");
+    harness.change((tenant_id(ACME), ChangeBody::Credential { id, record }));
+    assert_eq!(lost.ended_with().await, ReasonCode::NotAuthorized);
+    assert_eq!(
+        connect("a", "auth0|lost").await.0,
+        ReasonCode::NotAuthorized
+    );
+    other.expect_nothing().await;
 }

@@ -4,7 +4,8 @@ use tessera_mqtt::{Ack, Packet, Publish, Qos, ReasonCode};
 
 use super::nodes::{Cluster, NODES};
 use crate::client::{Hello, id, message};
-use crate::harness::{ACME, BETA};
+use crate::harness::{ACME, BETA, free, set_tenant_with};
+use crate::logins::{between_all_logins, set_issuer, token};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_connects_elsewhere_is_taken_over_with_its_session() {
@@ -65,6 +66,25 @@ async fn another_principal_of_another_node_gets_no_client_identifier_that_is_con
         let answer = thief.hello(&hello.clone().by("two")).await;
         assert_eq!(answer.reason, ReasonCode::ClientIdentifierNotValid);
         assert!(owner.is_served().await);
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_login_of_the_same_user_name_takes_a_client_over_through_another_node() {
+    let cluster = Cluster::start().await;
+    cluster.change(&set_issuer());
+    cluster.change(&set_tenant_with(ACME, free(), between_all_logins()));
+    for hello in [
+        Hello::new(ACME, "transient"),
+        Hello::persistent(ACME, "persistent"),
+    ] {
+        let mut old = cluster.connected(1, &hello).await;
+        let mut new = cluster.device(2).await;
+        let answer = new.hello_with_password(&hello, &token("one")).await;
+        assert_eq!(answer.reason, ReasonCode::Success);
+        assert_eq!(answer.session_present, hello.expiry > 0);
+        assert_eq!(old.ended_with().await, ReasonCode::SessionTakenOver);
     }
     cluster.stop().await;
 }
