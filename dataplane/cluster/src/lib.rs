@@ -42,6 +42,8 @@
 mod calls;
 mod files;
 mod folder;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 mod guest;
 mod incoming;
 mod join;

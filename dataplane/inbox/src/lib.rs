@@ -103,6 +103,8 @@ mod client_lock;
 mod clients;
 mod command;
 mod error;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 mod keys;
 mod progress;
 mod query;

@@ -24,6 +24,8 @@
 
 mod arrival;
 mod first_bytes;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 mod listen_on;
 mod listener;
 mod options;

@@ -13,7 +13,7 @@ mod device;
 mod error;
 mod files;
 mod handshake;
-mod hello;
+pub(crate) mod hello;
 
 use std::io;
 use std::sync::Arc;

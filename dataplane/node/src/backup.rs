@@ -8,6 +8,8 @@ mod check;
 mod error;
 mod export;
 mod files;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 mod load;
 mod records;
 

@@ -46,6 +46,8 @@ mod tenant_settings;
 mod unused_data;
 mod usage;
 
+#[cfg(any(test, feature = "fuzzing"))]
+pub use backup::fuzzing;
 pub use cluster::{
     ClusterError, ClusterLevel, ClusterOptions, JoinOptions, OperatorError, join_token,
     order_cluster,

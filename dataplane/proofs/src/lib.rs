@@ -8,6 +8,8 @@
 #![warn(missing_docs)]
 
 pub mod certificate;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 pub mod password;
 pub mod scram;
 pub mod token;

@@ -39,6 +39,8 @@ mod apply;
 mod body;
 mod command;
 mod error;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 mod keys;
 mod message;
 mod path;

@@ -124,6 +124,8 @@ mod fence;
 mod figures;
 mod folder;
 mod frozen;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
 mod growth;
 mod identity;
 mod link;

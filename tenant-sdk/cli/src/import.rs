@@ -13,6 +13,8 @@
 
 mod emqx;
 mod found;
+#[cfg(test)]
+mod fuzzing;
 mod mosquitto;
 mod report;
 mod sharing;

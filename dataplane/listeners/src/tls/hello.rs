@@ -20,9 +20,9 @@ const CCM_8: [u8; 2] = [0x13, 0x05];
 
 /// What a client cannot take.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct ClientLimits {
+pub(crate) struct ClientLimits {
     /// Bytes of content in a record, if that is less than TLS allows.
-    pub(super) record_bytes_max: Option<u16>,
+    pub(crate) record_bytes_max: Option<u16>,
     /// Its stack looks like one for microcontrollers. Several of those end the connection at a TLS 1.3 ticket: wolfSSL
     /// has room for a nonce of 8 bytes, and rustls sends 32. No extension says so, but they leave out the session id
     /// that other stacks send for middleboxes, or offer a suite for constrained devices. A wrong guess costs the client
@@ -32,7 +32,7 @@ pub(super) struct ClientLimits {
 
 impl ClientLimits {
     /// Reads the first bytes of a client. Whether they are valid is for rustls to say.
-    pub(super) fn of(received: &[u8]) -> Self {
+    pub(crate) fn of(received: &[u8]) -> Self {
         Self::read(&handshake_bytes(received).0).unwrap_or_default()
     }
 

@@ -66,7 +66,7 @@ impl RetainedPages {
 
 /// The messages in a page of a backup.
 #[derive(Debug)]
-pub struct RetainedPage(Vec<PutRequest>);
+pub struct RetainedPage(pub(crate) Vec<PutRequest>);
 
 impl RetainedPage {
     /// Reads a page, without the messages that have expired by now. `None`: this version cannot read it.
