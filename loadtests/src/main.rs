@@ -4,7 +4,7 @@
 //! # Contents
 //! - `compare`: measures Tessera and other brokers, one after the other.
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
-//! - `noisy_neighbour`: measures a quiet tenant beside twelve kinds of load of another one.
+//! - `noisy_neighbour`: measures a quiet tenant beside thirteen kinds of load of another one.
 //! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
 //! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
 //! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.

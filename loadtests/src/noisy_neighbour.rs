@@ -95,6 +95,9 @@ impl NeighbourOptions {
                 for (at, &shape) in self.shapes().iter().enumerate() {
                     let name = format!("noisy-{plan}-{at}-{round}");
                     let noisy = installation.create_tenant(&name, plan).await?;
+                    if shape == Shape::LargeStoredMessages {
+                        installation.allow_largest_packets(&noisy).await?;
+                    }
                     let measured = self.beside(shape, &quiet.user, &noisy.user).await;
                     installation.delete_tenant(noisy).await?;
                     column.add(measured?);

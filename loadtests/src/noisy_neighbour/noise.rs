@@ -21,6 +21,8 @@ use crate::target::Target;
 const CLIENTS: usize = 8;
 /// Bytes of one write, at least.
 const WRITE_BYTES: usize = 4_096;
+/// The payload of [`Shape::LargeStoredMessages`].
+const PICTURE_BYTES: usize = 16_000_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
@@ -36,6 +38,7 @@ pub(super) enum Shape {
     SharedGroups,
     Pings,
     LargePackets,
+    LargeStoredMessages,
     Rest,
 }
 
@@ -140,6 +143,18 @@ impl Shape {
                 (1, Act::Read),
                 (CLIENTS, flood(1_000_000, Qos::AtLeastOnce)?),
             ],
+            Self::LargeStoredMessages => {
+                let picture = Message {
+                    retain: true,
+                    ..message("t", PICTURE_BYTES, Qos::AtLeastOnce)?
+                };
+                let away = Act::Stall { is_stored: true };
+                vec![
+                    (CLIENTS, Act::Read),
+                    (CLIENTS, away),
+                    (2, repeat(&[publish(picture)])?),
+                ]
+            }
             Self::Rest => Vec::new(),
         })
     }

@@ -6,7 +6,10 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tessera_sdk::rest::{self, TenantClient, Wait};
-use tessera_sdk::types::{ApiKeyCreate, CredentialCreate, Role, TenantEnsure};
+use tessera_sdk::types::{
+    ApiKeyCreate, CredentialCreate, QuotaOverride, QuotasPut, Role, TenantEnsure,
+};
+use tessera_tenancy::LimitCode;
 
 use crate::compare::broker::Broker;
 use crate::target::{Target, TargetOptions};
@@ -30,6 +33,7 @@ struct ReadyFile {
 #[derive(Debug)]
 pub(super) struct Tenant {
     pub(super) user: User,
+    slug: String,
     /// With the platform's key.
     managed: TenantClient,
 }
@@ -80,10 +84,28 @@ impl Installation {
             .await?;
         let managed = self.platform.tenant(&slug);
         let user = User {
-            api: Some(self.viewer(&managed).await?.tenant(slug)),
+            api: Some(self.viewer(&managed).await?.tenant(&slug)),
             devices: self.devices(&managed).await?,
         };
-        Ok(Tenant { user, managed })
+        Ok(Tenant {
+            user,
+            slug,
+            managed,
+        })
+    }
+
+    pub(super) async fn allow_largest_packets(&self, tenant: &Tenant) -> anyhow::Result<()> {
+        let row = LimitCode::PacketBytesMax.row();
+        let limit = Some(row.value_max);
+        let put = QuotasPut {
+            quotas: [(row.name.to_owned(), QuotaOverride { limit })].into(),
+            reason: None,
+        };
+        let etag = tenant.managed.quotas().await?.etag;
+        self.platform
+            .put_quotas(&tenant.slug, &put, &etag, Wait::Applied)
+            .await?;
+        Ok(())
     }
 
     pub(super) async fn delete_tenant(&self, tenant: Tenant) -> anyhow::Result<()> {

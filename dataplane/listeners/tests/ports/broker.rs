@@ -13,8 +13,9 @@ use tessera_shard::{Engine, EngineOptions, Workers};
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
     Change, ChangeBody, ClusterId, CredentialId, CredentialRecord, CredentialSecret, Frame,
-    FrameKey, GeneratedSecret, Incarnation, LimitValues, NodeId, Policy, PushEnvelope, Revision,
-    SecretKind, ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus, TimelineId,
+    FrameKey, GeneratedSecret, Incarnation, LimitCode, LimitValues, NodeId, Policy, PushEnvelope,
+    Revision, SecretKind, ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus,
+    TimelineId,
 };
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -63,6 +64,16 @@ impl Broker {
 
     /// The same with other options for each port.
     pub(crate) async fn start_with(adjust: impl Fn(&mut ListenerOptions)) -> Self {
+        Self::open(LimitValues::UNSET, adjust).await
+    }
+
+    /// The same for a tenant that may send the largest packets.
+    pub(crate) async fn start_for_large_messages() -> Self {
+        let limits = LimitValues::UNSET.with(LimitCode::PacketBytesMax, Some(16 << 20));
+        Self::open(limits, |_| {}).await
+    }
+
+    async fn open(limits: LimitValues, adjust: impl Fn(&mut ListenerOptions)) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut options = EngineOptions::new(
             folder.path(),
@@ -83,7 +94,7 @@ impl Broker {
             events: Events::new(Vec::new()),
         };
         let frontend = Frontend::start(services, Seams::default());
-        configure(&config);
+        configure(&config, limits);
         let (authority, stop) = (Authority::new("servers"), CancellationToken::new());
         // The long name makes the certificate larger than the smallest record of TLS.
         let long = "a-long-name.".repeat(20) + "test";
@@ -144,13 +155,13 @@ pub(crate) fn connect(version: ProtocolVersion, client: &str) -> Connect {
     connect
 }
 
-/// Pushes one tenant without limits, which has one credential that may do everything.
-fn configure(config: &Config) {
+/// Pushes one tenant, which has one credential that may do everything.
+fn configure(config: &Config, limits: LimitValues) {
     let tenant = TenantRecord {
         slug: "acme".parse().unwrap(),
         status: TenantStatus::Active,
         plan: "dev".parse().unwrap(),
-        limits: LimitValues::UNSET,
+        limits,
         settings: TenantSettings::default().into(),
     };
     let secret = secret();

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tessera_listeners::Carrier::{SecureWebSocket, WebSocket};
-use tessera_mqtt::{Packet, ProtocolVersion};
+use tessera_mqtt::{Message, Packet, ProtocolVersion, Publish, TopicName};
 use tokio::net::TcpSocket;
 use tokio::time::timeout;
 
@@ -71,6 +71,31 @@ async fn packets_may_be_cut_into_frames_in_any_way() {
             }
             assert_eq!((answer[0], answer[3]), (0x20, 0), "CONNACK comes first");
         }
+    }
+    broker.stop().await;
+}
+
+#[tokio::test]
+async fn a_large_message_passes_every_port_also_as_one_frame() {
+    let broker = Broker::start_for_large_messages().await;
+    let payload = (0..=250).collect::<Vec<u8>>().repeat(12_000);
+    let message = Message::new(TopicName::try_from("t").unwrap(), payload);
+    let publish = bytes_of(&Packet::Publish(Publish::new(message, None)), V5);
+    let subscribe = [0x82, 7, 0, 1, 0, 0, 1, b't', 0];
+    for carrier in CARRIERS {
+        let mut line = Line::open(&broker, carrier).await;
+        for (request, answer) in [(&connect_bytes("large")[..], 0x20), (&subscribe, 0x90)] {
+            line.send(request).await.unwrap();
+            assert_eq!(line.receive().await[0], answer);
+        }
+        line.send(&publish).await.unwrap();
+        let mut received = Vec::new();
+        while received.len() < publish.len() {
+            let more = line.receive().await;
+            assert!(!more.is_empty(), "{carrier:?} was closed");
+            received.extend(more);
+        }
+        assert!(received == publish, "{carrier:?}");
     }
     broker.stop().await;
 }
