@@ -49,6 +49,11 @@ async fn the_database_must_show_a_certificate_of_the_named_authority_for_its_hos
 
     // So this start has migrated the database and filled its pool over TLS.
     start("127.0.0.1", &trusting("right")).await.unwrap();
+
+    let read = |name| std::fs::read_to_string(folder.join(name)).unwrap();
+    let joined = format!("\u{feff}{}{}", read("other").trim(), read("right"));
+    std::fs::write(folder.join("joined"), joined).unwrap();
+    start("127.0.0.1", &trusting("joined")).await.unwrap();
 }
 
 /// Creates an authority, and writes its certificate to a file with its name.

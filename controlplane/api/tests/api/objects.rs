@@ -246,8 +246,14 @@ async fn a_tenant_is_deleted_with_a_policy_that_is_in_use() {
 
 /// An authority, and a certificate that it issued for a common name.
 fn authority(code: &str) -> (String, String) {
+    authority_until(code, 4_000)
+}
+
+/// The same for an authority that expires at the beginning of a year.
+fn authority_until(code: &str, year: i32) -> (String, String) {
     let key = rcgen::KeyPair::generate().unwrap();
     let mut params = rcgen::CertificateParams::default();
+    params.not_after = rcgen::date_time_ymd(year, 1, 1);
     params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     let own = params.self_signed(&key).unwrap();
     let issuer = rcgen::Issuer::new(params, key);
@@ -303,6 +309,41 @@ async fn an_authority_is_taken_from_its_owner_only() {
         .await
         .field("/certificates/0/fingerprint");
     assert_eq!(fingerprint.len(), 64);
+}
+
+#[tokio::test]
+async fn joined_certificates_work_and_an_expired_authority_is_named() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let ask = format!("{TENANT}/certificate-authorities/verification-code");
+    let code = rig.post(&ask, &json!({})).expect(200).await.field("/code");
+    let path = format!("{TENANT}/certificate-authorities/main");
+
+    let (expired, issued) = authority_until(&code, 2_021);
+    let body = json!({"certificate": expired, "verification": issued});
+    let refused = rig.put(&path, &body).refused(422, "validation_failed");
+    let detail = refused.await.field("/errors/0/detail");
+    assert!(
+        detail.contains("expired on Jan  1 00:00:00 2021"),
+        "{detail}"
+    );
+
+    // The authority that issued the verification certificate is registered, in a form that released nodes read.
+    let ((own, issued), (other, _)) = (authority(&code), authority(&code));
+    let joined = format!("\u{feff}{}{own}", other.trim());
+    let body = json!({"certificate": joined, "verification": issued});
+    let created = rig.put(&path, &body).expect(201).await;
+    assert_eq!(created.field("/certificate"), own);
+    let again = json!({"certificate": joined, "username_from": "uri"});
+    let changed = rig.put(&path, &again).expect(200).await;
+    assert_eq!(changed.field("/certificate"), own);
+
+    let device = json!({"username": "sensor", "certificates": [format!("{}{issued}", own.trim())]});
+    let created = rig.post(&format!("{TENANT}/credentials"), &device);
+    created.expect(201).await;
+    let same = json!({"username": "other", "certificates": [issued]});
+    let refused = rig.post(&format!("{TENANT}/credentials"), &same);
+    refused.refused(409, "certificate_taken").await;
 }
 
 #[tokio::test]
