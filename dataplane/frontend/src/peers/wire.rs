@@ -199,7 +199,7 @@ impl WireMessage {
     pub(crate) fn expires_at(&self, clocks: Clocks) -> Option<Duration> {
         let Clocks { sent_at, here } = clocks;
         self.expires_at
-            .map(|at| (here + at).saturating_sub(sent_at))
+            .map(|at| here.saturating_add(at).saturating_sub(sent_at))
     }
 
     /// `None`: it is not a valid MQTT message.
@@ -328,5 +328,7 @@ mod tests {
             here: second(2),
         };
         assert_eq!(never.expires_at(clocks), None);
+        let latest = WireMessage::new(&message, Some(Duration::MAX));
+        assert_eq!(latest.expires_at(clocks), Some(Duration::MAX - second(1)));
     }
 }
