@@ -76,7 +76,10 @@ async fn the_database_of_the_second_release_is_shown_as_that_release_showed_it()
         );
     }
     let key = secrets["logins"]["api key"]["password"].as_str().unwrap();
-    rig.get("/v1/tenants/acme").by(key).expect(200).await;
+    rig.call(Method::GET, "/v1/tenants/acme")
+        .by(key)
+        .expect(200)
+        .await;
 
     // This webhook names each type of event that the release had. An unknown one would be refused.
     let webhooks = "/v1/tenants/hooks/event-webhooks";
