@@ -175,7 +175,7 @@ fn edited_frames() -> Vec<Poison> {
             r#""connections":100"#,
             r#""connections":"100""#,
         ),
-        edited("wildcard in a user name", r#""s-9""#, r##""s/#""##),
+        edited("line break in a user name", r#""s-9""#, r#""s\n9""#),
         edited("blank user name", r#""s-9""#, r#""""#),
         edited("short key id", "00000009", "9"),
         edited("short digest", "d1d1", "d1"),
