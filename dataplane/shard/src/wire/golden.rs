@@ -194,7 +194,8 @@ fn parts_of_snapshots_have_the_released_bytes() {
     let end = SnapshotEnd { meta, check: 300 };
     for (last, fields) in [
         (None, "00"),
-        (Some(end), "01 010306 010102 010105 020506 ac02"),
+        // openraft writes an empty snapshot id after the membership.
+        (Some(end), "01 010306 010102 010105 020506 00 ac02"),
     ] {
         let bytes = Bytes::from_static(b"\xaa\xbb");
         let part = SnapshotPart {
