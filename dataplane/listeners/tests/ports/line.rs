@@ -43,6 +43,8 @@ impl Line {
 
     /// The same over a connection to the port.
     pub(crate) async fn over(broker: &Broker, carrier: Carrier, stream: TcpStream) -> Self {
+        // Otherwise small writes are joined, and each connection waits 40 ms for an acknowledgement.
+        stream.set_nodelay(true).unwrap();
         let mut stream = secured(broker, carrier, stream).await;
         let has_frames = matches!(carrier, Carrier::WebSocket | Carrier::SecureWebSocket);
         if has_frames {
