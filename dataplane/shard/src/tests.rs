@@ -9,6 +9,7 @@ mod determinism;
 mod disk;
 mod engine;
 mod faults;
+mod forwarding;
 mod growth;
 pub(crate) mod kit;
 mod members;

@@ -190,7 +190,15 @@ impl Proposer {
                 self.propose(context).await;
                 target
             }
-            Target::Remote(leader) => self.forward(context, new_leaders, leader).await,
+            Target::Remote(leader) => {
+                let next = self.forward(context, new_leaders, leader).await;
+                // Nothing else wakes this task if the answers have made room for waiting commands, or if this
+                // node has become the leader.
+                if next == Target::Local || self.can_form_batch(&self.queue.lock(), next) {
+                    self.wake.notify_one();
+                }
+                next
+            }
             Target::Unknown(_) => target,
         }
     }
