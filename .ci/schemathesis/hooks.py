@@ -55,6 +55,9 @@ def before_call(
 def make_real(path: str, body: dict[str, Any]) -> None:
     resource = path.split("/")[4] if path.count("/") > 3 else ""
     body.update(REAL.get(resource, {}))
+    # Each stands in place of the other.
+    if body.get("audience") is not None:
+        body.pop("any_audience", None)
     if path.endswith("/policies/test"):
         body.clear()
         body.update(credential="sensor-7", action="connect")
