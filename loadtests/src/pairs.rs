@@ -77,6 +77,14 @@ impl Run {
     fn is_over(&self) -> bool {
         self.begin.elapsed() >= self.end_after
     }
+
+    /// Also resolves if the end was signalled before this call: a task may have been busy at that moment.
+    async fn ended(&self) {
+        let signalled = self.end.notified();
+        if !self.is_over() {
+            signalled.await;
+        }
+    }
 }
 
 /// Runs the scenario once.
@@ -247,7 +255,7 @@ async fn drain(run: Arc<Run>, mut answers: Receiver) -> anyhow::Result<Histogram
     loop {
         while answers.buffered()?.is_some() {}
         tokio::select! {
-            () = run.end.notified() => return new_histogram(),
+            () = run.ended() => return new_histogram(),
             more = answers.fill() => if !more? { return new_histogram() },
         }
         if run.is_over() {
@@ -273,7 +281,7 @@ impl Publish {
         while !self.run.is_over() {
             let mut batch = tokio::select! {
                 permit = self.slots.acquire() => { permit?.forget(); 1 }
-                () = self.run.end.notified() => break,
+                () = self.run.ended() => break,
             };
             while batch < self.window
                 && let Ok(permit) = self.slots.try_acquire()
@@ -333,7 +341,7 @@ impl Subscribe {
             }
             tokio::select! {
                 more = self.client.receiver.fill() => ensure!(more?, "the broker closed the connection"),
-                () = self.run.end.notified() => break,
+                () = self.run.ended() => break,
             }
         }
         Ok(latency)
@@ -362,5 +370,24 @@ impl Subscribe {
             encode(&Packet::PubAck(Ack::new(id)), VERSION, acks)?;
         }
         Ok(1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_task_that_was_busy_at_the_end_of_the_run_does_not_wait() {
+        let run = Run {
+            begin: Instant::now(),
+            measure_after: Duration::ZERO,
+            end_after: Duration::ZERO,
+            received: AtomicU64::new(0),
+            end: Notify::new(),
+        };
+        run.end.notify_waiters();
+        let waited = tokio::time::timeout(Duration::ZERO, run.ended()).await;
+        assert_eq!(waited, Ok(()));
     }
 }
