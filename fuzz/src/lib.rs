@@ -37,7 +37,7 @@ pub struct Target {
 /// What a port reads before MQTT.
 pub const WEBSOCKET: Target = Target::new("websocket", readers![tessera_listeners]);
 /// SCRAM messages and certificates.
-pub const SCRAM: Target = Target::new("scram", readers![tessera_proofs]);
+pub const SCRAM: Target = Target::new("scram", readers![tessera_login_methods]);
 /// Frames and requests between nodes.
 pub const NODES: Target = Target::new("nodes", readers![tessera_cluster, tessera_shard]);
 /// The file of a backup, and its pages.

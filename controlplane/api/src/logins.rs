@@ -7,8 +7,8 @@ use base64::prelude::BASE64_STANDARD;
 use tessera_api_types::{PolicyRules, Secret, SecretForm};
 use tessera_domain::text::check_password;
 use tessera_domain::{Violation, login, policy};
-use tessera_proofs::password::{hash_password, password_matches};
-use tessera_proofs::scram::{scram_keys, scram_salt};
+use tessera_login_methods::password::{hash_password, password_matches};
+use tessera_login_methods::scram::{scram_keys, scram_salt};
 use tessera_store::{SecretNew, StoreError, Tx};
 use tessera_tenancy::object::{SharedPolicy, WebhookSecret};
 use tessera_tenancy::{

@@ -1,7 +1,7 @@
 //! What lets a device in: hashes of passwords, and client certificates.
 
-use tessera_proofs::certificate::DeviceCertificate;
-use tessera_proofs::password::check_hash;
+use tessera_login_methods::certificate::DeviceCertificate;
+use tessera_login_methods::password::check_hash;
 use tessera_tenancy::{CertificateFingerprint, CredentialRecord, PasswordHash};
 
 use crate::text::Violation;

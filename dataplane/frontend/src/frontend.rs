@@ -11,7 +11,7 @@ use tessera_events::Events;
 use tessera_limits::Directory;
 use tessera_login::{Login, LoginOptions, Peer};
 use tessera_mqtt::DecodeLimits;
-use tessera_rows::MemoryBudgets;
+use tessera_store_base::MemoryBudgets;
 use tessera_tenancy::{ServerKey, TenantId, TenantStatus};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_config::{Config, HintedTenant};
-use tessera_proofs::certificate::DeviceCertificate;
+use tessera_login_methods::certificate::DeviceCertificate;
 use tessera_tenancy::{
     CredentialId, CredentialRecord, DeviceUsername, GeneratedSecret, KeyId, Policy, SecretDigest,
     ServerKey, TenantId, TenantObject,

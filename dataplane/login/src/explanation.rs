@@ -122,7 +122,7 @@ fn capital(cause: &RefusedCause) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tessera_proofs::scram::ScramError;
+    use tessera_login_methods::scram::ScramError;
 
     use super::*;
 

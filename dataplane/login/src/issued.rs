@@ -6,8 +6,10 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use tessera_config::{Config, HintedTenant, LoginHint, TenantObjects};
-use tessera_proofs::certificate::{Authority, CHAIN_LEN_MAX, CertificateError, DeviceCertificate};
-use tessera_proofs::token::{TokenError, VerifiedToken, tenant_of};
+use tessera_login_methods::certificate::{
+    Authority, CHAIN_LEN_MAX, CertificateError, DeviceCertificate,
+};
+use tessera_login_methods::token::{TokenError, VerifiedToken, tenant_of};
 use tessera_tenancy::object::{CertificateAuthority, TokenIssuer};
 use tessera_tenancy::{
     CertificateFingerprint, DeviceUsername, ObjectId, Policy, TenantId, TenantObject,

@@ -9,7 +9,7 @@ use std::time::Duration;
 use moka::sync::Cache;
 use parking_lot::Mutex;
 use tessera_config::Config;
-use tessera_proofs::token::{TokenError, TokenVerifier, VerifiedToken};
+use tessera_login_methods::token::{TokenError, TokenVerifier, VerifiedToken};
 use tessera_tenancy::object::{TokenIssuer, TokenKeys};
 use tessera_tenancy::{ObjectId, TenantId};
 use tokio::sync::watch;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tessera_config::{Config, HintedTenant};
 use tessera_egress::HttpsClient;
-use tessera_proofs::certificate::CertificateError;
+use tessera_login_methods::certificate::CertificateError;
 use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
 use tokio::time::Instant;
 

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use tessera_proofs::password::password_matches;
+use tessera_login_methods::password::password_matches;
 use tessera_tenancy::{CredentialId, PasswordHash, TenantId};
 use tokio::time::Instant;
 
@@ -194,8 +194,8 @@ mod tests {
     #[test]
     fn nobody_has_a_hash_of_the_usual_cost() {
         let hash: PasswordHash = NOBODY.parse().unwrap();
-        assert_eq!(tessera_proofs::password::check_hash(&hash), Ok(()));
-        let new = tessera_proofs::password::hash_password(b"secret", [7; 16]);
+        assert_eq!(tessera_login_methods::password::check_hash(&hash), Ok(()));
+        let new = tessera_login_methods::password::hash_password(b"secret", [7; 16]);
         let method = |hash: &PasswordHash| hash.as_str().split('$').take(4).collect::<String>();
         assert_eq!(method(&hash), method(&new));
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tessera_config::{Config, HintedTenant, LoginHint};
-use tessera_proofs::certificate::{CHAIN_LEN_MAX, DeviceCertificate};
+use tessera_login_methods::certificate::{CHAIN_LEN_MAX, DeviceCertificate};
 use tessera_tenancy::{
     CredentialRecord, DeviceUsername, GeneratedSecret, TenantId, TenantRecord, TenantSlug,
 };

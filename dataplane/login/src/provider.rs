@@ -3,7 +3,7 @@
 use std::fmt;
 use std::pin::Pin;
 
-use tessera_proofs::token::issuer_of;
+use tessera_login_methods::token::issuer_of;
 use tessera_tenancy::{GeneratedSecret, TenantId};
 
 use crate::identity::LoggedIn;

@@ -1,8 +1,8 @@
 //! Why a device was refused: what it is told, and what its tenant may know.
 
-use tessera_proofs::certificate::CertificateError;
-use tessera_proofs::scram::ScramError;
-use tessera_proofs::token::TokenError;
+use tessera_login_methods::certificate::CertificateError;
+use tessera_login_methods::scram::ScramError;
+use tessera_login_methods::token::TokenError;
 use tessera_tenancy::TenantId;
 
 use crate::signals::NotNamed;

@@ -1,7 +1,9 @@
 //! Logins by SCRAM-SHA-256 with a generated secret, which the device does not send.
 
 use tessera_config::{Config, HintedTenant};
-use tessera_proofs::scram::{ClientFirst, Exchange, ScramError, scram_salt, scram_salt_of_nobody};
+use tessera_login_methods::scram::{
+    ClientFirst, Exchange, ScramError, scram_salt, scram_salt_of_nobody,
+};
 use tessera_tenancy::{CredentialRecord, DeviceUsername, KeyId, SecretDigest, TenantId};
 
 use crate::place::Places;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_config::{Config, MemoryDisk, PushStream};
-use tessera_proofs::password::hash_password;
+use tessera_login_methods::password::hash_password;
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
     Action, Change, ChangeBody, CredentialId, CredentialRecord, CredentialSecret, Effect, Frame,

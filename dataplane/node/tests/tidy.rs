@@ -27,13 +27,13 @@ const ROWS: [(&str, u8); 29] = [
     ("tessera-tenancy", 0),
     ("tessera-egress", 1),
     ("tessera-pem", 0),
-    ("tessera-proofs", 1),
+    ("tessera-login-methods", 1),
     ("tessera-mqtt", 1),
     ("tessera-shard", 1),
     ("tessera-session", 2),
     ("tessera-cluster", 2),
     ("tessera-limits", 2),
-    ("tessera-rows", 2),
+    ("tessera-store-base", 2),
     ("tessera-config", 2),
     ("tessera-domain", 2),
     ("tessera-api-types", 2),
@@ -87,8 +87,8 @@ const HOMES: [(&str, &[&str]); 11] = [
         ],
     ),
     ("tokio-tungstenite", &["tessera-listeners", "tessera-sdk"]),
-    ("jsonwebtoken", &["tessera-proofs"]),
-    ("argon2", &["tessera-proofs"]),
+    ("jsonwebtoken", &["tessera-login-methods"]),
+    ("argon2", &["tessera-login-methods"]),
     ("clap", &["tessera-cli", "tessera-loadtests", "tessera-sim"]),
 ];
 
@@ -262,9 +262,9 @@ fn apply_reads_no_clock_and_no_random_source() {
         let name = relative(&path);
         let pure = name.ends_with("/apply.rs")
             || name.contains("/apply/")
-            || name.starts_with("dataplane/mqtt/src")
+            || name.starts_with("libs/mqtt/src")
             || name.starts_with("dataplane/session/src")
-            || name.starts_with("dataplane/tenancy/src")
+            || name.starts_with("libs/tenancy/src")
             || name.starts_with("controlplane/domain/src");
         if !pure {
             continue;

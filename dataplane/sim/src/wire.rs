@@ -1,6 +1,6 @@
 //! Decodes the appends of leaders from the bytes on the network.
 //!
-//! This depends on how `dataplane/shard` encodes requests. If that changes, a test finds that no append was decoded.
+//! This depends on how `dataplane/storage/shard` encodes requests. If that changes, a test finds that no append was decoded.
 
 use crate::rng::hash_bytes;
 

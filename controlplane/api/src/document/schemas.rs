@@ -11,7 +11,7 @@ use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
 use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
 use tessera_domain::text::LABELS_MAX;
 use tessera_domain::{Role, TextRule, text_rules};
-use tessera_proofs::certificate::PEM_BYTES_MAX;
+use tessera_login_methods::certificate::PEM_BYTES_MAX;
 use tessera_tenancy::object::{CertificateField, EVENT_TYPES, TokenAlgorithm};
 use tessera_tenancy::{CredentialRecord, LIMITS, SETTINGS, SettingRow, Statements};
 

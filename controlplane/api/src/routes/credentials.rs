@@ -13,7 +13,7 @@ use tessera_api_types::{
 use tessera_domain::text::check_username;
 use tessera_domain::text_rule::username_pattern;
 use tessera_domain::{Scope, Violation};
-use tessera_proofs::password;
+use tessera_login_methods::password;
 use tessera_store::{
     CredentialNew, CredentialRef, CredentialRow, CredentialUpdate, PasswordUpdate, StoredMessages,
     TenantRow, Tx, WriteCredentialError,

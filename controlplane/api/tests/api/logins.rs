@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use tessera_proofs::password::password_matches;
+use tessera_login_methods::password::password_matches;
 use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, PrincipalId};
 
 use crate::push::{Node, report_with};

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use tessera_mqtt::{PacketType, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, packet_len};
-use tessera_rows::MemoryPermit;
-use tessera_rows::payloads::PayloadRef;
 use tessera_session::{Event, Refusal};
+use tessera_store_base::MemoryPermit;
+use tessera_store_base::payloads::PayloadRef;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::completions::Completion;

@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
+use tessera_login_methods::password::hash_password;
 use tessera_mqtt::{Password, Qos, ReasonCode};
-use tessera_proofs::password::hash_password;
 use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
 use tessera_tenancy::{
     Action, ChangeBody, CredentialRecord, Effect, LimitCode, ObjectId, Policy, SessionHandover,

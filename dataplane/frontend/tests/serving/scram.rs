@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
+use tessera_login_methods::scram::{scram_keys, scram_salt};
 use tessera_mqtt::{Auth, ConnAck, Packet, Qos, ReasonCode};
-use tessera_proofs::scram::{scram_keys, scram_salt};
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
     ChangeBody, CredentialRecord, CredentialSecret, GeneratedSecret, Policy, TenantId,

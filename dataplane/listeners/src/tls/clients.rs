@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use tessera_proofs::certificate::{
+use tessera_login_methods::certificate::{
     self as proofs, NextUpdate, PortAuthorities, PublicKey, Untrusted,
 };
 use tokio_rustls::rustls::client::danger::HandshakeSignatureValid;

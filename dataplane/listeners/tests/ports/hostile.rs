@@ -7,7 +7,7 @@ use crate::broker::{Broker, CARRIERS, connect};
 use crate::line::{Line, Neighbour, bytes_of};
 
 /// The codec's table of hostile packets. Its first lines explain it.
-const REACTIONS: &str = include_str!("../../../mqtt/tests/codec/data/reactions.txt");
+const REACTIONS: &str = include_str!("../../../../libs/mqtt/tests/codec/data/reactions.txt");
 /// The rows about frames and CONNECT have numbers up to this one.
 const LAST_ROW: u8 = 47;
 /// Rows with this in their name are about limits that the codec's tests set. The front end has others.

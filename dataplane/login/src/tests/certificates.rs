@@ -3,7 +3,7 @@
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose,
 };
-use tessera_proofs::certificate::{Authority, CertificateError, DeviceCertificate};
+use tessera_login_methods::certificate::{Authority, CertificateError, DeviceCertificate};
 use tessera_tenancy::object::{CertificateAuthority, CertificateField};
 use tessera_tenancy::{
     ChangeBody, CredentialId, CredentialRecord, GeneratedSecret, ObjectId, Policy, PrincipalId,

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use tessera_frontend::Stores;
 use tessera_retain::RetainedPages;
-use tessera_rows::Pages;
+use tessera_store_base::Pages;
 use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::{BackupAnswer, ExportedFile};
 use tracing::info;

@@ -8,14 +8,14 @@ use crate::statement::{Id, Standard};
 
 /// Folders of integration tests, below the project's root.
 const TEST_FOLDERS: [&str; 4] = [
-    "dataplane/mqtt/tests",
+    "libs/mqtt/tests",
     "dataplane/session/tests",
     "dataplane/frontend/tests",
     "tenant-sdk/cli/tests",
 ];
 
-/// Rows that `dataplane/mqtt` and `dataplane/session` run: numbers stand in the cell after these.
-const REACTIONS: &str = "dataplane/mqtt/tests/codec/data/reactions.txt";
+/// Rows that `libs/mqtt` and `dataplane/session` run: numbers stand in the cell after these.
+const REACTIONS: &str = "libs/mqtt/tests/codec/data/reactions.txt";
 const REACTION_CELLS: usize = 6;
 
 /// Something that runs and proves statements.

@@ -1,7 +1,7 @@
 //! Whether each normative statement that binds a server has a case that carries its number.
 //!
 //! A case is a test function whose name begins with statement numbers ([`names`]), or a row of
-//! `dataplane/mqtt/tests/codec/data/reactions.txt` that names them in its last cell. Run with
+//! `libs/mqtt/tests/codec/data/reactions.txt` that names them in its last cell. Run with
 //! `--nocapture` to read the whole table.
 
 #![allow(

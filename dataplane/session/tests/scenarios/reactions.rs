@@ -23,7 +23,7 @@ const V31: ProtocolVersion = ProtocolVersion::V31;
 
 #[test]
 fn each_hostile_packet_gets_its_reaction_and_leaves_its_state() {
-    let table = include_str!("../../../mqtt/tests/codec/data/reactions.txt");
+    let table = include_str!("../../../../libs/mqtt/tests/codec/data/reactions.txt");
     for row in table.lines().filter(|line| !line.starts_with('#')) {
         let cells: Vec<&str> = row.split(" | ").collect();
         let what = format!("{} {}", cells[0], cells[1]);

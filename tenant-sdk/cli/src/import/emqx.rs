@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use tessera_proofs::password::password_matches;
+use tessera_login_methods::password::password_matches;
 
 use super::found::{
     Device, Found, Password, Place, Remark, Rights, read_username, without_repetitions,

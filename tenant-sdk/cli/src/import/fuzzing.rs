@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use clap::Parser as _;
-use tessera_proofs::password::check_hash;
+use tessera_login_methods::password::check_hash;
 use tessera_tenancy::{Action, Policy};
 
 use super::found::{Device, Found, Password, Place, Rights};

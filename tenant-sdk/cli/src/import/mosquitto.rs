@@ -8,7 +8,7 @@ mod tests;
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD};
-use tessera_proofs::password::check_hash;
+use tessera_login_methods::password::check_hash;
 use tessera_tenancy::PasswordHash;
 
 use super::found::{

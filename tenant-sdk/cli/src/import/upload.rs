@@ -7,7 +7,7 @@ use tessera_api_types::{
     CredentialImport, ErrorCode, ImportResult, ImportedCredential, PolicyPut, PolicyRule, Secret,
     TenantPatch,
 };
-use tessera_proofs::password::hash_password;
+use tessera_login_methods::password::hash_password;
 use tessera_sdk::rest::{TenantClient, Wait};
 use tessera_tenancy::Statements;
 

@@ -6,8 +6,8 @@ use tessera_api_types::{
 };
 use tessera_domain::possession::{accepted_codes, verification_code};
 use tessera_domain::{Scope, Violation};
+use tessera_login_methods::certificate::{Authority, NoPossession};
 use tessera_pem::Validity;
-use tessera_proofs::certificate::{Authority, NoPossession};
 use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use time::OffsetDateTime;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tessera_api_types::{ObjectInfo, TokenIssuer, TokenIssuerPut};
 use tessera_domain::{Violation, object};
-use tessera_proofs::token::TokenVerifier;
+use tessera_login_methods::token::TokenVerifier;
 use tessera_tenancy::object::TokenKeys;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;

@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
-use tessera_proofs::password::check_hash;
+use tessera_login_methods::password::check_hash;
 use tessera_tenancy::{PasswordHash, decode_hex};
 
 /// `password_hash_algorithm` in the configuration of the authenticator.

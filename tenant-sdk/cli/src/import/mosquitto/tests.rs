@@ -1,4 +1,4 @@
-use tessera_proofs::password::password_matches;
+use tessera_login_methods::password::password_matches;
 use tessera_tenancy::{Action, Policy};
 
 use super::super::found::Rights;

@@ -1,0 +1,146 @@
+//! The node sessions of one shard in memory, read from rows.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::mem;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{self, AtomicU64};
+
+use arc_swap::ArcSwap;
+use parking_lot::Mutex;
+use tessera_shard::{RowError, Rows};
+use tessera_store_base::NodeSession;
+use tessera_tenancy::NodeId;
+
+use crate::keys::{
+    NodeSessionRow, Undecodable, node_sessions, parse_node_session_key, parse_node_session_value,
+};
+
+/// The node sessions of one shard.
+#[derive(Debug, Default)]
+pub(crate) struct NodeSessions {
+    /// Applied, but not visible to readers yet.
+    applied: Mutex<Vec<(NodeId, NodeSessionRow)>>,
+    rows: ArcSwap<BTreeMap<NodeId, NodeSessionRow>>,
+    /// Grows with each visible change. All shards of the store share it.
+    generation: Arc<AtomicU64>,
+}
+
+impl NodeSessions {
+    pub(crate) fn new(generation: Arc<AtomicU64>) -> Self {
+        Self {
+            generation,
+            ..Self::default()
+        }
+    }
+
+    /// The sessions that have not ended.
+    pub(crate) fn live(&self) -> Vec<NodeSession> {
+        let rows = self.rows.load();
+        let live = rows.iter().filter(|(_, row)| !row.has_ended);
+        live.map(|(node, row)| NodeSession {
+            node: *node,
+            number: row.number,
+        })
+        .collect()
+    }
+
+    /// Every node that ever had a session.
+    pub(crate) fn known(&self) -> Vec<NodeId> {
+        self.rows.load().keys().copied().collect()
+    }
+
+    /// Whether a session has not ended.
+    pub(crate) fn is_live(&self, session: NodeSession) -> bool {
+        let rows = self.rows.load();
+        let row = rows.get(&session.node);
+        row.is_some_and(|row| row.number == session.number && !row.has_ended)
+    }
+
+    /// Whether a session has ended. An unknown session has not: another node may know it already.
+    pub(crate) fn has_ended(&self, session: NodeSession) -> bool {
+        let rows = self.rows.load();
+        let row = rows.get(&session.node);
+        row.is_some_and(|row| match row.number.cmp(&session.number) {
+            Ordering::Less => false,
+            Ordering::Equal => row.has_ended,
+            Ordering::Greater => true,
+        })
+    }
+
+    /// Remembers a change until its row is visible.
+    pub(crate) fn note(&self, node: NodeId, row: NodeSessionRow) {
+        self.applied.lock().push((node, row));
+    }
+
+    /// Shows the remembered changes to readers.
+    pub(crate) fn publish(&self) {
+        let changes = mem::take(&mut *self.applied.lock());
+        if !changes.is_empty() {
+            let mut rows = BTreeMap::clone(&self.rows.load());
+            rows.extend(changes);
+            self.show(rows);
+        }
+    }
+
+    /// Reads all rows again.
+    pub(crate) fn rebuild(&self, rows: &dyn Rows) -> Result<(), RowError> {
+        let (from, until) = node_sessions();
+        let (mut read, mut end) = (BTreeMap::new(), Ok(()));
+        rows.scan_local(
+            &from,
+            &until,
+            &mut |key, value| match parse_node_session_key(key)
+                .and_then(|node| Ok((node, parse_node_session_value(value)?)))
+            {
+                Ok((node, row)) => {
+                    read.insert(node, row);
+                    ControlFlow::Continue(())
+                }
+                Err(Undecodable(what)) => {
+                    end = Err(RowError::undecodable(what));
+                    ControlFlow::Break(())
+                }
+            },
+        )?;
+        end?;
+        self.applied.lock().clear();
+        self.show(read);
+        Ok(())
+    }
+
+    fn show(&self, rows: BTreeMap<NodeId, NodeSessionRow>) {
+        self.rows.store(Arc::new(rows));
+        self.generation.fetch_add(1, atomic::Ordering::AcqRel);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_tenancy::Incarnation;
+
+    use super::*;
+
+    #[test]
+    fn a_session_that_is_not_known_yet_has_not_ended() {
+        let sessions = NodeSessions::default();
+        let session = |number| NodeSession {
+            node: NodeId(1),
+            number,
+        };
+        assert!(!sessions.has_ended(session(2)));
+        for has_ended in [false, true] {
+            let row = NodeSessionRow {
+                incarnation: Incarnation(1),
+                number: 2,
+                has_ended,
+            };
+            sessions.note(NodeId(1), row);
+            sessions.publish();
+            let ended = [1, 2, 3].map(|number| sessions.has_ended(session(number)));
+            assert_eq!(ended, [true, has_ended, false]);
+            assert_eq!(sessions.is_live(session(2)), !has_ended);
+        }
+    }
+}

@@ -1,0 +1,469 @@
+//! The service that a node calls: opens the store, adds and removes routes, and gives readers the
+//! routes of a tenant.
+
+mod leases;
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use futures_util::future::try_join_all;
+use tessera_mqtt::FilterSpec;
+use tessera_shard::{
+    ChangeError, Engine, KEY_BYTES_MAX, OpenError, Proposal, ProposeError, ReadError, RowError,
+    Scope, Shard, ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
+};
+use tessera_store_base::{NodeSession, OwnerEpoch};
+use tessera_tenancy::{Incarnation, NodeId, TenantId};
+use tokio::time::Instant;
+
+use crate::apply::{ENDED_ROUTES_PER_STEP, Routes};
+use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
+use crate::keys::{Identity, Undecodable, route_key};
+use crate::own_sessions::{OwnSession, OwnSessions};
+use crate::route::{Receiver, RouteOptions};
+use crate::tries::{Memory, TenantRoutes};
+
+use leases::Leases;
+pub use leases::{RENEW_EVERY, Renewal, RenewalOutcome};
+
+/// How many steps of removing an ended session's routes are sent at once. They share log entries.
+const CLEARING_STEPS_IN_FLIGHT: usize = 8;
+
+/// Bytes of routes in one command, so that long filters do not delay other commands.
+const ROUTE_BYTES_MAX: usize = 256 * 1024;
+
+/// Which subscribers get the messages of which filter. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Dist {
+    pub(crate) store: Store<Routes>,
+    node: NodeId,
+    /// This life of its process: larger at each start.
+    incarnation: Incarnation,
+    own: Arc<OwnSessions>,
+    /// Grows with each change of node sessions in any shard.
+    generation: Arc<AtomicU64>,
+    /// The tries of the tenants in use.
+    memory: Arc<Memory>,
+    /// `None`: this node is alone, and nobody ends its session.
+    leases: Option<Arc<Leases>>,
+}
+
+/// Why the store could not be opened.
+#[derive(Debug, thiserror::Error)]
+pub enum DistOpenError {
+    /// The store could not be opened.
+    #[error(transparent)]
+    Store(#[from] OpenError),
+    /// This node's session could not be opened, or its former ones could not be ended.
+    #[error("node session: {0}")]
+    NodeSession(#[from] EnterError),
+}
+
+/// Why this node has no session yet.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum EnterError {
+    /// The session could not be opened, or the former ones could not be ended.
+    #[error(transparent)]
+    Open(#[from] RouteError),
+    /// The session is open, but this node has not applied yet what was committed before.
+    #[error("this node has not applied yet what the other nodes know: {0}")]
+    Behind(#[from] ReadError),
+}
+
+/// Why a route was not added or removed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum RouteError {
+    /// The shard did not answer. If it accepted the command, the change may still happen.
+    #[error(transparent)]
+    Propose(#[from] ProposeError),
+    /// The shard refused. Nothing has changed.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The shard's answer does not belong to this command.
+    #[error("the shard's answer does not belong to this command")]
+    UnexpectedReply,
+}
+
+/// Why the routes of a tenant could not be read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum LoadError {
+    /// The shard could not be read.
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    /// The process is shutting down.
+    #[error("the runtime is shutting down")]
+    Stopped,
+}
+
+impl Dist {
+    /// Opens the store. `ranges` (1 to 256) is how many key ranges a new store of a node that is alone
+    /// begins with; several nodes have those that [`Engine::init_store`] made.
+    ///
+    /// A node that is alone has its session when this returns (see [`enter`](Self::enter)). One of
+    /// several has the replicas that are there; see [`shards_to_enter`](Self::shards_to_enter).
+    pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, DistOpenError> {
+        let (generation, memory, own) = Default::default();
+        let make = maker(&generation, &memory, &own);
+        let store = engine.open_or_join_store(StoreKind::Dist, ranges, make);
+        let dist = Self {
+            store: store.await?,
+            node: engine.node(),
+            incarnation: engine.incarnation(),
+            own,
+            generation,
+            memory,
+            leases: engine.transport().map(|_| Arc::default()),
+        };
+        if dist.leases.is_none() {
+            dist.enter().await?;
+        }
+        Ok(dist)
+    }
+
+    /// Does [`enter_shard`](Self::enter_shard) for all shards on this node.
+    pub async fn enter(&self) -> Result<(), EnterError> {
+        let entering = self
+            .store
+            .shards()
+            .map(|shard| self.enter_shard(shard.id()));
+        try_join_all(entering).await.map(drop)
+    }
+
+    /// Opens this node's session in a shard. If the session before has ended, this is a new one.
+    /// When this returns, the node's former sessions have ended, and their transient routes are
+    /// removed: O(those routes), in steps of at most 500.
+    ///
+    /// When this returns, this node also knows every route that was committed before the session
+    /// was open: nobody waited for this node before that.
+    pub async fn enter_shard(&self, shard: ShardId) -> Result<(), EnterError> {
+        let shard = self
+            .shard_with_id(shard)
+            .ok_or(ReadError::NotLeader { leader: None })?;
+        let number = open_node_session(&shard, self.node, self.incarnation).await?;
+        end_former_sessions(&shard, self.node).await?;
+        shard.read_linearizable(|_rows| Ok(())).await?;
+        let ShardStatus { start, end, .. } = shard.status();
+        let lease_until = Some(Instant::now());
+        self.own.change(&start, end.as_deref(), |own| {
+            *own = OwnSession {
+                number,
+                lease_until,
+            }
+        });
+        // The replica may have been removed just before that.
+        let is_there = shard.read(|_rows| Ok(()));
+        Ok(is_there.inspect_err(|_| self.own.lose(&start, end.as_deref()))?)
+    }
+
+    /// This node.
+    pub const fn node(&self) -> NodeId {
+        self.node
+    }
+
+    /// This node's session in the shard of a tenant. Its transient routes name it.
+    pub fn node_session(&self, tenant: TenantId) -> NodeSession {
+        self.session_of(self.own.get(tenant.as_bytes()))
+    }
+
+    const fn session_of(&self, own: OwnSession) -> NodeSession {
+        NodeSession {
+            node: self.node,
+            number: own.number,
+        }
+    }
+
+    fn shard_with_id(&self, id: ShardId) -> Option<Shard<Routes>> {
+        self.store.shards().find(|shard| shard.id() == id)
+    }
+
+    /// Grows with each change of node sessions that this node sees.
+    pub fn sessions_generation(&self) -> u64 {
+        self.generation.load(Ordering::Acquire)
+    }
+
+    /// Whether a node session has not ended, as far as this node has applied the log. A session
+    /// that this node does not know yet counts as live.
+    pub fn is_live(&self, tenant: TenantId, session: NodeSession) -> bool {
+        let shard = self.store.find_shard(tenant, &[]);
+        shard.is_none_or(|shard| !shard.machine().nodes().has_ended(session))
+    }
+
+    /// The node sessions that have not ended, as far as this node has applied the log.
+    pub fn live_sessions(&self, tenant: TenantId) -> Vec<NodeSession> {
+        self.shard_of(tenant).machine().nodes().live()
+    }
+
+    /// Returns when this node has applied everything that was committed for the tenant before the
+    /// call.
+    pub async fn catch_up(&self, tenant: TenantId) -> Result<(), ReadError> {
+        self.store.catch_up(tenant).await.map(drop)
+    }
+
+    /// The routes of a tenant. If they are not in memory, they are read first: O(routes), on
+    /// another thread, in turns with other tenants, and once for all callers. As long as anybody
+    /// holds the result, it stays in memory and shows every change.
+    pub async fn tenant(&self, tenant: TenantId) -> Result<Arc<TenantRoutes>, LoadError> {
+        let shard = self.shard_of(tenant);
+        let routes = shard.machine().tries().tenant(tenant);
+        if !routes.is_loaded() {
+            load_once(&self.store, &routes).await?;
+        }
+        Ok(routes)
+    }
+
+    /// Adds routes to a receiver, or replaces their options. Repeating it changes nothing. It is
+    /// one command, or a few if one would touch too many rows. The commands are in line when this
+    /// returns, before the future is polled, in the order of the calls for one tenant. When the
+    /// future is done, the routes are on disk and in every later snapshot on this node.
+    ///
+    /// A route that a later owner of the receiver's session has set is not changed, and this is no
+    /// error. If the shard refuses, no route of that command is added.
+    pub fn add_routes(
+        &self,
+        tenant: TenantId,
+        receiver: &Receiver,
+        routes: &[(&FilterSpec, RouteOptions)],
+        owner: OwnerEpoch,
+    ) -> impl Future<Output = Result<(), RouteError>> + Send + use<> {
+        let routes = routes.iter();
+        let routes = routes.map(|(filter, options)| (RouteName::new(filter, receiver), *options));
+        let cuts = cut(routes.collect(), |(route, _)| route).into_iter();
+        let commands = cuts.map(|routes| Command::AddRoutes { routes, owner });
+        self.change_routes(tenant, &commands.collect::<Vec<_>>())
+    }
+
+    /// Removes one route, whoever has set it: see [`remove_routes`](Self::remove_routes).
+    pub fn remove_route(
+        &self,
+        tenant: TenantId,
+        filter: &FilterSpec,
+        receiver: &Receiver,
+    ) -> impl Future<Output = Result<(), RouteError>> + Send + use<> {
+        let filters = std::slice::from_ref(filter);
+        self.remove_routes(tenant, receiver, filters, OwnerEpoch::LAST)
+    }
+
+    /// Removes routes to a receiver. It is no error if they do not exist. Otherwise like
+    /// [`add_routes`](Self::add_routes).
+    pub fn remove_routes(
+        &self,
+        tenant: TenantId,
+        receiver: &Receiver,
+        filters: &[FilterSpec],
+        owner: OwnerEpoch,
+    ) -> impl Future<Output = Result<(), RouteError>> + Send + use<> {
+        let routes = filters.iter();
+        let routes = routes.map(|filter| RouteName::new(filter, receiver));
+        let cuts = cut(routes.collect(), |route| route).into_iter();
+        let commands = cuts.map(|routes| Command::RemoveRoutes { routes, owner });
+        self.change_routes(tenant, &commands.collect::<Vec<_>>())
+    }
+
+    /// Whether this route can be stored. If filter and client identifier are very long, its key is
+    /// too long.
+    pub fn can_have(&self, filter: &FilterSpec, receiver: &Receiver) -> bool {
+        let identity = Identity::new(filter, receiver);
+        route_key(TenantId::from_bytes([0; 16]), identity.as_bytes()).len() <= KEY_BYTES_MAX
+    }
+
+    /// Whether this node has a replica of the tenant's routes.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.store.has(tenant)
+    }
+
+    /// The state of this node's replicas, in key order.
+    pub fn shards(&self) -> Vec<ShardStatus> {
+        self.store.shards().map(|shard| shard.status()).collect()
+    }
+
+    /// Splits a shard: the new shard has this tenant and those after it. Only on the node that
+    /// leads the tenant's shard.
+    pub async fn split_before(&self, tenant: TenantId) -> Result<ShardId, ChangeError> {
+        let shard = self.store.shard_for(tenant, &[]);
+        shard.split(tenant.as_bytes()).await
+    }
+
+    /// Removes tries from memory that nobody holds: empty ones, and those that nobody has asked for
+    /// since the last call. They are read again when they are needed. Call it regularly. It costs
+    /// O(tenants in memory); the memory is freed on another thread.
+    pub async fn evict_idle(&self) {
+        let evicted = self.memory.evict_idle();
+        if let Some(first) = evicted.first() {
+            let shard = self.shard_of(first.tenant());
+            let free = move || evicted.into_iter().for_each(drop);
+            // `None`: the process is shutting down.
+            shard.run_blocking(free).await.unwrap_or_default();
+        }
+    }
+
+    /// Runs the long reads of this node.
+    pub fn walks(&self) -> &Walks {
+        self.store.walks()
+    }
+
+    /// How many tenants have their routes in memory.
+    pub fn tenants_loaded(&self) -> usize {
+        self.memory.len()
+    }
+
+    fn change_routes(
+        &self,
+        tenant: TenantId,
+        commands: &[Command],
+    ) -> impl Future<Output = Result<(), RouteError>> + Send + use<> {
+        let submit = |command| {
+            self.store
+                .submit(tenant, Vec::new(), Submission::from(command))
+        };
+        all_done(commands.iter().map(submit).collect())
+    }
+
+    /// All keys of a tenant are in one shard: shards are split between tenants.
+    pub(crate) fn shard_of(&self, tenant: TenantId) -> Shard<Routes> {
+        self.store.shard_for(tenant, &[])
+    }
+}
+
+fn maker(
+    generation: &Arc<AtomicU64>,
+    memory: &Arc<Memory>,
+    own: &Arc<OwnSessions>,
+) -> impl Fn(ShardId) -> Routes + Send + Sync + 'static {
+    let (generation, memory, own) = (Arc::clone(generation), Arc::clone(memory), Arc::clone(own));
+    move |_shard| {
+        Routes::new(
+            Arc::clone(&generation),
+            Arc::clone(&memory),
+            Arc::clone(&own),
+        )
+    }
+}
+
+/// Reads the rows on another thread, unless another caller has done it meanwhile.
+async fn load_once(store: &Store<Routes>, routes: &Arc<TenantRoutes>) -> Result<(), LoadError> {
+    let _turn = routes.turn_to_load().await;
+    if routes.is_loaded() {
+        return Ok(());
+    }
+    let (tenant, walks) = (routes.tenant(), store.walks());
+    let (store, routes) = (store.clone(), Arc::clone(routes));
+    let step = move |_: &mut StepBudget| match load_step(&store, &routes) {
+        Ok(false) => ControlFlow::Continue(()),
+        Ok(true) => ControlFlow::Break(Ok(())),
+        Err(error) => ControlFlow::Break(Err(error)),
+    };
+    let loaded = walks.run(tenant, step).await;
+    Ok(loaded.ok_or(LoadError::Stopped)??)
+}
+
+/// Reads some rows from the shard that has the tenant now. `true`: all rows are read.
+fn load_step(store: &Store<Routes>, routes: &TenantRoutes) -> Result<bool, ReadError> {
+    let shard = store.shard_for(routes.tenant(), &[]);
+    let of = shard.id();
+    let tries = shard.machine().tries();
+    tries.load_step(routes, |from, until, visit| {
+        shard.read(|rows| {
+            if rows.covers(from) {
+                rows.scan(from, until, visit)
+            } else {
+                Err(RowError::OutsideRange { shard: of })
+            }
+        })
+    })
+}
+
+/// Returns the number of the session.
+async fn open_node_session(
+    shard: &Shard<Routes>,
+    node: NodeId,
+    incarnation: Incarnation,
+) -> Result<u64, RouteError> {
+    let command = Command::OpenNodeSession {
+        node,
+        incarnation,
+        number_min: 1,
+    };
+    match reply_of(shard.submit(Scope::Group, &command)).await? {
+        Reply::Opened { number } => Ok(number),
+        Reply::Done | Reply::Removed { .. } | Reply::Refused(_) => Err(RouteError::UnexpectedReply),
+    }
+}
+
+async fn end_former_sessions(shard: &Shard<Routes>, node: NodeId) -> Result<(), RouteError> {
+    let command = Command::RemoveEndedRoutes {
+        node,
+        limit: ENDED_ROUTES_PER_STEP,
+    };
+    let mut steps = 1;
+    while steps > 0 {
+        let proposals: Vec<_> = (0..steps)
+            .map(|_| shard.submit(Scope::Group, &command))
+            .collect();
+        let mut more_left = false;
+        for proposal in proposals {
+            match reply_of(proposal).await? {
+                Reply::Removed { more, .. } => more_left = more,
+                Reply::Done | Reply::Opened { .. } | Reply::Refused(_) => {
+                    return Err(RouteError::UnexpectedReply);
+                }
+            }
+        }
+        steps = if more_left {
+            CLEARING_STEPS_IN_FLIGHT
+        } else {
+            0
+        };
+    }
+    Ok(())
+}
+
+/// Splits routes so that each part fits into one command.
+fn cut<T>(routes: Vec<T>, name: impl Fn(&T) -> &RouteName) -> Vec<Vec<T>> {
+    let mut cuts: Vec<Vec<T>> = Vec::new();
+    let (mut rows, mut bytes) = (0, 0);
+    for route in routes {
+        let (own_rows, own_bytes) = (name(&route).rows(), name(&route).identity.as_bytes().len());
+        rows += own_rows;
+        bytes += own_bytes;
+        match cuts.last_mut() {
+            Some(cut) if rows <= ROWS_PER_COMMAND_MAX && bytes <= ROUTE_BYTES_MAX => {
+                cut.push(route);
+            }
+            Some(_) | None => {
+                cuts.push(vec![route]);
+                (rows, bytes) = (own_rows, own_bytes);
+            }
+        }
+    }
+    cuts
+}
+
+async fn all_done(submitted: Vec<Proposal>) -> Result<(), RouteError> {
+    for proposal in submitted {
+        done(&proposal.await?)?;
+    }
+    Ok(())
+}
+
+/// Whether the shard did what the command asked.
+fn done(answer: &[u8]) -> Result<(), RouteError> {
+    match read_reply(answer)? {
+        Reply::Done => Ok(()),
+        Reply::Opened { .. } | Reply::Removed { .. } | Reply::Refused(_) => {
+            Err(RouteError::UnexpectedReply)
+        }
+    }
+}
+
+/// The shard's answer, or an error if it refused.
+async fn reply_of(proposal: Result<Proposal, ProposeError>) -> Result<Reply, RouteError> {
+    read_reply(&proposal?.await?)
+}
+
+fn read_reply(answer: &[u8]) -> Result<Reply, RouteError> {
+    match Reply::decode(answer).map_err(|Undecodable(_)| RouteError::UnexpectedReply)? {
+        Reply::Refused(refusal) => Err(refusal.into()),
+        reply @ (Reply::Done | Reply::Opened { .. } | Reply::Removed { .. }) => Ok(reply),
+    }
+}

@@ -1,0 +1,311 @@
+//! The leases of node sessions in use: this node renews its own lease with the leaders of the
+//! shards. Where it is the leader, it grants leases, and ends sessions whose lease is over.
+//! `lease.rs` has the rules.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use parking_lot::Mutex;
+use tessera_shard::{Scope, Shard, ShardId, ShardStatus};
+use tessera_store_base::NodeSession;
+use tessera_tenancy::{NodeId, TenantId};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::{Dist, RouteError, done, end_former_sessions};
+use crate::apply::Routes;
+use crate::command::Command;
+use crate::lease::{Grants, LEASE};
+
+/// How often a node renews its lease, and looks for sessions whose lease is over.
+pub const RENEW_EVERY: Duration = Duration::from_millis(500);
+/// How often a node looks for new leaders, to renew its lease with them at once.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// How long a leader waits for the majority before it answers a renewal.
+const CONFIRM_MAX: Duration = Duration::from_millis(600);
+
+/// A node without a lease for this time disconnects its devices. Longer than the leader waits after a lease, and than most
+/// elections last.
+const CUT_OFF_AFTER: Duration = Duration::from_secs(2);
+
+/// What this node asks for and grants.
+#[derive(Debug)]
+pub(super) struct Leases {
+    began: Instant,
+    /// Notified when a lease was renewed.
+    renewed: Notify,
+    asked: Mutex<Asked>,
+    grants: Mutex<BTreeMap<ShardId, Grants>>,
+}
+
+/// The last round of renewals.
+#[derive(Debug)]
+struct Asked {
+    at: Instant,
+    /// The leader of each shard.
+    leaders: BTreeMap<ShardId, NodeId>,
+}
+
+impl Default for Leases {
+    fn default() -> Self {
+        Self {
+            began: Instant::now(),
+            renewed: Notify::new(),
+            asked: Mutex::new(Asked {
+                at: Instant::now(),
+                leaders: BTreeMap::new(),
+            }),
+            grants: Mutex::default(),
+        }
+    }
+}
+
+/// Asks the leader of a shard to renew a lease.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Renewal {
+    /// The shard.
+    pub shard: ShardId,
+    /// The session of the node that asks.
+    pub session: NodeSession,
+}
+
+/// The answer to a [`Renewal`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RenewalOutcome {
+    /// The lease is renewed.
+    Granted {
+        /// The version of the shard's key range. If a split has moved a tenant to another shard and the
+        /// node has not applied it yet, the node still looks for the tenant in this shard. The other
+        /// shard may have ended the session.
+        epoch: u64,
+    },
+    /// The session has ended.
+    Ended,
+    /// The node that was asked cannot renew it now.
+    NotGranted,
+}
+
+impl Dist {
+    /// Whether this node may act for a tenant, with the routes that it knows. Always `true` if the
+    /// node is alone.
+    ///
+    /// It must also have applied the start of its own session. A SUBACK waits for all nodes whose
+    /// session was open then. So a node whose session began later must know all earlier routes.
+    #[inline]
+    pub fn holds_lease(&self, tenant: TenantId) -> bool {
+        let holds = |shard| self.holds_lease_for(&shard, tenant.as_bytes());
+        self.leases.is_none() || self.store.find_shard(tenant, &[]).is_some_and(holds)
+    }
+
+    /// The shards for whose tenants this node may act, in key order.
+    pub fn leased_shards(&self) -> Vec<ShardStatus> {
+        let leased = self.store.shards().filter_map(|shard| {
+            let status = shard.status();
+            (self.leases.is_none() || self.holds_lease_for(&shard, &status.start)).then_some(status)
+        });
+        leased.collect()
+    }
+
+    /// Whether this node has had no lease for a tenant for so long that, if the cluster has a leader, other nodes have
+    /// ended its session: then a device is better served by them.
+    pub fn is_cut_off(&self, tenant: TenantId) -> bool {
+        let until = self.own.get(tenant.as_bytes()).lease_until;
+        self.leases.is_some() && until.is_none_or(|until| Instant::now() > until + CUT_OFF_AFTER)
+    }
+
+    /// Whether this node has neither a replica nor a session for a tenant. Before it acts for the tenant again, it gets
+    /// all routes that are committed by then.
+    pub fn has_given_up(&self, tenant: TenantId) -> bool {
+        self.own.get(tenant.as_bytes()).lease_until.is_none() && !self.has(tenant)
+    }
+
+    fn holds_lease_for(&self, shard: &Shard<Routes>, key: &[u8]) -> bool {
+        let own = self.own.get(key);
+        own.lease_until.is_some_and(|until| Instant::now() < until)
+            && shard.machine().nodes().is_live(self.session_of(own))
+    }
+
+    /// The shards in which this node has no session and can open one. End the connections of their tenants, then call
+    /// [`enter_shard`](Self::enter_shard).
+    pub fn shards_to_enter(&self) -> Vec<ShardStatus> {
+        let mut shards = self.shards();
+        shards.retain(|shard| {
+            let is_lost = self.own.get(&shard.start).lease_until.is_none();
+            is_lost && shard.has_joined && shard.leader.is_some()
+        });
+        shards
+    }
+
+    /// Begins a round of renewals. Returns what to ask of each leader.
+    pub fn begin_renewals(&self) -> BTreeMap<NodeId, Vec<Renewal>> {
+        if let Some(leases) = &self.leases {
+            let (at, leaders) = (Instant::now(), self.leaders());
+            *leases.asked.lock() = Asked { at, leaders };
+        }
+        let mut renewals: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for status in self.shards() {
+            let own = self.own.get(&status.start);
+            if let Some(leader) = status.leader.filter(|_| own.lease_until.is_some()) {
+                let (shard, session) = (status.id, self.session_of(own));
+                renewals
+                    .entry(leader)
+                    .or_default()
+                    .push(Renewal { shard, session });
+            }
+        }
+        renewals
+    }
+
+    /// Returns when the next round of renewals has to begin: [`RENEW_EVERY`] after the last one, or as
+    /// soon as a shard has a new leader.
+    pub async fn renewal_due(&self) {
+        let Some(leases) = &self.leases else { return };
+        let at = leases.asked.lock().at + RENEW_EVERY;
+        // Whatever comes first, it is time.
+        let _is_late = timeout_at(at, self.has_new_leader()).await;
+    }
+
+    /// Returns when a shard has a leader that was not asked in the last round of renewals.
+    pub async fn has_new_leader(&self) {
+        let Some(leases) = &self.leases else { return };
+        loop {
+            let leaders = self.leaders();
+            if leaders != leases.asked.lock().leaders {
+                return;
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    fn leaders(&self) -> BTreeMap<ShardId, NodeId> {
+        let shards = self.store.shards();
+        let led = shards.filter_map(|shard| Some((shard.id(), shard.leader()?)));
+        led.collect()
+    }
+
+    /// Renews leases in the shards that this node leads. The answers are in the order of the renewals.
+    pub async fn grant_renewals(&self, renewals: &[Renewal]) -> Vec<RenewalOutcome> {
+        // A shard without a majority must not cost the others their leases.
+        let deadline = Instant::now() + CONFIRM_MAX;
+        let granting = renewals.iter().map(async |renewal| {
+            let outcome = timeout_at(deadline, self.grant(*renewal)).await;
+            outcome.ok().flatten().unwrap_or(RenewalOutcome::NotGranted)
+        });
+        join_all(granting).await
+    }
+
+    /// A majority must confirm that this node is still the leader.
+    async fn grant(&self, Renewal { shard, session }: Renewal) -> Option<RenewalOutcome> {
+        let (leases, shard) = (self.leases.as_ref()?, self.shard_with_id(shard)?);
+        let term = term_led(&shard)?;
+        shard.read_linearizable(|_rows| Ok(())).await.ok()?;
+        if !shard.machine().nodes().is_live(session) {
+            return Some(RenewalOutcome::Ended);
+        }
+        let (now, epoch) = (leases.began.elapsed(), shard.status().epoch);
+        let mut grants = leases.grants.lock();
+        let grants = grants.entry(shard.id()).or_default();
+        let is_granted = term_led(&shard) == Some(term) && grants.grant(session, term, now);
+        is_granted.then_some(RenewalOutcome::Granted { epoch })
+    }
+
+    /// A leader has answered a renewal that was sent at this time.
+    pub fn note_renewal(&self, renewal: Renewal, outcome: RenewalOutcome, sent: Instant) {
+        let (Some(leases), Some(shard)) = (&self.leases, self.shard_with_id(renewal.shard)) else {
+            return;
+        };
+        let status = shard.status();
+        let renewed = match outcome {
+            RenewalOutcome::Granted { epoch } if status.epoch >= epoch => Some(sent + LEASE),
+            RenewalOutcome::Granted { .. } | RenewalOutcome::NotGranted => return,
+            RenewalOutcome::Ended => None,
+        };
+        self.own
+            .change(&status.start, status.end.as_deref(), |own| {
+                if own.number == renewal.session.number {
+                    own.lease_until = own.lease_until.zip(renewed).map(|(old, new)| old.max(new));
+                }
+            });
+        leases.renewed.notify_waiters();
+    }
+
+    /// Waits until a leader has renewed the lease. Returns at once if this node is alone.
+    pub async fn renewed(&self) {
+        if let Some(leases) = &self.leases {
+            leases.renewed.notified().await;
+        }
+    }
+
+    /// Ends the sessions of this node, so that nobody waits until its leases are over. For a node that stops.
+    pub async fn end_own_sessions(&self) -> Result<(), RouteError> {
+        self.own.lose(&[], None);
+        let ending = self.store.shards().map(async |shard| {
+            let ShardStatus { start, term, .. } = shard.status();
+            let session = self.session_of(self.own.get(&start));
+            done(
+                &shard
+                    .propose(Scope::Group, &Command::EndNodeSession { session, term })
+                    .await?,
+            )?;
+            end_former_sessions(&shard, self.node).await
+        });
+        join_all(ending).await.into_iter().collect()
+    }
+
+    /// Where this node is the leader: ends the sessions whose lease is over, and removes their
+    /// routes. Returns whether there were any. Call it every [`RENEW_EVERY`].
+    pub async fn end_overdue(&self) -> Result<bool, RouteError> {
+        let mut ended = false;
+        for shard in self.store.shards() {
+            if self.begins_to_lead(&shard) {
+                // The leader before may have ended sessions without removing all their routes.
+                for node in shard.machine().nodes().known() {
+                    end_former_sessions(&shard, node).await?;
+                }
+            }
+            for (session, term) in self.overdue(&shard) {
+                tracing::info!(node = %session.node, number = session.number, shard = %shard.id(),
+                    "node session ended: its lease is over");
+                let command = Command::EndNodeSession { session, term };
+                done(&shard.propose(Scope::Group, &command).await?)?;
+                end_former_sessions(&shard, session.node).await?;
+                ended = true;
+            }
+        }
+        Ok(ended)
+    }
+
+    /// Whether this node has become the leader of a shard since the last call.
+    fn begins_to_lead(&self, shard: &Shard<Routes>) -> bool {
+        let Some(leases) = &self.leases else {
+            return false;
+        };
+        let mut grants = leases.grants.lock();
+        let grants = grants.entry(shard.id()).or_default();
+        grants.note_led(term_led(shard))
+    }
+
+    fn overdue(&self, shard: &Shard<Routes>) -> Vec<(NodeSession, u64)> {
+        let Some(leases) = &self.leases else {
+            return Vec::new();
+        };
+        let (term, now) = (term_led(shard), leases.began.elapsed());
+        let mut grants = leases.grants.lock();
+        let grants = grants.entry(shard.id()).or_default();
+        if grants.note_led(term) {
+            // This node was elected again meanwhile: look again in the new term.
+            return Vec::new();
+        }
+        let overdue = grants.overdue(&shard.machine().nodes().live(), now);
+        let in_term = |session| term.map(|term| (session, term));
+        overdue.into_iter().filter_map(in_term).collect()
+    }
+}
+
+/// The term in which this node leads a shard, as far as it knows.
+fn term_led(shard: &Shard<Routes>) -> Option<u64> {
+    let status = shard.status();
+    status.is_leader.then_some(status.term)
+}

@@ -1,0 +1,294 @@
+//! Applies committed commands to rows. The result depends only on the command, the rows and the
+//! group's time, and no command makes it panic. One file for each group of commands.
+
+mod acknowledge;
+mod attach;
+mod change;
+mod ended;
+mod erase;
+mod insert;
+mod load;
+mod overflow;
+mod publish;
+mod registration;
+mod remove;
+mod share;
+mod subscription;
+mod unwritten;
+mod will;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use tessera_shard::{ApplyContext, RowError, Rows, RowsMut, Scope, StateMachine};
+use tessera_store_base::DueTenants;
+use tessera_tenancy::TenantId;
+
+use crate::answer::Answer;
+use crate::command::Command;
+use crate::keys::is_shared_queue_name;
+use crate::registry::{Registry, SessionKey};
+use crate::session::Owner;
+use crate::shared_members::SharedMembers;
+
+use change::Change;
+
+/// The state machine of one shard.
+pub(crate) struct Machine {
+    registry: Arc<Registry>,
+    shared_members: Arc<SharedMembers>,
+    due: Arc<DueTenants>,
+    wills_due: Arc<DueTenants>,
+    /// Tenants with ended sessions that still have rows.
+    ended: Arc<DueTenants>,
+    /// Set when a full scan of the rows is needed.
+    full_scan_due: Arc<AtomicBool>,
+    pending: Mutex<Pending>,
+}
+
+/// What commands have changed since the last commit. It is announced after the commit, when readers
+/// can see it.
+#[derive(Default)]
+struct Pending {
+    /// Owners whose queues grew, by address, with the order in which the queues grew: they are
+    /// woken in this order.
+    owners: BTreeMap<usize, (usize, Arc<dyn Owner>)>,
+    /// Shared queues that grew.
+    shared_queues: BTreeSet<SessionKey>,
+    /// Tenants with sessions that expire, and when the first one does.
+    due: BTreeMap<TenantId, u64>,
+    /// Tenants with wills that wait, and when the first one is due.
+    wills_due: BTreeMap<TenantId, u64>,
+    /// Tenants with ended sessions that still have rows.
+    ended: BTreeSet<TenantId>,
+    /// A backup was loaded.
+    is_loaded: bool,
+}
+
+/// What a command did besides changing rows.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Effects {
+    /// Names of queues that grew.
+    pub(crate) grown_queues: Vec<Vec<u8>>,
+    /// When the first session ends of those that were set offline, or a large payload can be removed.
+    pub(crate) due_ms: Option<u64>,
+    /// When the first will is due of those that now wait.
+    pub(crate) will_due_ms: Option<u64>,
+    /// Whether a session has ended and still has rows.
+    pub(crate) has_ended: bool,
+    /// Whether a backup was loaded: no command has told what is due in it, and who was online.
+    pub(crate) is_loaded: bool,
+}
+
+impl Machine {
+    /// The machine wakes the owners in this registry, and notes what is due.
+    pub(crate) fn new(
+        registry: Arc<Registry>,
+        shared_members: Arc<SharedMembers>,
+        [due, wills_due, ended]: [Arc<DueTenants>; 3],
+        full_scan_due: Arc<AtomicBool>,
+    ) -> Self {
+        Self {
+            registry,
+            shared_members,
+            due,
+            wills_due,
+            ended,
+            full_scan_due,
+            pending: Mutex::default(),
+        }
+    }
+
+    fn note(&self, tenant: TenantId, effects: &Effects) {
+        if let Some(due_ms) = effects.due_ms {
+            note_first(&mut self.pending.lock().due, tenant, due_ms);
+        }
+        if let Some(due_ms) = effects.will_due_ms {
+            note_first(&mut self.pending.lock().wills_due, tenant, due_ms);
+        }
+        if effects.has_ended {
+            self.pending.lock().ended.insert(tenant);
+        }
+        if effects.is_loaded {
+            self.pending.lock().is_loaded = true;
+        }
+        if effects.grown_queues.is_empty() || self.registry.is_empty() {
+            return;
+        }
+        let mut pending = self.pending.lock();
+        for client in &effects.grown_queues {
+            if is_shared_queue_name(client) {
+                let share = SessionKey::of_bytes(tenant, client);
+                pending.shared_queues.insert(share);
+            } else if let Some(owner) = self.registry.owner(tenant, client) {
+                let (address, place) = (
+                    Arc::as_ptr(&owner).cast::<()>().addr(),
+                    pending.owners.len(),
+                );
+                pending.owners.entry(address).or_insert((place, owner));
+            }
+        }
+    }
+}
+
+impl StateMachine for Machine {
+    fn apply(
+        &self,
+        cx: &ApplyContext,
+        rows: &mut dyn RowsMut,
+        scope: Scope,
+        command: &[u8],
+    ) -> Result<Bytes, RowError> {
+        let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
+            return Ok(Answer::Malformed.encode());
+        };
+        let (answer, effects) = apply_command(cx, rows, tenant, &command)?;
+        self.note(tenant, &effects);
+        Ok(answer.encode())
+    }
+
+    fn committed(&self) {
+        let pending = std::mem::take(&mut *self.pending.lock());
+        for (tenant, due_ms) in pending.due {
+            self.due.note(tenant, due_ms);
+        }
+        for (tenant, due_ms) in pending.wills_due {
+            self.wills_due.note(tenant, due_ms);
+        }
+        for tenant in pending.ended {
+            self.ended.note(tenant, 0);
+        }
+        if pending.is_loaded {
+            self.full_scan_due.store(true, Ordering::Release);
+        }
+        let mut owners: Vec<_> = pending.owners.into_values().collect();
+        owners.sort_unstable_by_key(|(place, _)| *place);
+        for (_, owner) in owners {
+            owner.available();
+        }
+        for share in &pending.shared_queues {
+            self.shared_members.notify(share);
+        }
+    }
+
+    /// Called after a start or a snapshot: many rows changed, and no command told what.
+    fn opened(&self, _rows: &dyn Rows) -> Result<(), RowError> {
+        self.full_scan_due.store(true, Ordering::Release);
+        for owner in self.registry.owners() {
+            owner.available();
+        }
+        self.shared_members.notify_all();
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Machine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Machine").finish_non_exhaustive()
+    }
+}
+
+fn note_first(dues: &mut BTreeMap<TenantId, u64>, tenant: TenantId, due_ms: u64) {
+    let first = dues.entry(tenant).or_insert(due_ms);
+    *first = due_ms.min(*first);
+}
+
+/// Applies one command of one tenant.
+pub(crate) fn apply_command(
+    cx: &ApplyContext,
+    rows: &mut dyn RowsMut,
+    tenant: TenantId,
+    command: &Command<'_>,
+) -> Result<(Answer, Effects), RowError> {
+    if *command == Command::Erase {
+        let erased = erase::erase(rows, tenant)?;
+        return Ok((Answer::Erased(erased), Effects::default()));
+    }
+    if let Command::Load { page } = command {
+        return Ok((load::load(rows, tenant, page)?, Effects::default()));
+    }
+    if *command == Command::FinishLoad {
+        let effects = Effects {
+            is_loaded: true,
+            ..Effects::default()
+        };
+        return Ok((load::finish(rows, tenant)?, effects));
+    }
+    let mut change = Change::begin(cx, rows, tenant)?;
+    if change.figures.is_erased {
+        return Ok((Answer::Malformed, Effects::default()));
+    }
+    let answer = dispatch(&mut change, command)?;
+    Ok((answer, change.finish()?))
+}
+
+fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, RowError> {
+    match command {
+        Command::Attach(attach) => attach::attach(change, attach),
+        Command::StoreSession(keep) => attach::store_session(change, keep),
+        Command::Detach {
+            fence,
+            expiry_seconds,
+            sent_below,
+            will,
+        } => attach::detach(change, *fence, *expiry_seconds, *sent_below, *will),
+        Command::SetOffline {
+            client,
+            registration,
+            will,
+        } => attach::set_offline(change, client, *registration, *will),
+        Command::Unregister {
+            client,
+            registration,
+        } => registration::unregister(change, client, *registration),
+        Command::Expire { client } => remove::expire(change, client),
+        Command::RemoveEnded {
+            incarnation,
+            through,
+        } => remove::remove_ended(change, *incarnation, *through),
+        Command::Subscribe {
+            fence,
+            subscriptions,
+        } => subscription::subscribe(change, *fence, subscriptions),
+        Command::Unsubscribe { fence, filters } => {
+            subscription::unsubscribe(change, *fence, filters)
+        }
+        Command::Confirm { fence, filters } => subscription::confirm(change, *fence, filters),
+        Command::Insert(insert) => insert::insert(change, insert),
+        Command::InsertAll(inserts) => insert::insert_all(change, inserts),
+        Command::PutPart(part) => change.payloads().put_part(part).map(|()| Answer::Done),
+        Command::RemoveParts => Ok(match change.payloads().remove_due()? {
+            true => Answer::More,
+            false => Answer::Done,
+        }),
+        Command::TakeShared(take) => share::take(change, take),
+        Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
+        Command::Mark {
+            fence,
+            sequence,
+            mark,
+        } => acknowledge::mark(change, *fence, *sequence, *mark),
+        Command::Publishing { fence, id } => publish::publishing(change, *fence, *id),
+        Command::PublishReceived { fence, id } => publish::received(change, *fence, *id),
+        Command::PublishReleased { fence, id } => publish::released(change, *fence, *id),
+        Command::EndWill {
+            client,
+            number,
+            end,
+        } => will::end_will(change, client, *number, *end),
+        Command::ForgetWill { client, number } => will::forget(change, client, *number),
+        Command::Bounded(bounded) => {
+            change.bounds = bounded.0;
+            dispatch(change, &bounded.1)
+        }
+        // Handled above.
+        Command::Erase | Command::Load { .. } | Command::FinishLoad => Ok(Answer::Malformed),
+    }
+}
+
+#[cfg(test)]
+mod tests;

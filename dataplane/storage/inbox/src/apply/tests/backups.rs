@@ -1,0 +1,109 @@
+//! The rows of a backup: they are checked, and loaded only where they are expected.
+
+use tessera_store_base::row_in_page;
+
+use super::*;
+use crate::backup::{BadSessions, SessionsCheck, to_backup};
+
+impl World {
+    /// Replaces every tenant with a backup of it, in a shard whose log begins again.
+    pub(super) fn restore_all(&mut self) {
+        let tenants = tessera_store_base::tenants_after(&self.rows, None, usize::MAX).unwrap();
+        for whose in tenants {
+            let pages = self.backup(whose);
+            assert_eq!(check(&pages), Ok(()));
+            while matches!(self.apply(whose, &Command::Erase), Answer::Erased(step) if step.more) {}
+            for page in &pages {
+                assert_eq!(self.apply(whose, &Command::Load { page }), Answer::Done);
+            }
+            assert_eq!(self.apply(whose, &Command::FinishLoad), Answer::Done);
+        }
+        self.index = 1;
+    }
+
+    /// A page for each row.
+    fn backup(&self, whose: TenantId) -> Vec<Vec<u8>> {
+        let rows = self.rows.0.iter();
+        let own = rows.filter(|(key, _)| key.starts_with(whose.as_bytes()));
+        let saved = own.filter_map(|(key, value)| to_backup(key, value).unwrap());
+        saved.map(|row| row_in_page(&row)).collect()
+    }
+
+    /// Tenant 1 has a session with a message.
+    fn with_message() -> Self {
+        let mut world = Self::new();
+        let (owned, _) = world.attach(tenant(1), "c", false);
+        let insert = Insert {
+            body: &body("message", None),
+            bounds: ROOMY,
+            origin: None,
+            targets: vec![target("c", owned.incarnation, Qos::AtLeastOnce)],
+        };
+        world.apply(tenant(1), &Command::Insert(insert));
+        world
+    }
+}
+
+fn check(pages: &[Vec<u8>]) -> Result<(), BadSessions> {
+    let mut check = SessionsCheck::default();
+    pages.iter().try_for_each(|page| check.add(page))?;
+    check.finish()
+}
+
+#[test]
+fn rows_that_would_stop_a_replica_do_not_pass_the_check() {
+    let world = World::with_message();
+    let pages = world.backup(tenant(1));
+    // The tenant, the session, the block, its references, the index of online clients, and the batch.
+    assert_eq!((pages.len(), check(&pages)), (6, Ok(())));
+    for missing in [2, 3, 5] {
+        let rest = [&pages[..missing], &pages[missing + 1..]].concat();
+        assert_eq!(check(&rest), Err(BadSessions::Blocks), "{missing}");
+    }
+    assert_eq!(check(&pages[1..]), Err(BadSessions::Row));
+    let session = Row::Session { client: b"c" }.key(tenant(1));
+    let later_form = row_in_page(&(session, vec![2]));
+    assert_eq!(
+        check(&[pages[0].clone(), later_form]),
+        Err(BadSessions::Row)
+    );
+    let twice = [&pages[..], &pages[5..]].concat();
+    assert_eq!(check(&twice), Err(BadSessions::Row));
+}
+
+#[test]
+fn a_counter_that_the_next_command_would_overflow_does_not_pass_the_check() {
+    let changes: [fn(&mut SessionRow); 3] = [
+        |row| row.epoch = u64::MAX,
+        |row| row.next = u64::MAX,
+        |row| row.shares = u32::MAX,
+    ];
+    for change in changes {
+        let mut world = World::with_message();
+        world.change_session(tenant(1), b"c", change);
+        assert_eq!(check(&world.backup(tenant(1))), Err(BadSessions::Row));
+    }
+}
+
+#[test]
+fn pages_become_rows_of_the_tenant_of_the_command_and_only_while_it_is_loaded() {
+    let mut world = World::with_message();
+    let (pages, before) = (world.backup(tenant(1)), world.rows.0.clone());
+    let mut load = |whose, page: &[u8]| world.apply(tenant(whose), &Command::Load { page });
+    assert_eq!(load(1, &pages[0]), Answer::Stale, "it is in use");
+    assert_eq!(
+        load(2, &pages[1]),
+        Answer::Stale,
+        "the first page is missing"
+    );
+    assert!(pages.iter().all(|page| load(2, page) == Answer::Done));
+    let expire = Command::Expire { client: b"c" };
+    assert_eq!(world.apply(tenant(2), &expire), Answer::Malformed);
+    world.apply(tenant(2), &Command::FinishLoad);
+    assert!(world.attach(tenant(2), "c", false).1);
+    world
+        .rows
+        .0
+        .retain(|key, _| !key.starts_with(tenant(2).as_bytes()));
+    assert_eq!(world.rows.0, before);
+}

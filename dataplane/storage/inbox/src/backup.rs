@@ -1,0 +1,205 @@
+//! What the rows of a tenant become in a backup, and the check of them before they are loaded.
+//!
+//! A backup has no wills and no registrations: they belong to connections, which a restore does not bring back.
+
+use std::hash::{BuildHasher as _, RandomState};
+
+use tessera_shard::RowError;
+use tessera_store_base::payloads::{PayloadsCheck, is_payload_key};
+use tessera_store_base::{OwnedRow, read_page};
+
+use crate::batch::Batch;
+use crate::body::large_payload_of;
+use crate::keys::{BlockId, Row, read_filter};
+use crate::query::options_from;
+use crate::rows::{
+    EndedRow, Mark, PublisherRow, ReceivedRow, SessionRow, SubscriptionRow, TenantRow,
+    decode_position, decode_refs,
+};
+use crate::will::WILL_PUBLISH;
+
+/// A block is named by its log index, and the shard that loads a backup has another log. So a backup adds this number to
+/// each index. No log becomes so long.
+const INDEX_OFFSET: u64 = 1 << 48;
+
+/// Why the sessions of a backup cannot be loaded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum BadSessions {
+    /// It is damaged, or a later version has written it.
+    #[error("this version cannot read a row of its sessions")]
+    Row,
+    /// Queues refer to messages that are missing, or messages belong to no queue.
+    #[error("its queues and their messages do not fit together")]
+    Blocks,
+}
+
+/// Checks the pages of a backup, in their order, with constant memory.
+///
+/// Without it, a row that cannot be read would stop every replica when a command meets it.
+#[derive(Debug, Default)]
+pub struct SessionsCheck {
+    last_key: Vec<u8>,
+    hasher: RandomState,
+    /// The sum of the hashes of the blocks that batches refer to, minus those that were counted for them.
+    references: u64,
+    /// The sum of the hashes of the blocks, minus those of the rows that count references.
+    blocks: u64,
+    payloads: PayloadsCheck,
+}
+
+impl SessionsCheck {
+    /// Checks the next page.
+    pub fn add(&mut self, page: &[u8]) -> Result<(), BadSessions> {
+        for (rest, value) in read_page(page).ok_or(BadSessions::Row)? {
+            let key = [&[0; 16][..], rest].concat();
+            let checked = match is_payload_key(&key) {
+                true => self.payloads.add_row(&key, value),
+                false => Row::parse(&key).and_then(|(_, row)| self.add_row(row, value)),
+            };
+            // Loading begins with the tenant's own row, after the present data is erased. So it must not be missing.
+            let is_in_order = match self.last_key.is_empty() {
+                true => matches!(Row::parse(&key), Some((_, Row::Tenant))),
+                false => key > self.last_key,
+            };
+            checked.filter(|()| is_in_order).ok_or(BadSessions::Row)?;
+            self.last_key = key;
+        }
+        Ok(())
+    }
+
+    /// Checks that the rows of all pages fit together.
+    pub const fn finish(&self) -> Result<(), BadSessions> {
+        match (self.references, self.blocks, self.payloads.is_complete()) {
+            (0, 0, true) => Ok(()),
+            _ => Err(BadSessions::Blocks),
+        }
+    }
+
+    /// Whether the pages so far have a large payload.
+    pub const fn has_large_payloads(&self) -> bool {
+        self.payloads.has_rows()
+    }
+
+    fn add_row(&mut self, row: Row<'_>, value: &[u8]) -> Option<()> {
+        match row {
+            Row::Tenant => check_tenant(&TenantRow::decode(value)?),
+            Row::Session { .. } => check_session(&SessionRow::decode(value)?),
+            Row::Ended { .. } => check_session(&EndedRow::decode(value)?.session),
+            Row::Received { .. } => ReceivedRow::decode(value).map(drop),
+            Row::Mark { .. } => Mark::decode(value).map(drop),
+            Row::Publisher { .. } => PublisherRow::decode(value).map(drop),
+            Row::Subscription { filter, .. } => {
+                read_filter(filter)?;
+                options_from(SubscriptionRow::decode(value)?.options).map(drop)
+            }
+            Row::Due { .. } | Row::Online { .. } if value.is_empty() => Some(()),
+            Row::Due { .. } => decode_position(value).map(drop),
+            Row::Queue { last, .. } => {
+                check_counters(&[last])?;
+                for block in Batch::decode(value)?.blocks() {
+                    self.references = self.references.wrapping_add(self.hash(block)?);
+                }
+                Some(())
+            }
+            Row::Block(block) => {
+                if block.is_of_large_message() {
+                    self.payloads.add_reference(large_payload_of(value)?);
+                }
+                self.blocks = self.blocks.wrapping_add(self.hash(block)?);
+                Some(())
+            }
+            Row::BlockRefs(block) => {
+                let (hash, count) = (self.hash(block)?, u64::from(decode_refs(value)?));
+                self.references = self.references.wrapping_sub(hash.wrapping_mul(count));
+                self.blocks = self.blocks.wrapping_sub(hash);
+                Some(())
+            }
+            Row::Online { .. }
+            | Row::Will { .. }
+            | Row::WillDue { .. }
+            | Row::Registration { .. } => None,
+        }
+    }
+
+    /// `None`: a later log entry could have the block's index.
+    fn hash(&self, BlockId { index, chunk }: BlockId) -> Option<u64> {
+        (index >= INDEX_OFFSET).then(|| self.hasher.hash_one((index, chunk)))
+    }
+}
+
+fn check_tenant(row: &TenantRow) -> Option<()> {
+    let counters = [
+        row.sessions,
+        row.subscriptions,
+        row.queue_messages,
+        row.queue_bytes,
+        row.last_incarnation,
+        row.registrations,
+    ];
+    check_counters(&counters).filter(|()| row.is_erased)
+}
+
+fn check_session(row: &SessionRow) -> Option<()> {
+    let small = [row.subscriptions, row.shares].map(|count| u64::from(count) << u32::BITS);
+    check_counters(&small)?;
+    check_counters(&[row.epoch, row.next, row.queue_bytes, row.publish_next])
+}
+
+/// Commands add to counters without a check, because none ever reaches the upper half of its range.
+fn check_counters(counters: &[u64]) -> Option<()> {
+    counters
+        .iter()
+        .all(|counter| *counter <= u64::MAX / 2)
+        .then_some(())
+}
+
+/// What a row becomes in a backup.
+pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
+    if is_payload_key(key) {
+        return Ok(Some((key.to_vec(), value.to_vec())));
+    }
+    let (tenant, row) = Row::parse(key).ok_or_else(|| RowError::undecodable("key"))?;
+    let converted = match row {
+        Row::Will { .. } | Row::WillDue { .. } | Row::Registration { .. } => return Ok(None),
+        Row::Publisher { .. } if is_of_will(value) => return Ok(None),
+        Row::Tenant => marked(value).map(|value| (row, value)),
+        Row::Block(block) => moved(block).map(|block| (Row::Block(block), value.to_vec())),
+        Row::BlockRefs(block) => moved(block).map(|block| (Row::BlockRefs(block), value.to_vec())),
+        Row::Queue { .. } => {
+            Batch::with_index_raised(value, INDEX_OFFSET).map(|value| (row, value))
+        }
+        Row::Session { .. }
+        | Row::Received { .. }
+        | Row::Subscription { .. }
+        | Row::Mark { .. }
+        | Row::Due { .. }
+        | Row::Online { .. }
+        | Row::Publisher { .. }
+        | Row::Ended { .. } => Some((row, value.to_vec())),
+    };
+    let (row, value) = converted.ok_or_else(|| RowError::undecodable("row of a session"))?;
+    Ok(Some((row.key(tenant), value)))
+}
+
+/// The tenant's own row is the first one that is loaded. Its mark keeps other commands away from the half-loaded rows.
+fn marked(value: &[u8]) -> Option<Vec<u8>> {
+    let row = TenantRow {
+        is_erased: true,
+        registrations: 0,
+        block_index: 0,
+        block_chunk: 0,
+        ..TenantRow::decode(value)?
+    };
+    Some(row.encode())
+}
+
+fn moved(block: BlockId) -> Option<BlockId> {
+    let index = block.index.checked_add(INDEX_OFFSET)?;
+    Some(BlockId { index, ..block })
+}
+
+/// Such a row is removed with its will, so it would stay for ever.
+fn is_of_will(publisher: &[u8]) -> bool {
+    let mut stored = PublisherRow::decode(publisher).into_iter();
+    stored.any(|row| row.stored.iter().any(|(number, _)| *number == WILL_PUBLISH))
+}

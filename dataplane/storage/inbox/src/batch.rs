@@ -1,0 +1,372 @@
+//! A batch: the messages that one log entry put into one queue, as references to their bodies.
+//!
+//! ```text
+//! 01 · log index(8) · stored at ms(8) · references(4) · block of the last one(4) · reference…
+//! reference = block · offset · length · flags(1) · [identifiers · identifier…]     (numbers)
+//!             · [len(2) share · published flags(1)]
+//! ```
+//! The key of a batch has its last sequence number. Each reference is one sequence number, without
+//! gaps.
+
+use tessera_mqtt::{Qos, SubscriptionId, SubscriptionIds};
+use tessera_store_base::{Reader, Writer};
+
+use crate::keys::BlockId;
+
+/// References in one batch. Adding a message rewrites the batch, so this bounds what it costs. More
+/// messages of the same entry start another batch.
+pub(crate) const BATCH_REFERENCES_MAX: u32 = 256;
+
+/// A batch of this size takes no more references. They are large if the names of shares are long.
+const BATCH_BYTES_MAX: usize = 16 * 1024;
+
+const FORM: u8 = 1;
+/// Where the header has the number of references.
+const COUNT_AT: usize = 17;
+/// Where it has the block of the last one.
+const LAST_CHUNK_AT: usize = 21;
+const HEADER_LEN: usize = 25;
+
+const FLAG_QOS: u8 = 0b0000_0011;
+const FLAG_RETAIN: u8 = 0b0000_0100;
+const FLAG_IDS: u8 = 0b0000_1000;
+const FLAG_SHARE: u8 = 0b0001_0000;
+
+/// How a queued message is delivered.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Delivery {
+    /// At least 1.
+    pub(crate) qos: Qos,
+    pub(crate) retain: bool,
+    pub(crate) subscription_ids: SubscriptionIds,
+    /// Set if the client has the message through a shared subscription.
+    pub(crate) share: Option<Share>,
+}
+
+/// The shared subscription that a message came through, and what is needed to return the message to
+/// its shared queue.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Share {
+    /// The filter as subscribed: `$share/…` or `$oshare/…`.
+    pub(crate) filter: Vec<u8>,
+    /// The QoS of the publish, at least 1.
+    pub(crate) qos: Qos,
+    /// The RETAIN flag of the publish.
+    pub(crate) retain: bool,
+}
+
+impl Delivery {
+    pub(crate) fn write(&self, out: &mut Writer) {
+        let ids = if self.subscription_ids.is_empty() {
+            0
+        } else {
+            FLAG_IDS
+        };
+        let share = if self.share.is_some() { FLAG_SHARE } else { 0 };
+        out.u8(flags_of(self.qos, self.retain) | ids | share);
+        if ids != 0 {
+            out.count(self.subscription_ids.len());
+            for id in &self.subscription_ids {
+                out.varint(u64::from(id.get()));
+            }
+        }
+        if let Some(share) = &self.share {
+            out.name(&share.filter)
+                .u8(flags_of(share.qos, share.retain));
+        }
+    }
+
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let flags = reader.u8()?;
+        if flags & !(FLAG_QOS | FLAG_RETAIN | FLAG_IDS | FLAG_SHARE) != 0 {
+            return None;
+        }
+        let mut subscription_ids = SubscriptionIds::new();
+        if flags & FLAG_IDS != 0 {
+            for _ in 0..reader.count()? {
+                subscription_ids.push(SubscriptionId::new(reader.varint_u32()?)?);
+            }
+        }
+        let share = match flags & FLAG_SHARE {
+            0 => None,
+            _ => Some(Share::read(reader)?),
+        };
+        Some(Self {
+            qos: queued_qos(flags)?,
+            retain: flags & FLAG_RETAIN != 0,
+            subscription_ids,
+            share,
+        })
+    }
+}
+
+impl Share {
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let filter = reader.name()?.to_vec();
+        let flags = reader.u8()?;
+        let is_known = flags & !(FLAG_QOS | FLAG_RETAIN) == 0;
+        is_known.then_some(Self {
+            filter,
+            qos: queued_qos(flags)?,
+            retain: flags & FLAG_RETAIN != 0,
+        })
+    }
+
+    /// The delivery as it is in the shared queue.
+    pub(crate) fn published(&self) -> Delivery {
+        Delivery {
+            qos: self.qos,
+            retain: self.retain,
+            subscription_ids: SubscriptionIds::new(),
+            share: None,
+        }
+    }
+}
+
+fn flags_of(qos: Qos, retain: bool) -> u8 {
+    qos.as_u8() | if retain { FLAG_RETAIN } else { 0 }
+}
+
+/// QoS 0 is not queued.
+fn queued_qos(flags: u8) -> Option<Qos> {
+    let qos = Qos::try_from(flags & FLAG_QOS).ok()?;
+    (qos != Qos::AtMostOnce).then_some(qos)
+}
+
+/// One queued message: where its body is, and how it is delivered.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Reference {
+    pub(crate) chunk: u32,
+    pub(crate) offset: u32,
+    pub(crate) len: u32,
+    pub(crate) delivery: Delivery,
+}
+
+/// The messages of one log entry in one queue.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Batch {
+    /// The log index of the entry. It is the first half of the id of each block.
+    pub(crate) index: u64,
+    pub(crate) stored_at_ms: u64,
+    pub(crate) references: Vec<Reference>,
+}
+
+impl Batch {
+    /// Reads what [`BatchBytes`] wrote.
+    pub(crate) fn decode(value: &[u8]) -> Option<Self> {
+        let header = Header::read(value)?;
+        let mut reader = Reader::new(&value[HEADER_LEN..]);
+        let count = usize::try_from(header.count).ok()?;
+        let mut references = Vec::with_capacity(count);
+        for _ in 0..count {
+            references.push(Reference {
+                chunk: reader.varint_u32()?,
+                offset: reader.varint_u32()?,
+                len: reader.varint_u32()?,
+                delivery: Delivery::read(&mut reader)?,
+            });
+        }
+        reader.end(Self {
+            index: header.index,
+            stored_at_ms: header.stored_at_ms,
+            references,
+        })
+    }
+
+    /// The bytes of a batch, with a larger log index.
+    pub(crate) fn with_index_raised(value: &[u8], by: u64) -> Option<Vec<u8>> {
+        let header = Header::read(value)?;
+        let index = header.index.checked_add(by)?;
+        let header = Header { index, ..header };
+        Some([&header.write()[..], &value[HEADER_LEN..]].concat())
+    }
+
+    /// The sequence number of the first reference, if that of the last one is `last`.
+    pub(crate) fn first(&self, last: u64) -> u64 {
+        let count = u64::try_from(self.references.len()).unwrap_or(u64::MAX);
+        last.wrapping_add(1).wrapping_sub(count)
+    }
+
+    /// The blocks that it refers to, each once.
+    pub(crate) fn blocks(&self) -> Vec<BlockId> {
+        let mut chunks: Vec<u32> = self.references.iter().map(|at| at.chunk).collect();
+        chunks.dedup();
+        chunks
+            .into_iter()
+            .map(|chunk| BlockId {
+                index: self.index,
+                chunk,
+            })
+            .collect()
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Header {
+    index: u64,
+    stored_at_ms: u64,
+    count: u32,
+    last_chunk: u32,
+}
+
+impl Header {
+    fn read(value: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(value);
+        if reader.u8()? != FORM {
+            return None;
+        }
+        let header = Self {
+            index: reader.u64()?,
+            stored_at_ms: reader.u64()?,
+            count: reader.u32()?,
+            last_chunk: reader.u32()?,
+        };
+        (1..=BATCH_REFERENCES_MAX)
+            .contains(&header.count)
+            .then_some(header)
+    }
+
+    fn write(self) -> Vec<u8> {
+        let mut out = Writer::with_capacity(HEADER_LEN + 16);
+        out.u8(FORM).u64(self.index).u64(self.stored_at_ms);
+        out.u32(self.count).u32(self.last_chunk);
+        out.finish()
+    }
+}
+
+/// A batch as bytes. A reference can be added without reading the others.
+#[derive(Debug)]
+pub(crate) struct BatchBytes(Vec<u8>);
+
+impl BatchBytes {
+    /// A batch with one reference.
+    pub(crate) fn new(index: u64, stored_at_ms: u64, reference: &Reference) -> Self {
+        let header = Header {
+            index,
+            stored_at_ms,
+            count: 1,
+            last_chunk: reference.chunk,
+        };
+        let mut value = header.write();
+        value.extend_from_slice(&encode_reference(reference));
+        Self(value)
+    }
+
+    /// A stored batch to which references are added. `None`: it is from another log entry, or not a
+    /// batch.
+    pub(crate) fn of_entry(value: impl Into<Vec<u8>> + AsRef<[u8]>, index: u64) -> Option<Self> {
+        let header = Header::read(value.as_ref())?;
+        (header.index == index).then(|| Self(value.into()))
+    }
+
+    /// Adds a reference. Returns whether the batch did not refer to this block before. `None`: the
+    /// batch is full, or from another log entry.
+    pub(crate) fn push(&mut self, index: u64, reference: &Reference) -> Option<bool> {
+        let header = Header::read(&self.0)?;
+        let is_full = header.count >= BATCH_REFERENCES_MAX || self.0.len() >= BATCH_BYTES_MAX;
+        if header.index != index || is_full {
+            return None;
+        }
+        let count = header.count + 1;
+        self.0[COUNT_AT..LAST_CHUNK_AT].copy_from_slice(&count.to_be_bytes());
+        self.0[LAST_CHUNK_AT..HEADER_LEN].copy_from_slice(&reference.chunk.to_be_bytes());
+        self.0.extend_from_slice(&encode_reference(reference));
+        Some(header.last_chunk != reference.chunk)
+    }
+
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+fn encode_reference(reference: &Reference) -> Vec<u8> {
+    let mut out = Writer::with_capacity(16);
+    out.varint(u64::from(reference.chunk))
+        .varint(u64::from(reference.offset));
+    out.varint(u64::from(reference.len));
+    reference.delivery.write(&mut out);
+    out.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use tessera_tenancy::encode_hex;
+
+    fn reference(chunk: u32, ids: &[u32]) -> Reference {
+        Reference {
+            chunk,
+            offset: 1,
+            len: 300,
+            delivery: Delivery {
+                qos: Qos::ExactlyOnce,
+                retain: true,
+                subscription_ids: ids
+                    .iter()
+                    .filter_map(|id| SubscriptionId::new(*id))
+                    .collect(),
+                share: (ids.len() > 2).then(|| Share {
+                    filter: b"$share/g/a".to_vec(),
+                    qos: Qos::ExactlyOnce,
+                    retain: false,
+                }),
+            },
+        }
+    }
+
+    #[test]
+    fn a_batch_is_golden() {
+        let mut batch = BatchBytes::new(2, 3, &reference(0, &[]));
+        assert_eq!(batch.push(2, &reference(1, &[5, 200])), Some(true));
+        assert_eq!(
+            encode_hex(batch.as_bytes()),
+            "0100000000000000020000000000000003000000020000000100 01ac0206 0101ac020e0205c801"
+                .replace(' ', "")
+        );
+        let shared = BatchBytes::new(2, 3, &reference(0, &[5, 6, 7]));
+        assert_eq!(
+            encode_hex(shared.as_bytes()),
+            "0100000000000000020000000000000003000000010000000000 01ac021e03050607 \
+             000a2473686172652f672f6102"
+                .replace(' ', "")
+        );
+    }
+
+    #[test]
+    fn a_batch_takes_messages_of_one_entry_and_only_so_many() {
+        let mut batch = BatchBytes::new(2, 3, &reference(0, &[]));
+        assert_eq!(batch.push(3, &reference(0, &[])), None);
+        for _ in 1..BATCH_REFERENCES_MAX {
+            assert_eq!(batch.push(2, &reference(0, &[])), Some(false));
+        }
+        assert_eq!(batch.push(2, &reference(0, &[])), None);
+        assert!(BatchBytes::of_entry(batch.as_bytes(), 3).is_none());
+        assert_eq!(Batch::decode(batch.as_bytes()).unwrap().blocks().len(), 1);
+    }
+
+    proptest! {
+        #[test]
+        fn a_batch_reads_back(chunks in prop::collection::vec((0_u32..3, 0_u32..300), 1..20)) {
+            let mut chunks = chunks;
+            chunks.sort_unstable();
+            let references: Vec<_> =
+                chunks.iter().map(|(chunk, id)| reference(*chunk, &[*id])).collect();
+            let mut batch = BatchBytes::new(9, 8, &references[0]);
+            let mut blocks = 1;
+            for next in &references[1..] {
+                batch = BatchBytes::of_entry(batch.as_bytes(), 9).unwrap();
+                blocks += usize::from(batch.push(9, next).unwrap());
+            }
+            let decoded = Batch::decode(batch.as_bytes()).unwrap();
+            prop_assert_eq!(decoded.blocks().len(), blocks);
+            prop_assert_eq!(decoded.first(100), 101 - references.len() as u64);
+            prop_assert_eq!(decoded, Batch { index: 9, stored_at_ms: 8, references });
+        }
+
+        #[test]
+        fn no_value_panics_a_reader(value: Vec<u8>) {
+            let _ = Batch::decode(&value);
+        }
+    }
+}

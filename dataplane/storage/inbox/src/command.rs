@@ -1,0 +1,506 @@
+//! The commands that the log carries, as bytes. The shard engine adds the tenant.
+//!
+//! ```text
+//! form(1) = 01 · kind(1) · fields…
+//! ```
+//! The number of a kind is never used for another one. Kinds that an earlier version wrote are
+//! still read. A command that cannot be read is answered with
+//! [`Answer::Malformed`](crate::answer::Answer::Malformed) and changes nothing.
+
+mod fields;
+mod kind;
+mod subscriptions;
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use tessera_shard::{DiskUse, Submission};
+use tessera_store_base::payloads::Part;
+use tessera_store_base::{NodeSession, Reader, Writer};
+use tessera_tenancy::PrincipalId;
+
+use crate::answer::Attachment;
+use crate::batch::Delivery;
+use crate::keys::shared_queue_name;
+use crate::queue::QueueBounds;
+use crate::rows::Mark;
+use crate::session::{SessionRef, WillEnd};
+use crate::tenant_bounds::TenantBounds;
+
+use fields::{
+    read_inserts, read_will_end, write_detach, write_end_will, write_inserts, write_set_offline,
+};
+pub(crate) use subscriptions::NewSubscription;
+use subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
+
+/// The form that this version writes and reads.
+const FORM: u8 = 1;
+
+/// What [`Command::PutPart`] begins with.
+pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, kind::PUT_PART];
+
+/// Who sends the command. If this is not the owner of the session, the command is refused as stale.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Fence<'a> {
+    pub(crate) client: &'a [u8],
+    pub(crate) incarnation: u64,
+    pub(crate) epoch: u64,
+}
+
+/// A change of one tenant's sessions, queues or wills.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Command<'a> {
+    /// A connection becomes the owner of a stored session, or a new session is made.
+    Attach(Attach<'a>),
+    /// Makes a stored session for a connection with a transient one. It ends with the connection.
+    /// Needed to join a shared subscription that has a queue.
+    StoreSession(StoreSession<'a>),
+    /// The connection ends.
+    Detach {
+        fence: Fence<'a>,
+        expiry_seconds: Option<u32>,
+        sent_below: u64,
+        will: WillEnd,
+    },
+    /// Sets a session offline whose owner crashed, never attached, or whose detach was lost. If
+    /// there are several nodes: only if the client still has this registration.
+    SetOffline {
+        client: &'a [u8],
+        registration: Option<u64>,
+        will: WillEnd,
+    },
+    /// A connection with a transient session has left the node where it was registered.
+    Unregister { client: &'a [u8], registration: u64 },
+    /// Ends a session that has expired. For an offline session: continues to return messages to
+    /// shared queues.
+    Expire { client: &'a [u8] },
+    /// Removes some of the rows that an ended session has left: subscriptions up to `through`,
+    /// whose routes are removed already, then the rest.
+    RemoveEnded {
+        incarnation: u64,
+        through: Option<&'a [u8]>,
+    },
+    /// Records subscriptions before their routes are added.
+    Subscribe {
+        fence: Fence<'a>,
+        subscriptions: Vec<NewSubscription<'a>>,
+    },
+    /// Records that routes will be removed.
+    Unsubscribe {
+        fence: Fence<'a>,
+        filters: Vec<&'a [u8]>,
+    },
+    /// The routes were added or removed.
+    Confirm {
+        fence: Fence<'a>,
+        filters: Vec<&'a [u8]>,
+    },
+    /// Puts a message into queues.
+    Insert(Insert<'a>),
+    /// The same for messages that came together. None of them has an origin.
+    InsertAll(Vec<Insert<'a>>),
+    /// Stores a part of a large payload.
+    PutPart(Part<'a>),
+    /// Removes some parts of a large payload that no message needs.
+    RemoveParts,
+    /// Moves messages from a shared queue to the queue of a member.
+    TakeShared(TakeShared<'a>),
+    /// All messages with a smaller sequence number are acknowledged.
+    Acknowledge { fence: Fence<'a>, below: u64 },
+    /// PUBREC or PUBCOMP arrived for one message.
+    Mark {
+        fence: Fence<'a>,
+        sequence: u64,
+        mark: Mark,
+    },
+    /// The client sent a QoS 2 PUBLISH: gives its packet identifier a number.
+    Publishing { fence: Fence<'a>, id: u16 },
+    /// All receivers have the message.
+    PublishReceived { fence: Fence<'a>, id: u16 },
+    /// PUBREL arrived: the packet identifier is free again.
+    PublishReleased { fence: Fence<'a>, id: u16 },
+    /// The connection of a transient session has ended: decides about its will.
+    EndWill {
+        client: &'a [u8],
+        number: u64,
+        end: WillEnd,
+    },
+    /// Removes a will: every receiver has it, or the policy does not allow it.
+    ForgetWill { client: &'a [u8], number: u64 },
+    /// Removes some rows of a deleted tenant. From the first such command on, other commands of the
+    /// tenant are refused.
+    Erase,
+    /// Stores some rows of a backup. Other commands of the tenant are refused until [`Self::FinishLoad`].
+    Load { page: &'a [u8] },
+    /// All rows of a backup are stored.
+    FinishLoad,
+    /// Another command, with the limits of its tenant.
+    Bounded(Box<(TenantBounds, Self)>),
+}
+
+/// The will of a CONNECT packet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct NewWill<'a> {
+    pub(crate) delay_seconds: u32,
+    /// The message and its writer, as `body.rs` stores them.
+    pub(crate) body: &'a [u8],
+}
+
+/// Fields of [`Command::Attach`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Attach<'a> {
+    pub(crate) client: &'a [u8],
+    pub(crate) principal: PrincipalId,
+    pub(crate) clean_start: bool,
+    /// Make a stored session if there is none.
+    pub(crate) create: bool,
+    pub(crate) expiry_seconds: u32,
+    /// When CONNECT arrived, in Unix milliseconds of that node. A session that had not expired by
+    /// then is resumed.
+    pub(crate) arrived_ms: u64,
+    pub(crate) will: Option<NewWill<'a>>,
+    /// The node that has the connection, if there are several nodes. The client is registered
+    /// there.
+    pub(crate) owner: Option<NodeSession>,
+    /// The registration whose connection was closed for this attach.
+    pub(crate) closed: Option<u64>,
+    /// The client's last attach that the sending node knows, if there are several nodes. If there
+    /// was a later one, the command is answered with `Changed`: it may have taken so long that its
+    /// connection is gone.
+    pub(crate) latest: Option<Attachment>,
+    /// This attach ends another connection of the client. If this is not set but the group still
+    /// has a connection as online, then the node of that connection has failed.
+    pub(crate) takes_over: bool,
+}
+
+/// Fields of [`Command::StoreSession`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct StoreSession<'a> {
+    pub(crate) client: &'a [u8],
+    pub(crate) principal: PrincipalId,
+    /// The registration of the connection, if there are several nodes.
+    pub(crate) registration: Option<u64>,
+}
+
+/// Fields of [`Command::TakeShared`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct TakeShared<'a> {
+    pub(crate) fence: Fence<'a>,
+    pub(crate) filter: &'a [u8],
+    pub(crate) messages_max: u16,
+}
+
+/// Fields of [`Command::Insert`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Insert<'a> {
+    pub(crate) body: &'a [u8],
+    pub(crate) bounds: QueueBounds,
+    pub(crate) origin: Option<Origin<'a>>,
+    pub(crate) targets: Vec<InsertTarget<'a>>,
+}
+
+/// The QoS 2 publish that a message comes from. The targets are sorted by client identifier.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Origin<'a> {
+    pub(crate) client: &'a [u8],
+    pub(crate) incarnation: u64,
+    pub(crate) number: u64,
+    pub(crate) floor: u64,
+    /// The last target of the command before, if this publish needs several commands.
+    pub(crate) after: Option<&'a [u8]>,
+    /// This is the last command of the publish for this shard.
+    pub(crate) last: bool,
+}
+
+/// Incarnation of a target if no member of the shared subscription has room: the message goes to
+/// the shared queue.
+pub(crate) const NO_MEMBER: u64 = 0;
+
+/// One queue. For a shared subscription: the queue of the member whose turn it is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct InsertTarget<'a> {
+    pub(crate) client: &'a [u8],
+    pub(crate) incarnation: u64,
+    pub(crate) delivery: Delivery,
+    /// Messages from this sequence number on were not sent to the client, as the sending node
+    /// knows. 0: the client is not connected. [`SENT_UNKNOWN`](crate::bounds::SENT_UNKNOWN): it may
+    /// be connected to another node.
+    pub(crate) sent_below: u64,
+}
+
+impl<'a> Command<'a> {
+    /// The bytes for the log.
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut out = Writer::with_capacity(64);
+        self.write(out.u8(FORM));
+        out.finish().into()
+    }
+
+    /// How the command uses the disk. If the disk is full, only commands that free space, or that
+    /// serve clients without storing messages, are accepted. A mark frees: a QoS 2 message leaves
+    /// its queue only after PUBREC and PUBCOMP. Confirming a subscription rewrites a row that
+    /// exists. Taking from a shared queue moves messages that are stored already.
+    pub(crate) const fn disk_use(&self) -> DiskUse {
+        match self {
+            Self::Detach { .. }
+            | Self::SetOffline { .. }
+            | Self::Unregister { .. }
+            | Self::Expire { .. }
+            | Self::RemoveEnded { .. }
+            | Self::Unsubscribe { .. }
+            | Self::Confirm { .. }
+            | Self::TakeShared(_)
+            | Self::Acknowledge { .. }
+            | Self::Mark { .. }
+            | Self::PublishReceived { .. }
+            | Self::PublishReleased { .. }
+            | Self::EndWill { .. }
+            | Self::ForgetWill { .. }
+            | Self::RemoveParts
+            | Self::FinishLoad
+            | Self::Erase => DiskUse::Frees,
+            Self::Attach(_) | Self::StoreSession(_) | Self::Publishing { .. } => DiskUse::Serves,
+            Self::Subscribe { .. }
+            | Self::Insert(_)
+            | Self::InsertAll(_)
+            | Self::PutPart(_)
+            | Self::Load { .. } => DiskUse::Stores,
+            Self::Bounded(bounded) => bounded.1.disk_use(),
+        }
+    }
+
+    /// Reads what [`encode`](Self::encode) wrote, and nothing else.
+    pub(crate) fn decode(bytes: &'a [u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes);
+        if reader.u8()? != FORM {
+            return None;
+        }
+        let command = match reader.u8()? {
+            kind::BOUNDED => {
+                let bounds = TenantBounds::read(&mut reader)?;
+                Self::Bounded(Box::new((bounds, read_fields(reader.u8()?, &mut reader)?)))
+            }
+            kind => read_fields(kind, &mut reader)?,
+        };
+        reader.end(command)
+    }
+
+    fn write(&self, out: &mut Writer) {
+        match self {
+            Self::Attach(attach) => attach.write(out.u8(kind::ATTACH)),
+            Self::StoreSession(keep) => keep.write(out.u8(kind::STORE_SESSION)),
+            Self::Detach {
+                fence,
+                expiry_seconds,
+                sent_below,
+                will,
+            } => write_detach(out, *fence, *expiry_seconds, *sent_below, *will),
+            Self::SetOffline {
+                client,
+                registration,
+                will,
+            } => write_set_offline(out, client, *registration, *will),
+            Self::Unregister {
+                client,
+                registration,
+            } => {
+                out.u8(kind::UNREGISTER).name(client).varint(*registration);
+            }
+            Self::Expire { client } => {
+                out.u8(kind::EXPIRE).name(client);
+            }
+            Self::RemoveEnded {
+                incarnation,
+                through,
+            } => write_remove_ended(out, *incarnation, *through),
+            Self::Subscribe {
+                fence,
+                subscriptions,
+            } => write_subscribe(out, *fence, subscriptions),
+            Self::Unsubscribe { fence, filters } => {
+                write_filters(fence.write(out.u8(kind::UNSUBSCRIBE)), filters);
+            }
+            Self::Confirm { fence, filters } => {
+                write_filters(fence.write(out.u8(kind::CONFIRM)), filters);
+            }
+            Self::Insert(insert) => insert.write(out.u8(kind::INSERT)),
+            Self::InsertAll(inserts) => write_inserts(out, inserts),
+            Self::PutPart(part) => part.write(out.u8(kind::PUT_PART)),
+            Self::RemoveParts => write_without_fields(out, kind::REMOVE_PARTS),
+            Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
+            Self::Acknowledge { fence, below } => {
+                fence.write(out.u8(kind::ACKNOWLEDGE)).varint(*below);
+            }
+            Self::Mark {
+                fence,
+                sequence,
+                mark,
+            } => write_mark(out, *fence, *sequence, *mark),
+            Self::Publishing { fence, id } => {
+                fence.write(out.u8(kind::PUBLISHING)).u16(*id);
+            }
+            Self::PublishReceived { fence, id } => {
+                fence.write(out.u8(kind::PUBLISH_RECEIVED)).u16(*id);
+            }
+            Self::PublishReleased { fence, id } => {
+                fence.write(out.u8(kind::PUBLISH_RELEASED)).u16(*id);
+            }
+            Self::EndWill {
+                client,
+                number,
+                end,
+            } => write_end_will(out, client, *number, *end),
+            Self::ForgetWill { client, number } => {
+                out.u8(kind::FORGET_WILL).name(client).varint(*number);
+            }
+            Self::Erase => write_without_fields(out, kind::ERASE),
+            Self::Load { page } => {
+                out.u8(kind::LOAD).blob(page);
+            }
+            Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
+            Self::Bounded(bounded) => {
+                bounded.0.write(out.u8(kind::BOUNDED));
+                bounded.1.write(out);
+            }
+        }
+    }
+}
+
+impl From<&Command<'_>> for Submission {
+    fn from(command: &Command<'_>) -> Self {
+        Self::new(command.encode(), command.disk_use())
+    }
+}
+
+fn write_without_fields(out: &mut Writer, kind: u8) {
+    out.u8(kind);
+}
+
+fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
+    let out = fence.write(out.u8(kind::MARK));
+    out.varint(sequence).raw(&mark.encode());
+}
+
+/// Outer `None`: the bytes cannot be read.
+fn read_seconds(reader: &mut Reader<'_>) -> Option<Option<u32>> {
+    reader
+        .optional_varint()?
+        .map(u32::try_from)
+        .transpose()
+        .ok()
+}
+
+fn read_detach<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(Command::Detach {
+        fence: Fence::read(reader)?,
+        expiry_seconds: read_seconds(reader)?,
+        sent_below: reader.varint()?,
+        will: read_will_end(reader)?,
+    })
+}
+
+fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(match kind {
+        kind::ATTACH => Command::Attach(Attach::read(reader)?),
+        kind::STORE_SESSION => Command::StoreSession(StoreSession::read(reader)?),
+        kind::DETACH => read_detach(reader)?,
+        kind::SET_OFFLINE => Command::SetOffline {
+            client: reader.name()?,
+            registration: reader.optional_varint()?,
+            will: read_will_end(reader)?,
+        },
+        kind::UNREGISTER => Command::Unregister {
+            client: reader.name()?,
+            registration: reader.varint()?,
+        },
+        kind::EXPIRE => Command::Expire {
+            client: reader.name()?,
+        },
+        kind::REMOVE_ENDED => Command::RemoveEnded {
+            incarnation: reader.varint()?,
+            through: match reader.flag()? {
+                false => None,
+                true => Some(reader.name()?),
+            },
+        },
+        kind::SUBSCRIBE_ONE | kind::SUBSCRIBE => Command::Subscribe {
+            fence: Fence::read(reader)?,
+            subscriptions: read_some(kind, reader, NewSubscription::read)?,
+        },
+        kind::UNSUBSCRIBE_ONE | kind::UNSUBSCRIBE => Command::Unsubscribe {
+            fence: Fence::read(reader)?,
+            filters: read_some(kind, reader, Reader::name)?,
+        },
+        kind::CONFIRM_ONE | kind::CONFIRM => Command::Confirm {
+            fence: Fence::read(reader)?,
+            filters: read_some(kind, reader, Reader::name)?,
+        },
+        kind::INSERT => Command::Insert(Insert::read(reader)?),
+        kind::TAKE_SHARED => Command::TakeShared(TakeShared::read(reader)?),
+        kind::ACKNOWLEDGE => Command::Acknowledge {
+            fence: Fence::read(reader)?,
+            below: reader.varint()?,
+        },
+        kind::MARK => Command::Mark {
+            fence: Fence::read(reader)?,
+            sequence: reader.varint()?,
+            mark: Mark::decode(reader.take(2)?)?,
+        },
+        kind::PUBLISHING => Command::Publishing {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+        },
+        kind::PUBLISH_RECEIVED => Command::PublishReceived {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+        },
+        kind::PUBLISH_RELEASED => Command::PublishReleased {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+        },
+        kind::END_WILL => Command::EndWill {
+            client: reader.name()?,
+            number: reader.varint()?,
+            end: read_will_end(reader)?,
+        },
+        kind::FORGET_WILL => Command::ForgetWill {
+            client: reader.name()?,
+            number: reader.varint()?,
+        },
+        kind::PUT_PART => Command::PutPart(Part::read(reader)?),
+        kind::REMOVE_PARTS => Command::RemoveParts,
+        kind::ERASE => Command::Erase,
+        kind::LOAD => Command::Load {
+            page: reader.blob()?,
+        },
+        kind::FINISH_LOAD => Command::FinishLoad,
+        kind::INSERT_ALL => Command::InsertAll(read_inserts(reader)?),
+        _ => return None,
+    })
+}
+
+impl<'a> Fence<'a> {
+    /// For commands of a session's owner.
+    pub(crate) fn of(session: &'a SessionRef) -> Self {
+        Self {
+            client: session.client.as_bytes(),
+            incarnation: session.incarnation.0,
+            epoch: session.epoch.0,
+        }
+    }
+}
+
+impl InsertTarget<'_> {
+    /// The name by which the progress of a QoS 2 publish is remembered. For a shared subscription
+    /// this is the name of its queue: the client may send the publish again when it is another
+    /// member's turn.
+    pub(crate) fn place(&self) -> Cow<'_, [u8]> {
+        match &self.delivery.share {
+            None => Cow::Borrowed(self.client),
+            Some(share) => Cow::Owned(shared_queue_name(&share.filter)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

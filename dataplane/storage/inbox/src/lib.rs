@@ -1,0 +1,140 @@
+//! Stores the sessions of clients: their state, their subscriptions and their queues of messages.
+//!
+//! # From a publish to an offline session, and out again
+//! 1. `submit_insert` in `service/insert.rs` encodes the message once (`body.rs`) and puts it into
+//!    a `Command::Insert` together with the sessions that get it (`command.rs`). The shard writes
+//!    the command to its log.
+//! 2. `apply/insert.rs` runs when the command is committed. It stores the message in a block, and
+//!    for each session a reference to it in the session's queue. The references that one log entry
+//!    adds to one queue are one row, a batch (`batch.rs`). The session row counts what the queue
+//!    holds (`rows.rs`).
+//! 3. The answer goes back to `submit_insert`: the message is on disk, so the publisher gets its
+//!    PUBACK.
+//! 4. The client connects. `attach` in `service/attach.rs` makes the new connection the owner of
+//!    the session, by `Command::Attach` and `apply/attach.rs`.
+//! 5. The connection reads its queue with `fetch` in `service/owner.rs` (`query.rs` reads the rows)
+//!    and sends the messages. If the client is online when a message arrives, the store calls
+//!    `Owner::available` first.
+//! 6. The client acknowledges. `acknowledge` sends `Command::Acknowledge`, and
+//!    `apply/acknowledge.rs` removes the messages from the queue. A block is removed with the last
+//!    batch that refers to it.
+//!
+//! # Where to find what
+//! - [`Inbox`]: the service, all that other crates call. [`Owner`]: a connection, as this store
+//!   sees it.
+//! - `command`, `answer`: what the log carries, and what it answers. `apply`: what each command
+//!   does.
+//! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
+//!   limits.
+//! - `query`, `scan`, `clients`: reads. `registry`, `shared_members`, `client_lock`, `progress`: what is only
+//!   in memory.
+//! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
+//! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
+//!   client.
+//!
+//! # Invariants
+//! - `apply` is deterministic and never panics. It reads only rows, the command and the group's
+//!   time. Limits come with the command.
+//! - A session has one owner. Each command of an owner names the session's incarnation and the
+//!   owner's epoch. After another attach it is refused as stale.
+//! - A queue holds the sequence numbers `cursor..next` without a gap. A session never uses a number
+//!   twice: the packet identifier is derived from it.
+//! - A block exists exactly as long as a batch refers to it.
+//! - The figures of a tenant are the sums of its rows.
+//! - Every key starts with the tenant. No command reads or writes rows of another tenant.
+//! - A command touches at most about 1,000 rows. Larger work is done in steps.
+//!
+//! # Decisions
+//! - **The key of a batch has its last sequence number**, so one seek finds the batch of any
+//!   number.
+//! - **Batches are counted as references to a block, not messages.** So an acknowledgement in the
+//!   middle of a batch writes one row. A queue keeps at most one acknowledged batch, and its
+//!   blocks.
+//! - **Blocks are about 8 `KiB`.** Messages of one log entry share a block up to that size. So
+//!   adding a small message rewrites little, and a message that stays keeps little else.
+//! - **The payload of a large message is stored in parts** ([`tessera_store_base::payloads`]). Its body is a block of its own.
+//! - **A message for more than 240 queues of a shard is several commands**, each with the message.
+//!   This bounds the rows of one command.
+//! - **Stored QoS 2 publishes are remembered by number**, not by the highest number only. A command
+//!   may be refused as busy while the next one is accepted: the refused one must not count as
+//!   stored.
+//! - **If a QoS 2 message is dropped that the client may have received, its PUBREL is still sent.**
+//!   Otherwise the client would take the next message with that packet identifier for a repeat, and
+//!   lose it. What an owner has sent is known from its fetches. After a crash, everything that fits
+//!   into a receive window counts as sent.
+//! - **If a full queue refuses a QoS 2 publish, no queue of that command stores it.** The store
+//!   remembers how far a publish got by one client identifier, so there can be no gap. If a publish
+//!   needs several commands, each command names the last target of the one before, and stores
+//!   nothing if that one was not stored.
+//! - **A shared subscription has a queue of its own**, next to the queues of its members. A message
+//!   goes directly to the member whose turn it is: this gives even shares and costs one commit. It
+//!   goes to the shared queue if that member is offline or full, or if other messages wait there.
+//!   Members take messages from the shared queue when they have room. When a member's connection
+//!   ends, messages that it was not sent go back to the shared queue. When its session ends,
+//!   messages that it did not acknowledge go back too.
+//! - **A transient session gets a stored session when it joins a shared subscription with stored
+//!   members.** It ends with the connection. So a message that was acknowledged to its publisher is
+//!   not lost if the process dies.
+//! - **One small command ends a session**, whatever the session has. The rows of a session have its
+//!   incarnation in their key, so the client's next session can start at once. The old rows are
+//!   removed in steps: first the routes of some subscriptions, then the rows of these
+//!   subscriptions. So each route has a row that names it until the route is gone.
+//! - **An attach through another node is accepted only after the old node has closed its
+//!   connection.** So the registration always names the only node that may have a connection of the
+//!   client.
+//! - **QoS 0 is not queued**: a connected client gets the message at once, an offline client does
+//!   not.
+//! - **A will has a row of its own**, apart from the session: it can outlive the session, and
+//!   transient sessions have wills too. Its number comes from the same counter as session
+//!   incarnations. So queues can remember the will like a publish of a publisher.
+//! - **If the server failed and not the client, a will waits at least 5 seconds.** The client
+//!   cancels it by connecting again.
+//! - **Memory knows which tenants have sessions that expire.** It learns this from commits and,
+//!   after a start, from one full scan. A tenant with nothing to expire costs nothing.
+//! - All rows of a tenant are in one shard.
+
+mod answer;
+mod apply;
+mod backup;
+mod batch;
+mod body;
+mod bounds;
+mod client_lock;
+mod clients;
+mod command;
+mod error;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzzing;
+mod keys;
+mod progress;
+mod query;
+mod queue;
+mod registration;
+mod registry;
+mod rows;
+mod scan;
+mod service;
+mod session;
+mod shared_members;
+mod tenant_bounds;
+mod will;
+
+pub use backup::{BadSessions, SessionsCheck};
+pub use bounds::SUBSCRIPTIONS_MAX;
+pub use clients::{StoredClient, StoredPresence};
+pub use error::{AttachError, InsertError, SessionError};
+pub use queue::{
+    Fetched, InsertOutcome, InsertRequest, OverflowPolicy, QueueBound, QueueBounds, Queued,
+    SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
+};
+pub use registration::{Nodes, Registration};
+pub use service::{Inbox, LiveOutcome, RoutesCursor, SessionRoutes};
+pub use session::{
+    AttachRequest, Attached, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
+    NewSubscription, Owner, SessionEnd, SessionKind, SessionRef, StoredSubscription,
+    SubscriptionState, TenantFigures, WillEnd,
+};
+pub use shared_members::SharedMembership;
+pub use tenant_bounds::TenantBounds;
+pub use tessera_store_base::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
+pub use will::{DueWill, WillNumber};

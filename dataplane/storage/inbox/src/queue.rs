@@ -1,0 +1,224 @@
+//! Types of this crate's API that are about queues: messages in, messages out.
+
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionIds};
+use tessera_store_base::payloads::PayloadRef;
+use tessera_store_base::{PublishOrigin, SessionIncarnation};
+use tessera_tenancy::PrincipalId;
+
+/// Subscription Identifiers that one delivery may have. With more, the message is refused as
+/// [`InsertError::TooManySubscriptionIds`](crate::InsertError::TooManySubscriptionIds).
+pub const SUBSCRIPTION_IDS_MAX: usize = 255;
+
+/// One message for the queues of persistent sessions. QoS 0 is not queued: see
+/// [`Inbox::deliver_live`](crate::Inbox::deliver_live).
+#[derive(Debug, Clone)]
+pub struct InsertRequest {
+    /// The message as published.
+    pub message: Arc<Message>,
+    /// How long the server has had the message. This time counts against its Message Expiry
+    /// Interval.
+    pub waited: Duration,
+    /// The caller's Unix time in milliseconds. The time from then until the message is stored also
+    /// counts.
+    pub now_ms: u64,
+    /// Who published it. Before it is delivered, the policy is checked again.
+    pub writer: PrincipalId,
+    /// The limits of each queue.
+    pub bounds: QueueBounds,
+    /// Set for a QoS 2 message of a persistent session: if the client sends it again, it is stored
+    /// only once.
+    pub origin: Option<PublishOrigin>,
+    /// The queues. A client may be here twice, if its subscriptions ask for two copies.
+    pub targets: Vec<Target>,
+}
+
+/// Targets of messages that share a command. Each may change two rows more than others to make room.
+pub const SHARED_TARGETS_MAX: usize = 64;
+
+impl InsertRequest {
+    /// Whether the message can go to its queues with the command of others, as
+    /// [`Inbox::submit_inserts`](crate::Inbox::submit_inserts) does it.
+    pub fn can_share_a_command(&self) -> bool {
+        let is_simple = |target: &Target| {
+            target.share.is_none()
+                && target.qos > Qos::AtMostOnce
+                && target.subscription_ids.len() <= SUBSCRIPTION_IDS_MAX
+        };
+        self.origin.is_none()
+            && !self.message.is_large()
+            && self.targets.len() <= SHARED_TARGETS_MAX
+            && self.targets.iter().all(is_simple)
+    }
+}
+
+/// One queue that gets the message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Target {
+    /// The client.
+    pub client: ClientId,
+    /// The session that the route names. If the client has another session now, the outcome is
+    /// [`InsertOutcome::NoSubscription`].
+    pub incarnation: SessionIncarnation,
+    /// The QoS of the delivery: the smaller one of message and subscription. At least 1.
+    pub qos: Qos,
+    /// The RETAIN flag of the packet to the client.
+    pub retain: bool,
+    /// The identifiers of the matching subscriptions.
+    pub subscription_ids: SubscriptionIds,
+    /// Set if the client gets the message through a shared subscription.
+    pub share: Option<SharedTarget>,
+}
+
+/// The member of a shared subscription whose turn it is. If it is offline or its session has ended,
+/// or if other messages already wait, the message goes to the shared queue: see
+/// [`Inbox::take_shared`](crate::Inbox::take_shared).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SharedTarget {
+    /// The filter, with its share name.
+    pub filter: FilterSpec,
+    /// This member can be sent the message now. If not, no member can: the message goes to the
+    /// shared queue.
+    pub has_room: bool,
+}
+
+/// The limits of one queue. They are part of the command, so that every replica decides alike.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct QueueBounds {
+    /// Messages that are not acknowledged, including those that were sent.
+    pub messages_max: u32,
+    /// Bytes of these messages: topic, payload, properties, and less than 40 bytes more for each
+    /// message.
+    pub bytes_max: u64,
+    /// What happens when the queue is full.
+    pub overflow: OverflowPolicy,
+}
+
+impl Default for QueueBounds {
+    /// 1,000 messages, 64 `MiB`, the oldest messages are dropped.
+    fn default() -> Self {
+        Self {
+            messages_max: 1_000,
+            bytes_max: 64 * 1024 * 1024,
+            overflow: OverflowPolicy::DropOldest,
+        }
+    }
+}
+
+/// What happens when a queue is full.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum OverflowPolicy {
+    /// The oldest messages are dropped.
+    #[default]
+    DropOldest,
+    /// The new message is dropped.
+    DropNewest,
+    /// The new message is not stored, and its publisher is told. A publish with an
+    /// [origin](InsertRequest::origin) is then stored in no queue of its command, so that a repeat
+    /// is stored once in each.
+    RefusePublisher,
+}
+
+/// One of the limits of a queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum QueueBound {
+    /// [`QueueBounds::messages_max`].
+    Messages,
+    /// [`QueueBounds::bytes_max`].
+    Bytes,
+    /// [`TenantBounds::queue_bytes`](crate::TenantBounds::queue_bytes).
+    TenantBytes,
+}
+
+/// What happened to the message for one target.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum InsertOutcome {
+    /// It is in the queue, on disk.
+    Stored,
+    /// The queue was full.
+    Overflowed {
+        /// How many messages were dropped. The new one counts if it was not stored.
+        dropped: u32,
+        /// Whether the new message is in the queue.
+        stored: bool,
+    },
+    /// It is in the shared queue, on disk. The client has no such session: remove its route.
+    StoredForShare,
+    /// The client has no such session: remove its route.
+    NoSubscription,
+    /// Not stored: the message had expired.
+    Expired,
+    /// It was stored before, when the client sent the same publish for the first time.
+    Duplicate,
+    /// Not stored: the queue is full and [refuses](OverflowPolicy::RefusePublisher).
+    Refused {
+        /// Which limit was reached.
+        full: QueueBound,
+    },
+    /// Not stored, because another queue of the same publish refused it, or because an earlier
+    /// command of the same publish failed. Only for a publish with an origin: try all of it again.
+    Withheld,
+}
+
+/// One queued message.
+#[derive(Debug, Clone)]
+pub struct Queued {
+    /// Its sequence number in the session, without gaps. The packet identifier is derived from it.
+    pub sequence: u64,
+    /// The message as published.
+    pub message: Message,
+    /// Who published it.
+    pub writer: PrincipalId,
+    /// The QoS of the delivery.
+    pub qos: Qos,
+    /// The RETAIN flag of the packet to the client.
+    pub retain: bool,
+    /// The identifiers of the matching subscriptions.
+    pub subscription_ids: SubscriptionIds,
+    /// Whether the client has it through a shared subscription.
+    pub is_shared: bool,
+    /// When it was stored, in Unix milliseconds of the group's time.
+    pub stored_at_ms: u64,
+    /// How much of its Message Expiry Interval is left at the time of the fetch. `None`: it never
+    /// expires.
+    pub left: Option<Duration>,
+}
+
+/// The result of a fetch.
+#[derive(Debug, Clone, Default)]
+pub struct Fetched {
+    /// In the order of their sequence numbers.
+    pub messages: Vec<Queued>,
+    /// Sequence numbers in the requested span that are not delivered: dropped, expired or
+    /// completed. They count as acknowledged. A message that waits for its PUBCOMP is neither here
+    /// nor in `messages`: it was in [`Attached::released`](crate::Attached::released).
+    pub skipped: Vec<Range<u64>>,
+    /// QoS 2 messages among `skipped` that expired before they were sent. The next owner would take
+    /// them for sent. So, if an earlier message is not acknowledged yet, mark these as
+    /// [completed](crate::Inbox::completed).
+    pub unsent: Vec<u64>,
+    /// How many of `skipped` expired in the queue.
+    pub expired: u64,
+    /// Where the next fetch starts. If this equals `from` and nothing is to be loaded, the queue has no more messages.
+    pub next: u64,
+    /// Set if the message at `next` has a large payload that is not in memory. [Load](crate::Inbox::load_payload) it, and
+    /// keep it until the next fetch.
+    pub to_load: Option<PayloadRef>,
+}
+
+impl Fetched {
+    /// There are no messages now.
+    pub(crate) const fn nothing(from: u64) -> Self {
+        Self {
+            messages: Vec::new(),
+            skipped: Vec::new(),
+            unsent: Vec::new(),
+            expired: 0,
+            next: from,
+            to_load: None,
+        }
+    }
+}

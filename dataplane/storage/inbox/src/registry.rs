@@ -1,0 +1,309 @@
+//! The owners of sessions that are connected to this process. Transient sessions exist only here.
+//! Persistent sessions also have their owner's epoch in the shard.
+
+use std::collections::hash_map::RandomState;
+use std::fmt;
+use std::hash::BuildHasher as _;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use hashbrown::HashTable;
+use parking_lot::RwLock;
+use tessera_mqtt::ClientId;
+use tessera_store_base::{OwnerEpoch, SessionIncarnation};
+use tessera_tenancy::{PrincipalId, TenantId};
+
+use crate::progress::OwnerProgress;
+use crate::registration::Registration;
+use crate::session::Owner;
+
+/// The registry has so many parts, each with its own lock. A power of two.
+const PARTS: usize = 64;
+
+/// A client of a tenant.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct SessionKey {
+    tenant: TenantId,
+    client: Box<[u8]>,
+}
+
+impl SessionKey {
+    pub(crate) fn new(tenant: TenantId, client: &ClientId) -> Self {
+        Self {
+            tenant,
+            client: client.as_bytes().into(),
+        }
+    }
+
+    pub(crate) fn of_bytes(tenant: TenantId, client: &[u8]) -> Self {
+        Self {
+            tenant,
+            client: client.into(),
+        }
+    }
+
+    pub(crate) fn tenant(&self) -> TenantId {
+        self.tenant
+    }
+
+    pub(crate) fn client(&self) -> &[u8] {
+        &self.client
+    }
+}
+
+/// Identifies one attach to one session. The epoch alone is not enough: transient and stored
+/// sessions count their epochs separately.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Ownership {
+    pub(crate) incarnation: SessionIncarnation,
+    pub(crate) epoch: OwnerEpoch,
+}
+
+/// The owner of a session.
+#[derive(Clone)]
+pub(crate) struct Registered {
+    pub(crate) owner: Arc<dyn Owner>,
+    pub(crate) principal: PrincipalId,
+    pub(crate) ownership: Ownership,
+    /// `None` for a transient session.
+    pub(crate) progress: Option<Arc<OwnerProgress>>,
+    /// `None` if this node has no other nodes beside it.
+    pub(crate) registration: Option<Registration>,
+}
+
+impl fmt::Debug for Registered {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Registered")
+            .field("ownership", &self.ownership)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Boxed, because a table has room for up to twice as many entries as it holds.
+type Part = RwLock<HashTable<Box<Entry>>>;
+
+#[derive(Debug)]
+struct Entry {
+    tenant: TenantId,
+    /// Shared with the connection.
+    client: Arc<ClientId>,
+    registered: Registered,
+}
+
+impl Entry {
+    fn is_of(&self, tenant: TenantId, client: &[u8]) -> bool {
+        self.tenant == tenant && self.client.as_bytes() == client
+    }
+}
+
+/// All owners that are connected to this process.
+#[derive(Debug)]
+pub(crate) struct Registry {
+    hasher: RandomState,
+    parts: Box<[Part]>,
+    len: AtomicUsize,
+}
+
+impl Default for Registry {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Registry {
+    pub(crate) fn new() -> Self {
+        Self {
+            hasher: RandomState::new(),
+            parts: std::iter::repeat_with(Part::default).take(PARTS).collect(),
+            len: AtomicUsize::new(0),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.len.load(Ordering::Relaxed) == 0
+    }
+
+    /// Sets the owner. Returns the former one.
+    pub(crate) fn insert(
+        &self,
+        tenant: TenantId,
+        client: Arc<ClientId>,
+        registered: Registered,
+    ) -> Option<Registered> {
+        let hash = self.hash(tenant, client.as_bytes());
+        let mut part = self.part(hash).write();
+        let known = part.find_mut(hash, |entry| entry.is_of(tenant, client.as_bytes()));
+        if let Some(entry) = known {
+            return Some(std::mem::replace(&mut entry.registered, registered));
+        }
+        let entry = Box::new(Entry {
+            tenant,
+            client,
+            registered,
+        });
+        part.insert_unique(hash, entry, |entry| {
+            self.hash(entry.tenant, entry.client.as_bytes())
+        });
+        self.len.fetch_add(1, Ordering::Relaxed);
+        None
+    }
+
+    /// Notes that the owner has a stored session from now on. `false`: it is not the owner any
+    /// more.
+    pub(crate) fn set_stored(
+        &self,
+        key: &SessionKey,
+        before: Ownership,
+        ownership: Ownership,
+        progress: Arc<OwnerProgress>,
+    ) -> bool {
+        let hash = self.hash(key.tenant, &key.client);
+        let mut part = self.part(hash).write();
+        let found = part.find_mut(hash, |entry| entry.is_of(key.tenant, &key.client));
+        let Some(entry) = found.filter(|entry| entry.registered.ownership == before) else {
+            return false;
+        };
+        entry.registered.ownership = ownership;
+        entry.registered.progress = Some(progress);
+        true
+    }
+
+    /// Removes the owner, if it is still this one.
+    pub(crate) fn remove(&self, key: &SessionKey, ownership: Ownership) -> bool {
+        let hash = self.hash(key.tenant, &key.client);
+        let mut part = self.part(hash).write();
+        let ours = part.find_entry(hash, |entry| {
+            entry.is_of(key.tenant, &key.client) && entry.registered.ownership == ownership
+        });
+        let Ok(ours) = ours else { return false };
+        ours.remove();
+        self.len.fetch_sub(1, Ordering::Relaxed);
+        true
+    }
+
+    /// Calls `read` with the owner's entry. `None`: there is no owner.
+    pub(crate) fn with<R>(
+        &self,
+        tenant: TenantId,
+        client: &[u8],
+        read: impl FnOnce(&Registered) -> R,
+    ) -> Option<R> {
+        let hash = self.hash(tenant, client);
+        let part = self.part(hash).read();
+        let found = part.find(hash, |entry| entry.is_of(tenant, client))?;
+        Some(read(&found.registered))
+    }
+
+    /// All owners, in the order of their clients.
+    pub(crate) fn owners(&self) -> Vec<Arc<dyn Owner>> {
+        let mut owners = Vec::new();
+        for part in &self.parts {
+            let part = part.read();
+            owners.extend(part.iter().map(|entry| {
+                let client = (entry.tenant, Arc::clone(&entry.client));
+                (client, Arc::clone(&entry.registered.owner))
+            }));
+        }
+        owners.sort_by(|(a, _), (b, _)| a.cmp(b));
+        owners.into_iter().map(|(_, owner)| owner).collect()
+    }
+
+    /// The owner, if it has this registration or an earlier one.
+    pub(crate) fn owner_up_to(
+        &self,
+        key: &SessionKey,
+        registration: Registration,
+    ) -> Option<Arc<dyn Owner>> {
+        let found = self.with(key.tenant, &key.client, |found| {
+            let is_older = found.registration.is_none_or(|own| own <= registration);
+            is_older.then(|| Arc::clone(&found.owner))
+        });
+        found.flatten()
+    }
+
+    /// The owner.
+    pub(crate) fn owner(&self, tenant: TenantId, client: &[u8]) -> Option<Arc<dyn Owner>> {
+        self.with(tenant, client, |registered| Arc::clone(&registered.owner))
+    }
+
+    fn hash(&self, tenant: TenantId, client: &[u8]) -> u64 {
+        self.hasher.hash_one((tenant, client))
+    }
+
+    fn part(&self, hash: u64) -> &Part {
+        // The table inside uses the lowest and the highest bits of the hash.
+        let at = usize::try_from((hash >> 40) % 64).unwrap_or_default();
+        &self.parts[at % self.parts.len()]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::LiveGrant;
+    use tessera_mqtt::Message;
+
+    struct Nobody;
+
+    impl Owner for Nobody {
+        fn taken_over(&self) {}
+        fn available(&self) {}
+        fn room(&self) -> usize {
+            1
+        }
+        fn notify_shared(&self) -> bool {
+            true
+        }
+        fn deliver_live(&self, _: &Message, _: &LiveGrant<'_>) -> bool {
+            false
+        }
+    }
+
+    fn registered(epoch: u64) -> Registered {
+        Registered {
+            owner: Arc::new(Nobody),
+            principal: PrincipalId::from_bytes([1; 16]),
+            ownership: ownership(epoch),
+            progress: None,
+            registration: None,
+        }
+    }
+
+    fn ownership(epoch: u64) -> Ownership {
+        Ownership {
+            incarnation: SessionIncarnation(1),
+            epoch: OwnerEpoch(epoch),
+        }
+    }
+
+    #[test]
+    fn the_same_client_of_two_tenants_has_two_owners() {
+        let registry = Registry::new();
+        let client = ClientId::try_from("c").unwrap();
+        let [a, b] = [1, 2].map(|byte| TenantId::from_bytes([byte; 16]));
+        for (tenant, epoch) in [(a, 1), (b, 2)] {
+            let former = registry.insert(tenant, client.clone().into(), registered(epoch));
+            assert!(former.is_none());
+        }
+        let owner = |tenant| registry.with(tenant, b"c", |found| found.ownership);
+        assert_eq!(
+            (owner(a), owner(b)),
+            (Some(ownership(1)), Some(ownership(2)))
+        );
+    }
+
+    #[test]
+    fn a_former_owner_does_not_remove_the_new_one() {
+        let registry = Registry::new();
+        let tenant = TenantId::from_bytes([1; 16]);
+        let client = Arc::new(ClientId::try_from("c").unwrap());
+        let key = SessionKey::new(tenant, &client);
+        registry.insert(tenant, Arc::clone(&client), registered(1));
+        let old = registry.insert(tenant, client, registered(2));
+        assert_eq!(old.unwrap().ownership, ownership(1));
+        assert!(!registry.remove(&key, ownership(1)));
+        assert!(!registry.is_empty());
+        assert!(registry.remove(&key, ownership(2)));
+        assert!(registry.is_empty());
+    }
+}

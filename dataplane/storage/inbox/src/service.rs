@@ -1,0 +1,308 @@
+//! The service that a node calls.
+
+mod attach;
+mod backup;
+mod clients;
+mod ended;
+mod erase;
+mod expire;
+mod handover;
+mod insert;
+mod owner;
+mod share;
+mod subscriptions;
+mod takeover;
+mod wills;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
+use tessera_mqtt::{ClientId, Message};
+use tessera_shard::{
+    ChangeError, DiskState, Engine, OpenError, ProposeError, ReadError, RowError, Rows, Shard,
+    ShardId, ShardStatus, Store, StoreKind,
+};
+use tessera_store_base::payloads::Payloads;
+use tessera_store_base::{DueTenants, NodeSession, SessionIncarnation};
+use tessera_tenancy::TenantId;
+use tokio::sync::watch;
+
+use crate::answer::Answer;
+use crate::apply::Machine;
+use crate::client_lock::ClientLocks;
+use crate::command::{Command, PUT_PART_PREFIX};
+use crate::query;
+use crate::registration::{Nodes, Registration};
+use crate::registry::{Registry, SessionKey};
+use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
+use crate::shared_members::SharedMembers;
+use crate::tenant_bounds::TenantBounds;
+
+pub use backup::{RoutesCursor, SessionRoutes};
+use expire::Round;
+
+/// What happened to a message that is not queued.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LiveOutcome {
+    /// The connection got the message.
+    Delivered,
+    /// The client is not connected. QoS 0 messages are not kept.
+    Offline,
+    /// The client has another session now: remove the route.
+    NoSubscription,
+}
+
+/// The sessions of clients. Cheap to clone.
+#[derive(Clone)]
+pub struct Inbox {
+    inner: Arc<Inner>,
+}
+
+struct Inner {
+    store: Store<Machine>,
+    payloads: Payloads<Machine>,
+    bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
+    registry: Arc<Registry>,
+    /// Members of shared subscriptions that are connected here.
+    shared_members: Arc<SharedMembers>,
+    client_locks: ClientLocks,
+    transient_epoch: AtomicU64,
+    /// Clients that may be online in the shard although they have no connection here, and what
+    /// happens to their wills.
+    abandoned: Mutex<BTreeMap<SessionKey, WillEnd>>,
+    /// Those of them that are being set offline now.
+    going_offline: Mutex<BTreeMap<SessionKey, WillEnd>>,
+    /// Tenants with sessions that expire.
+    due: Arc<DueTenants>,
+    /// Tenants with wills that wait for their time.
+    wills_due: Arc<DueTenants>,
+    /// Tenants with ended sessions that still have rows.
+    ended: Arc<DueTenants>,
+    /// A full scan of the rows is needed: memory does not know all that expires, or all abandoned
+    /// sessions.
+    full_scan_due: Arc<AtomicBool>,
+    round: tokio::sync::Mutex<Round>,
+    /// The other nodes; `None` if this one is alone.
+    nodes: Option<Arc<dyn Nodes>>,
+    /// Clients that are attaching here now and have meanwhile attached to another node, with the
+    /// number of that registration.
+    taken_elsewhere: Mutex<BTreeMap<SessionKey, Registration>>,
+}
+
+impl Inbox {
+    /// Opens the store. `ranges` is how many key ranges a new store of a node that is alone begins
+    /// with, cut evenly by the first byte of the tenant; on return it leads them all. Several nodes have
+    /// the ranges that [`Engine::init_store`] made, and every connection registers there, transient ones
+    /// too.
+    ///
+    /// `nodes` is how it asks about the other nodes: `Some` if the engine has a
+    /// [transport](Engine::transport).
+    pub async fn open(
+        engine: &Engine,
+        ranges: usize,
+        nodes: Option<Arc<dyn Nodes>>,
+    ) -> Result<Self, OpenError> {
+        debug_assert_eq!(nodes.is_some(), engine.transport().is_some());
+        let memory = Memory::default();
+        let store = engine.open_or_join_store(StoreKind::Inbox, ranges, memory.maker());
+        Ok(Self::new(engine, store.await?, memory, nodes))
+    }
+
+    fn new(
+        engine: &Engine,
+        store: Store<Machine>,
+        memory: Memory,
+        nodes: Option<Arc<dyn Nodes>>,
+    ) -> Self {
+        // Clients that were online when the last process ended are offline now.
+        memory.full_scan_due.store(true, Ordering::Release);
+        let inner = Inner {
+            payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
+            store,
+            bounds_of: OnceLock::new(),
+            registry: memory.registry,
+            shared_members: memory.shared_members,
+            client_locks: ClientLocks::default(),
+            transient_epoch: AtomicU64::new(1),
+            abandoned: Mutex::default(),
+            going_offline: Mutex::default(),
+            due: memory.due,
+            wills_due: memory.wills_due,
+            ended: memory.ended,
+            full_scan_due: memory.full_scan_due,
+            round: tokio::sync::Mutex::default(),
+            nodes,
+            taken_elsewhere: Mutex::default(),
+        };
+        Self {
+            inner: Arc::new(inner),
+        }
+    }
+
+    /// Whether this node has a replica of the tenant's sessions.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.inner.store.has(tenant)
+    }
+
+    /// Says where the limits of tenants are found. Until then they have none. The first call counts.
+    pub fn limit_by(&self, bounds_of: impl Fn(TenantId) -> TenantBounds + Send + Sync + 'static) {
+        self.inner.bounds_of.get_or_init(|| Box::new(bounds_of));
+    }
+
+    /// Whether this node does the background work for a tenant.
+    pub fn leads_tenant(&self, tenant: TenantId) -> bool {
+        self.has(tenant) && self.leads(&self.shard(tenant))
+    }
+
+    /// The state of this node's replicas, in key order.
+    pub fn shards(&self) -> Vec<ShardStatus> {
+        self.inner
+            .store
+            .shards()
+            .map(|shard| shard.status())
+            .collect()
+    }
+
+    /// Splits a shard: the new shard has this tenant and those after it. Only on the node that
+    /// leads the tenant's shard.
+    pub async fn split_before(&self, tenant: TenantId) -> Result<ShardId, ChangeError> {
+        let shard = self.shard(tenant);
+        shard.split(tenant.as_bytes()).await
+    }
+
+    /// The node that has the connection of a client, as far as this node has applied the log.
+    /// `None`: the client is not connected, or there is only one node.
+    pub fn owner_node(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> Result<Option<NodeSession>, ReadError> {
+        if self.inner.nodes.is_none() {
+            return Ok(None);
+        }
+        let client = client.as_bytes();
+        let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
+        Ok(row.map(|row| row.owner))
+    }
+
+    /// Whether this node does the background work of a shard: it does if it leads the shard.
+    fn leads(&self, shard: &Shard<Machine>) -> bool {
+        self.inner.nodes.is_none() || shard.status().is_leader
+    }
+
+    /// How full the disk of this node is.
+    pub fn disk_state(&self) -> watch::Receiver<DiskState> {
+        self.inner.store.disk_state()
+    }
+
+    /// What the tenant has in this store, as far as this node has applied the log.
+    pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
+        self.read(tenant, |rows| query::figures(rows, tenant))
+    }
+
+    /// Delivers a QoS 0 message to a connected client with a persistent session. It does no I/O.
+    /// Messages keep the order of the calls.
+    pub fn deliver_live(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        incarnation: SessionIncarnation,
+        message: &Message,
+        grant: &LiveGrant<'_>,
+    ) -> LiveOutcome {
+        let found = self
+            .inner
+            .registry
+            .with(tenant, client.as_bytes(), |registered| {
+                (
+                    Arc::clone(&registered.owner),
+                    registered.ownership.incarnation,
+                )
+            });
+        match found {
+            None => LiveOutcome::Offline,
+            Some((_, other)) if other != incarnation => LiveOutcome::NoSubscription,
+            Some((owner, _)) if owner.deliver_live(message, grant) => LiveOutcome::Delivered,
+            Some(_) => LiveOutcome::Offline,
+        }
+    }
+
+    /// All keys of a tenant are in one shard: shards are split between tenants.
+    fn shard(&self, tenant: TenantId) -> Shard<Machine> {
+        self.inner.store.shard_for(tenant, &[])
+    }
+
+    /// The command with the limits of its tenant, if that has any.
+    fn bounded<'a>(&self, tenant: TenantId, command: Command<'a>) -> Command<'a> {
+        let bounds = self.inner.bounds_of.get().map(|of| of(tenant));
+        match bounds.filter(|bounds| *bounds != TenantBounds::default()) {
+            Some(bounds) => Command::Bounded(Box::new((bounds, command))),
+            None => command,
+        }
+    }
+
+    /// Commits one command of a tenant. If the answer cannot be read, it counts as `Malformed`.
+    async fn propose(
+        &self,
+        tenant: TenantId,
+        command: Command<'_>,
+    ) -> Result<Answer, ProposeError> {
+        let answer = self
+            .inner
+            .store
+            .submit(tenant, Vec::new(), (&command).into());
+        Ok(Answer::decode(&answer.await?).unwrap_or(Answer::Malformed))
+    }
+
+    /// Reads rows of a tenant's shard.
+    fn read<R>(
+        &self,
+        tenant: TenantId,
+        read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
+    ) -> Result<R, ReadError> {
+        self.shard(tenant).read(read)
+    }
+}
+
+impl fmt::Debug for Inbox {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Inbox")
+            .field("registry", &self.inner.registry)
+            .finish_non_exhaustive()
+    }
+}
+
+/// What the service and the state machines of all shards share.
+#[derive(Default)]
+struct Memory {
+    registry: Arc<Registry>,
+    shared_members: Arc<SharedMembers>,
+    due: Arc<DueTenants>,
+    wills_due: Arc<DueTenants>,
+    ended: Arc<DueTenants>,
+    full_scan_due: Arc<AtomicBool>,
+}
+
+impl Memory {
+    fn maker(&self) -> impl Fn(ShardId) -> Machine + Send + Sync + 'static {
+        let (registry, shared_members) =
+            (Arc::clone(&self.registry), Arc::clone(&self.shared_members));
+        let dues = [&self.due, &self.wills_due, &self.ended].map(Arc::clone);
+        let full_scan_due = Arc::clone(&self.full_scan_due);
+        move |_shard| {
+            Machine::new(
+                Arc::clone(&registry),
+                Arc::clone(&shared_members),
+                dues.clone(),
+                Arc::clone(&full_scan_due),
+            )
+        }
+    }
+}
+
+fn key_of(session: &SessionRef) -> SessionKey {
+    SessionKey::new(session.tenant, &session.client)
+}

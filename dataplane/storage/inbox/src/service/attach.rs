@@ -1,0 +1,514 @@
+//! Connections take sessions, and leave them.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use tessera_mqtt::ClientId;
+use tessera_shard::ReadError;
+use tessera_store_base::{OwnerEpoch, SessionIncarnation};
+use tessera_tenancy::{PrincipalId, TenantId};
+use tokio::time::Instant;
+
+use super::owner::done;
+use super::takeover::CLOSE_TIMEOUT;
+use super::{Inbox, key_of};
+use crate::answer::{Answer, AttachOutcome, Attachment};
+use crate::body::encode_body;
+use crate::client_lock::Contended;
+use crate::command::{Attach, Command, Fence, NewWill};
+use crate::error::{AttachError, SessionError};
+use crate::progress::OwnerProgress;
+use crate::query;
+use crate::registration::Registration;
+use crate::registry::{Ownership, Registered, SessionKey};
+use crate::rows::Mark;
+use crate::session::{
+    AttachRequest, Attached, FormerOwner, SessionEnd, SessionKind, SessionRef, WillEnd,
+};
+use crate::will::WillNumber;
+
+/// Abandoned clients that memory keeps. If there are more, a full scan finds them.
+const ABANDONED_MAX: usize = 65_536;
+
+/// What the shard answered to an attach.
+#[derive(Debug, Default)]
+struct Stored {
+    /// The session that the caller owns now, and whether it existed before.
+    owned: Option<(Ownership, bool)>,
+    /// Why the client's former session has ended.
+    ended: Option<SessionEnd>,
+    will: Option<WillNumber>,
+    registration: Option<Registration>,
+    /// The attach has ended another connection of the client.
+    took_over: bool,
+    /// The shard has neither a session nor a will of the client, so it was not asked.
+    is_unknown: bool,
+}
+
+impl Inbox {
+    /// Makes the caller the only owner of a client's session.
+    ///
+    /// Before this returns, the former owner is told and can change nothing any more. The new owner
+    /// may be called before this returns. A transient session needs no write, except if it has a
+    /// will, or if a stored session or will has to be removed.
+    ///
+    /// If the future is dropped, the session has no owner: the next call of
+    /// [`expire`](Self::expire) sets it offline. Drop the future when the connection ends, so that
+    /// this attach cannot come after the client's next one.
+    pub async fn attach(&self, request: AttachRequest) -> Result<Attached, AttachError> {
+        self.attach_for(&request, request.principal).await
+    }
+
+    /// The same. `writer` is the principal whose rights the will has.
+    pub(super) async fn attach_for(
+        &self,
+        request: &AttachRequest,
+        writer: PrincipalId,
+    ) -> Result<Attached, AttachError> {
+        let key = SessionKey::new(request.tenant, &request.client);
+        let _lock = self.inner.client_locks.lock(&key).await?;
+        self.check_principal(request)?;
+        let mut abandoned = Abandoned {
+            inbox: self,
+            key: Some(key.clone()),
+            will: None,
+        };
+        let stored = match self.attach_stored(request, writer).await {
+            Ok(stored) => stored,
+            Err(error) => {
+                if matches!(
+                    error,
+                    AttachError::OtherPrincipal | AttachError::TooManyConnections
+                ) {
+                    abandoned.key = None;
+                }
+                return Err(error);
+            }
+        };
+        self.catch_up(request, &stored).await?;
+        let attached = match stored.owned {
+            Some((ownership, resumed)) => {
+                self.attached_stored(request, ownership, resumed, &stored)?
+            }
+            None => self.attached_in_memory(request, &stored),
+        };
+        abandoned.key = None;
+        let former = self.take_over(request, &attached.session);
+        self.check_taken_elsewhere(&key);
+        Ok(Attached { former, ..attached })
+    }
+
+    /// Ends the ownership of a session. `expiry_seconds` replaces its expiry: DISCONNECT may have
+    /// one. A session without expiry ends now; then the result says why. `will` says what happens to
+    /// the will. For a former owner the result is `Stale`, and nothing changes.
+    pub async fn detach(
+        &self,
+        session: &SessionRef,
+        expiry_seconds: Option<u32>,
+        will: WillEnd,
+    ) -> Result<Option<SessionEnd>, SessionError> {
+        let key = key_of(session);
+        let ownership = Ownership {
+            incarnation: session.incarnation,
+            epoch: session.epoch,
+        };
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let progress = self
+            .inner
+            .registry
+            .with(tenant, client, |found| found.progress.clone())
+            .flatten();
+        if !self.inner.registry.remove(&key, ownership) {
+            return Err(SessionError::Stale);
+        }
+        let is_unknown = session.will.is_none() && session.registration.is_none();
+        if session.kind == SessionKind::Transient && is_unknown {
+            return Ok(None);
+        }
+        let mut abandoned = Abandoned {
+            inbox: self,
+            key: Some(key),
+            will: Some(will),
+        };
+        if session.kind == SessionKind::Transient {
+            self.end_will(session, will).await?;
+            self.unregister(session).await?;
+            abandoned.key = None;
+            return Ok(None);
+        }
+        let sent_below = progress.map_or(0, |progress| progress.sent_below());
+        let command = Command::Detach {
+            fence: Fence::of(session),
+            expiry_seconds,
+            sent_below,
+            will,
+        };
+        let mut answer = self.propose(tenant, command).await?;
+        abandoned.key = None;
+        if answer == Answer::Stale {
+            // Other nodes thought that this node had failed, and that the client might come back.
+            self.end_will(session, will).await?;
+        }
+        let mut end = SessionEnd::Disconnected;
+        while answer == (Answer::Offline { done: false }) {
+            answer = self.propose(tenant, Command::Expire { client }).await?;
+            end = SessionEnd::Expired;
+        }
+        Ok((answer == Answer::Ended).then_some(end))
+    }
+
+    /// Decides about the will of a transient session.
+    async fn end_will(&self, session: &SessionRef, end: WillEnd) -> Result<(), SessionError> {
+        let Some(number) = session.will else {
+            return Ok(());
+        };
+        let client = session.client.as_bytes();
+        let command = Command::EndWill {
+            client,
+            number: number.0,
+            end,
+        };
+        let answer = self.propose(session.tenant, command).await?;
+        // Another connection may have taken the client identifier. Then the will is published
+        // already.
+        if answer == Answer::Unknown {
+            return Ok(());
+        }
+        done(&answer)
+    }
+
+    /// Removes the registration of a transient session.
+    async fn unregister(&self, session: &SessionRef) -> Result<(), SessionError> {
+        let Some(Registration(registration)) = session.registration else {
+            return Ok(());
+        };
+        let client = session.client.as_bytes();
+        let command = Command::Unregister {
+            client,
+            registration,
+        };
+        let answer = self.propose(session.tenant, command).await?;
+        // Another connection may have registered the client since.
+        if answer == Answer::Stale {
+            return Ok(());
+        }
+        done(&answer)
+    }
+
+    /// Whether the shard has nothing to do for the attach of a transient session.
+    fn needs_no_command(&self, request: &AttachRequest) -> Result<bool, ReadError> {
+        if self.inner.nodes.is_some() || request.will.is_some() {
+            return Ok(false);
+        }
+        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let is_known = self.read(tenant, |rows| query::is_known(rows, tenant, client))?;
+        Ok(!is_known)
+    }
+
+    fn check_principal(&self, request: &AttachRequest) -> Result<(), AttachError> {
+        let client = request.client.as_bytes();
+        let principal = self
+            .inner
+            .registry
+            .with(request.tenant, client, |live| live.principal);
+        match principal {
+            Some(principal) if principal != request.principal => Err(AttachError::OtherPrincipal),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Sends the attach to the shard. A new transient session without a will needs no command.
+    async fn attach_stored(
+        &self,
+        request: &AttachRequest,
+        writer: PrincipalId,
+    ) -> Result<Stored, AttachError> {
+        let client = request.client.as_bytes();
+        let (create, expiry_seconds) = match request.kind {
+            SessionKind::Persistent { expiry_seconds } => (true, expiry_seconds),
+            SessionKind::Transient => {
+                if self.needs_no_command(request)? {
+                    return Ok(Stored {
+                        is_unknown: true,
+                        ..Stored::default()
+                    });
+                }
+                (false, 0)
+            }
+        };
+        let will = request.will.as_ref().map(|will| {
+            let body = encode_body(&will.message, writer, None);
+            (will.delay_seconds, body)
+        });
+        let attach = Attach {
+            client,
+            principal: request.principal,
+            clean_start: request.clean_start,
+            create,
+            expiry_seconds,
+            arrived_ms: request.arrived_ms,
+            will: will.as_ref().map(|(delay_seconds, body)| NewWill {
+                delay_seconds: *delay_seconds,
+                body,
+            }),
+            owner: self
+                .inner
+                .nodes
+                .as_ref()
+                .map(|nodes| nodes.own(request.tenant)),
+            closed: None,
+            latest: self.latest(request)?,
+            takes_over: self.ends_a_connection(request),
+        };
+        self.send_attach(request, attach).await
+    }
+
+    /// Whether this attach ends a connection here, or one has just ended and the shard may not know
+    /// it yet.
+    fn ends_a_connection(&self, request: &AttachRequest) -> bool {
+        let key = SessionKey::new(request.tenant, &request.client);
+        let abandoned = self.inner.abandoned.lock();
+        let going_offline = self.inner.going_offline.lock();
+        let mut unreported = [abandoned.get(&key), going_offline.get(&key)].into_iter();
+        self.has_owner(&key) || unreported.any(|will| will == Some(&WillEnd::Published))
+    }
+
+    /// The client's last attach that this node knows, if there are several nodes.
+    fn latest(&self, request: &AttachRequest) -> Result<Option<Attachment>, ReadError> {
+        if self.inner.nodes.is_none() {
+            return Ok(None);
+        }
+        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        Ok(Some(Attachment::of(row.as_ref())))
+    }
+
+    /// Sends the command until it succeeds. If another node has a connection of the client, that
+    /// one is closed first.
+    async fn send_attach(
+        &self,
+        request: &AttachRequest,
+        mut attach: Attach<'_>,
+    ) -> Result<Stored, AttachError> {
+        let tenant = request.tenant;
+        let deadline = Instant::now() + CLOSE_TIMEOUT;
+        loop {
+            let command = self.bounded(tenant, Command::Attach(attach));
+            let answer = self.propose(tenant, command).await?;
+            let Answer::Attach {
+                outcome,
+                ended,
+                will,
+                registration,
+            } = answer
+            else {
+                return Err(AttachError::Answer);
+            };
+            let owned = match outcome {
+                AttachOutcome::OtherPrincipal => return Err(AttachError::OtherPrincipal),
+                AttachOutcome::TooManyConnections => return Err(AttachError::TooManyConnections),
+                AttachOutcome::TooManySessions => return Err(AttachError::TooManySessions),
+                AttachOutcome::Changed(latest) => {
+                    attach.latest = Some(latest);
+                    continue;
+                }
+                AttachOutcome::Elsewhere {
+                    owner,
+                    registration,
+                } => {
+                    let number = Registration(registration);
+                    let fencing = self.close_former(request, owner, number, deadline);
+                    attach.takes_over |= fencing.await?;
+                    attach.closed = Some(registration);
+                    continue;
+                }
+                AttachOutcome::Absent => None,
+                AttachOutcome::Owned {
+                    incarnation,
+                    epoch,
+                    resumed,
+                } => {
+                    let incarnation = SessionIncarnation(incarnation);
+                    Some((
+                        Ownership {
+                            incarnation,
+                            epoch: OwnerEpoch(epoch),
+                        },
+                        resumed,
+                    ))
+                }
+            };
+            return Ok(Stored {
+                owned,
+                ended,
+                will: will.map(WillNumber),
+                registration: registration.map(Registration),
+                took_over: attach.takes_over,
+                is_unknown: false,
+            });
+        }
+    }
+
+    /// Another node may have applied the attach first. Waits for this one if the client has a session or wills from before:
+    /// the new owner reads them here.
+    async fn catch_up(&self, request: &AttachRequest, stored: &Stored) -> Result<(), ReadError> {
+        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let is_resumed = matches!(stored.owned, Some((_, true)));
+        let is_known = || self.read(tenant, |rows| query::is_known(rows, tenant, client));
+        if self.inner.nodes.is_some() && (is_resumed || stored.took_over || is_known()?) {
+            self.inner.store.catch_up(tenant).await?;
+        }
+        Ok(())
+    }
+
+    fn attached_stored(
+        &self,
+        request: &AttachRequest,
+        ownership: Ownership,
+        session_present: bool,
+        stored: &Stored,
+    ) -> Result<Attached, AttachError> {
+        let expiry_seconds = match request.kind {
+            SessionKind::Persistent { expiry_seconds } => expiry_seconds,
+            SessionKind::Transient => 0,
+        };
+        let kind = SessionKind::Persistent { expiry_seconds };
+        let attached = Attached {
+            session: session_ref(request, ownership, kind, stored),
+            session_present,
+            ended: stored.ended,
+            former: None,
+            may_have_earlier_wills: !stored.is_unknown,
+            received_qos2: Vec::new(),
+            cursor: 0,
+            sent_below: 0,
+            released: Vec::new(),
+        };
+        if !session_present {
+            return Ok(attached);
+        }
+        Ok(self.read_resumed(request.tenant, &request.client, attached)?)
+    }
+
+    /// Reads what a resumed session has.
+    fn read_resumed(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        attached: Attached,
+    ) -> Result<Attached, ReadError> {
+        let client = client.as_bytes();
+        self.read(tenant, |rows| {
+            let Some(row) = query::session(rows, tenant, client)? else {
+                return Ok(attached);
+            };
+            let of = row.prefix(client);
+            let marks = query::marks(rows, tenant, of, 0..u64::MAX)?;
+            let first = marks.first().map_or(row.cursor, |(sequence, _)| *sequence);
+            let released = marks.iter().filter(|(_, mark)| *mark == Mark::Released);
+            Ok(Attached {
+                received_qos2: query::received_qos2(rows, tenant, of)?,
+                cursor: row.cursor.min(first),
+                sent_below: row.sent_below,
+                released: released.map(|(sequence, _)| *sequence).collect(),
+                ..attached
+            })
+        })
+    }
+
+    fn attached_in_memory(&self, request: &AttachRequest, stored: &Stored) -> Attached {
+        let epoch = self.inner.transient_epoch.fetch_add(1, Ordering::Relaxed);
+        let ownership = Ownership {
+            incarnation: SessionIncarnation(0),
+            epoch: OwnerEpoch(epoch),
+        };
+        Attached {
+            session: session_ref(request, ownership, SessionKind::Transient, stored),
+            session_present: false,
+            ended: stored.ended,
+            former: None,
+            may_have_earlier_wills: !stored.is_unknown,
+            received_qos2: Vec::new(),
+            cursor: 0,
+            sent_below: 0,
+            released: Vec::new(),
+        }
+    }
+
+    /// Registers the new owner, and tells the former one. From now on the former owner's epoch is
+    /// old, in the shard and here.
+    fn take_over(&self, request: &AttachRequest, session: &SessionRef) -> Option<FormerOwner> {
+        let progress = match session.kind {
+            SessionKind::Transient => None,
+            SessionKind::Persistent { .. } => Some(Arc::new(OwnerProgress::default())),
+        };
+        let registered = Registered {
+            owner: Arc::clone(&request.owner),
+            principal: request.principal,
+            ownership: Ownership {
+                incarnation: session.incarnation,
+                epoch: session.epoch,
+            },
+            progress,
+            registration: session.registration,
+        };
+        let (registry, client) = (&self.inner.registry, Arc::clone(&request.client));
+        let former = registry.insert(request.tenant, client, registered)?;
+        former.owner.taken_over();
+        Some(FormerOwner(former.owner))
+    }
+}
+
+/// When dropped, notes that a client may be online in the shard without a connection here.
+pub(super) struct Abandoned<'a> {
+    pub(super) inbox: &'a Inbox,
+    /// `None`: the client has a connection, or is offline.
+    pub(super) key: Option<SessionKey>,
+    /// What happens to the client's will. `None`: an attach has failed, which does not change how the connection before
+    /// it has ended.
+    pub(super) will: Option<WillEnd>,
+}
+
+impl Drop for Abandoned<'_> {
+    fn drop(&mut self) {
+        let Some(key) = self.key.take() else { return };
+        self.inbox.inner.taken_elsewhere.lock().remove(&key);
+        let mut abandoned = self.inbox.inner.abandoned.lock();
+        if abandoned.len() < ABANDONED_MAX {
+            let going_offline = self.inbox.inner.going_offline.lock();
+            let before = abandoned.get(&key).or_else(|| going_offline.get(&key));
+            let will = self.will.or_else(|| before.copied());
+            abandoned.insert(key, will.unwrap_or(WillEnd::PublishedUnlessBack));
+        } else {
+            self.inbox
+                .inner
+                .full_scan_due
+                .store(true, Ordering::Release);
+        }
+    }
+}
+
+fn session_ref(
+    request: &AttachRequest,
+    ownership: Ownership,
+    kind: SessionKind,
+    stored: &Stored,
+) -> SessionRef {
+    SessionRef {
+        tenant: request.tenant,
+        client: Arc::clone(&request.client),
+        incarnation: ownership.incarnation,
+        epoch: ownership.epoch,
+        kind,
+        will: stored.will,
+        registration: stored.registration,
+    }
+}
+
+impl From<Contended> for AttachError {
+    fn from(contended: Contended) -> Self {
+        Self::Contended {
+            waiting: contended.waiting,
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Background work: removes what ended sessions have left.
+//!
+//! One small command ends a session, however much the session has. After that its routes and rows
+//! are removed in steps: first routes, then the rows that name them. Each step can be repeated. So
+//! if a process dies, the next one continues.
+
+use std::ops::ControlFlow;
+
+use tessera_shard::{ReadError, Rows, StepBudget};
+use tessera_store_base::{NOT_LEADER_PAUSE_MS, SessionIncarnation};
+use tessera_tenancy::TenantId;
+
+use super::Inbox;
+use super::owner::refusal;
+use crate::answer::Answer;
+use crate::bounds::REMOVED_ROWS_MAX;
+use crate::command::Command;
+use crate::error::SessionError;
+use crate::keys::Row;
+use crate::scan;
+use crate::session::EndedSession;
+
+/// Ended sessions of one tenant in one step. Then it is the next tenant's turn.
+const SESSIONS_PER_STEP: usize = 32;
+
+impl Inbox {
+    /// Waits until a session has ended, of a tenant that had no ended sessions. For one waiter.
+    /// Cancel safe.
+    pub async fn session_ended(&self) {
+        self.inner.ended.first_changed().await;
+    }
+
+    /// Takes the tenants with ended sessions that still have rows. The caller must remove these
+    /// rows, or call [`recheck_ended`](Self::recheck_ended). If another node leads a tenant's
+    /// shard, that node does the work.
+    pub fn take_tenants_with_ended(&self, now_ms: u64) -> Vec<TenantId> {
+        let (led, others) = self.split_led(self.inner.ended.take(now_ms));
+        for tenant in others {
+            self.recheck_ended(tenant, now_ms + NOT_LEADER_PAUSE_MS);
+        }
+        led
+    }
+
+    /// Look again for the tenant's ended sessions, from that time on.
+    pub fn recheck_ended(&self, tenant: TenantId, from_ms: u64) {
+        self.inner.ended.note(tenant, from_ms);
+    }
+
+    /// Some of what a tenant's ended sessions have left. Empty: nothing. Remove the routes in dist,
+    /// call [`remove_ended`](Self::remove_ended), then call this again. It reads on another thread.
+    pub async fn ended_sessions(&self, tenant: TenantId) -> Result<Vec<EndedSession>, ReadError> {
+        let read = move |rows: &dyn Rows, _: &mut StepBudget| {
+            let left = scan::ended_sessions(rows, tenant, SESSIONS_PER_STEP, REMOVED_ROWS_MAX);
+            left.map(ControlFlow::Break)
+        };
+        self.inner.store.walk(tenant, read).await
+    }
+
+    /// The routes of these sessions were removed. This removes their subscriptions, then some of
+    /// their other rows.
+    pub async fn remove_ended(&self, left: &[EndedSession]) -> Result<(), SessionError> {
+        let submit = |left: &EndedSession| {
+            let command = Command::RemoveEnded {
+                incarnation: left.incarnation.0,
+                through: left.filters.last().map(Vec::as_slice),
+            };
+            let store = &self.inner.store;
+            store.submit(left.tenant, Vec::new(), (&command).into())
+        };
+        let submitted: Vec<_> = left.iter().map(submit).collect();
+        for proposal in submitted {
+            let answer = Answer::decode(&proposal.await?).unwrap_or(Answer::Malformed);
+            if !matches!(answer, Answer::Done | Answer::More) {
+                return Err(refusal(&answer));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a session has ended and still has rows. Then its routes will be removed too.
+    pub fn is_being_removed(
+        &self,
+        tenant: TenantId,
+        SessionIncarnation(incarnation): SessionIncarnation,
+    ) -> Result<bool, ReadError> {
+        let key = Row::Ended { incarnation }.key(tenant);
+        self.read(tenant, |rows| Ok(rows.get(&key)?.is_some()))
+    }
+}

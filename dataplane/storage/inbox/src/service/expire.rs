@@ -1,0 +1,292 @@
+//! Background work: ends sessions that have expired, removes large payloads that no message needs, and sets sessions offline that have lost their
+//! owner.
+
+use std::sync::atomic::Ordering;
+
+use bytes::Bytes;
+use tessera_mqtt::ClientId;
+use tessera_shard::{Proposal, ReadError, Scope};
+use tessera_store_base::payloads::first_payload_due;
+use tessera_store_base::{ExpiryRound, NOT_LEADER_PAUSE_MS};
+use tessera_tenancy::TenantId;
+
+use super::Inbox;
+use crate::answer::Answer;
+use crate::command::Command;
+use crate::error::SessionError;
+use crate::query;
+use crate::registry::SessionKey;
+use crate::scan::{FoundOnline, Position, ScanFor, due_sessions, first_due, full_scan};
+use crate::session::{Expired, WillEnd};
+
+/// Clients without an owner that one step sets offline.
+const ABANDONED_PER_STEP: usize = 256;
+
+/// Sessions of one tenant that one step ends. Then it is the next tenant's turn.
+const SESSIONS_PER_TURN: usize = 32;
+
+/// A round of ending sessions.
+pub(super) type Round = ExpiryRound<Position>;
+
+impl Inbox {
+    /// One bounded step of ending sessions that have expired. Tenants take turns. Call it again
+    /// while [`Expired::more`], then after a pause. `now_ms` says which sessions to try; the
+    /// group's own time decides whether they end.
+    ///
+    /// It also sets sessions offline whose owner is gone without a detach. In the first round these
+    /// are all sessions that a former process of this node left online.
+    pub async fn expire(&self, now_ms: u64) -> Result<Expired, SessionError> {
+        let mut round = self.inner.round.lock().await;
+        let mut expired = Expired::default();
+        self.set_abandoned_offline(&mut expired).await?;
+        self.scan_step(&mut round, &mut expired).await?;
+        if round.is_over() {
+            let (led, others) = self.split_led(self.inner.due.take(now_ms));
+            for tenant in others {
+                self.inner.due.note(tenant, now_ms + NOT_LEADER_PAUSE_MS);
+            }
+            round.push(led);
+        }
+        for _ in 0..round.turns() {
+            let Some(tenant) = round.pop() else {
+                break;
+            };
+            match self.expire_tenant(tenant, now_ms, &mut expired).await {
+                Ok(true) => round.push([tenant]),
+                Ok(false) => {}
+                Err(error) => {
+                    round.push([tenant]);
+                    return Err(error);
+                }
+            }
+        }
+        expired.more = !round.is_over();
+        Ok(expired)
+    }
+
+    /// Makes the next rounds check all connections. Call it when the session of a node has ended.
+    pub fn request_full_scan(&self) {
+        self.inner.full_scan_due.store(true, Ordering::Release);
+    }
+
+    /// Splits tenants: those whose shard this node leads, and those whose shard it only has a replica of.
+    pub(super) fn split_led(&self, tenants: Vec<TenantId>) -> (Vec<TenantId>, Vec<TenantId>) {
+        let is_led = |tenant: &TenantId| self.leads(&self.shard(*tenant));
+        tenants
+            .into_iter()
+            .filter(|tenant| self.has(*tenant))
+            .partition(is_led)
+    }
+
+    /// One turn of a tenant. `true`: it made progress, and there is more to do.
+    async fn expire_tenant(
+        &self,
+        tenant: TenantId,
+        now_ms: u64,
+        expired: &mut Expired,
+    ) -> Result<bool, SessionError> {
+        let shard = self.shard(tenant);
+        let keys = shard.read(|rows| due_sessions(rows, tenant, now_ms, SESSIONS_PER_TURN))?;
+        let mut proposals: Vec<Proposal> = Vec::with_capacity(keys.len());
+        for key in &keys {
+            let client = key.client();
+            proposals.push(shard.submit(Scope::Tenant(tenant), &Command::Expire { client })?);
+        }
+        let mut progress = false;
+        for (key, proposal) in keys.iter().zip(proposals) {
+            let answer = Answer::decode(&proposal.await?);
+            progress |= note_ended(answer.as_ref(), expired);
+            // Shared subscriptions have queues too, which are nobody's session.
+            let client = ClientId::try_from(Bytes::copy_from_slice(key.client()));
+            if let (Some(Answer::Ended), Ok(client)) = (answer, client) {
+                expired.clients.push((tenant, client));
+            }
+        }
+        let payload_due = shard.read(|rows| first_payload_due(rows, tenant))?;
+        if payload_due.is_some_and(|due_ms| due_ms <= now_ms) {
+            progress |= self.propose(tenant, Command::RemoveParts).await? == Answer::More;
+        }
+        let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? else {
+            return Ok(false);
+        };
+        if progress && due_ms <= now_ms {
+            return Ok(true);
+        }
+        self.inner.due.note(tenant, due_ms);
+        Ok(false)
+    }
+
+    /// One step of the full scan, if one is due: after a start, or when more attaches were cancelled
+    /// than memory can hold.
+    async fn scan_step(
+        &self,
+        round: &mut Round,
+        expired: &mut Expired,
+    ) -> Result<(), SessionError> {
+        if round.scan().is_none() && self.inner.full_scan_due.swap(false, Ordering::AcqRel) {
+            round.start_scan();
+        }
+        let shards = round.shards_to_scan(&self.inner.store);
+        let Some((at, position)) = round.scan() else {
+            return Ok(());
+        };
+        // A node that is alone registers nobody. If it was killed and then became a member of a cluster, its clients are
+        // still online without a registration.
+        let scans = match &self.inner.nodes {
+            None => &[ScanFor::Online][..],
+            Some(_) => &[ScanFor::Registered, ScanFor::Unregistered],
+        };
+        let scan_for = scans[at % scans.len()];
+        let Some(shard) = shards.get(at / scans.len()) else {
+            round.end_scan();
+            return Ok(());
+        };
+        let scanned = shard.read(|rows| full_scan(rows, scan_for, position))?;
+        for (tenant, due_ms) in scanned.dues {
+            self.inner.due.note(tenant, due_ms);
+        }
+        for (tenant, due_ms) in scanned.wills_due {
+            self.inner.wills_due.note(tenant, due_ms);
+        }
+        for tenant in scanned.ended {
+            self.inner.ended.note(tenant, 0);
+        }
+        if self.leads(shard) {
+            let gone = scanned
+                .online
+                .into_iter()
+                .filter(|found| self.is_gone(found));
+            let gone: Vec<_> = gone
+                .map(|found| (found, WillEnd::PublishedUnlessBack))
+                .collect();
+            self.set_all_offline(&gone, expired).await?;
+        }
+        round.continue_scan(scanned.next);
+        Ok(())
+    }
+
+    async fn set_abandoned_offline(&self, expired: &mut Expired) -> Result<(), SessionError> {
+        let going_offline: Vec<(SessionKey, WillEnd)> = {
+            let mut abandoned = self.inner.abandoned.lock();
+            let mut going_offline = self.inner.going_offline.lock();
+            // If a step was cancelled, its clients are still here.
+            for (key, will) in std::mem::take(&mut *going_offline) {
+                abandoned.entry(key).or_insert(will);
+            }
+            let step = std::iter::from_fn(|| abandoned.pop_first());
+            let step: Vec<_> = step.take(ABANDONED_PER_STEP).collect();
+            going_offline.extend(step.iter().cloned());
+            step
+        };
+        let find = |(key, will): &(SessionKey, WillEnd)| {
+            let found = self.find_online(key)?;
+            Ok::<_, ReadError>(found.map(|found| (found, *will)))
+        };
+        let found: Result<Vec<_>, _> = going_offline.iter().map(find).collect();
+        let outcome = match found {
+            Ok(found) => {
+                let found: Vec<_> = found.into_iter().flatten().collect();
+                self.set_all_offline(&found, expired).await
+            }
+            Err(error) => Err(error.into()),
+        };
+        let mut since = self.inner.abandoned.lock();
+        if outcome.is_err() {
+            for (key, will) in going_offline {
+                since.entry(key).or_insert(will);
+            }
+        }
+        self.inner.going_offline.lock().clear();
+        outcome
+    }
+
+    /// Sets sessions offline that have no owner here. The lock of each client is held until the
+    /// commit. So no attach of that client can be between its commit and its registration here. No
+    /// client may be in the list twice.
+    async fn set_all_offline(
+        &self,
+        found: &[(FoundOnline, WillEnd)],
+        expired: &mut Expired,
+    ) -> Result<(), SessionError> {
+        let mut proposals = Vec::new();
+        for (FoundOnline { key, registered }, will) in found {
+            if self.has_owner(key) {
+                continue;
+            }
+            // If too many connections wait for this client, one of them will attach: there is
+            // nothing to do.
+            let Ok(lock) = self.inner.client_locks.lock(key).await else {
+                continue;
+            };
+            if self.has_owner(key) {
+                continue;
+            }
+            let registration = registered.map(|row| row.registration);
+            let client = key.client();
+            let command = Command::SetOffline {
+                client,
+                registration,
+                will: *will,
+            };
+            let (shard, scope) = (self.shard(key.tenant()), Scope::Tenant(key.tenant()));
+            let proposal = shard.submit(scope, &command)?;
+            proposals.push((lock, proposal));
+        }
+        for (lock, proposal) in proposals {
+            let answer = proposal.await?;
+            drop(lock);
+            note_ended(Answer::decode(&answer).as_ref(), expired);
+        }
+        Ok(())
+    }
+
+    /// Whether the connection of an online client is gone.
+    fn is_gone(&self, found: &FoundOnline) -> bool {
+        let (Some(nodes), Some(row)) = (&self.inner.nodes, found.registered) else {
+            return !self.has_owner(&found.key);
+        };
+        if row.owner == nodes.own(found.key.tenant()) {
+            return !self.has_owner(&found.key);
+        }
+        !nodes.is_live(found.key.tenant(), row.owner)
+    }
+
+    /// A client that may be online without an owner here. `None`: another node has it.
+    fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
+        let registered = match &self.inner.nodes {
+            None => None,
+            // The leader sets it offline when the session of this node ends.
+            Some(_) if !self.has(key.tenant()) => return Ok(None),
+            Some(nodes) => {
+                let (tenant, client) = (key.tenant(), key.client());
+                let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
+                let Some(row) = row.filter(|row| row.owner == nodes.own(tenant)) else {
+                    return Ok(None);
+                };
+                Some(row)
+            }
+        };
+        let key = key.clone();
+        Ok(Some(FoundOnline { key, registered }))
+    }
+
+    pub(super) fn has_owner(&self, key: &SessionKey) -> bool {
+        self.inner
+            .registry
+            .with(key.tenant(), key.client(), |_| ())
+            .is_some()
+    }
+}
+
+/// Counts a session that has ended. `true`: there is less to do than before.
+fn note_ended(answer: Option<&Answer>, expired: &mut Expired) -> bool {
+    match answer {
+        Some(Answer::Ended) => {
+            expired.sessions += 1;
+            true
+        }
+        // The session was only set offline, or some messages were returned to shared queues.
+        Some(Answer::Offline { done }) => !done,
+        Some(_) | None => false,
+    }
+}

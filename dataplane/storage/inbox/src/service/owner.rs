@@ -1,0 +1,272 @@
+//! What the owner of a persistent session can do.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use tessera_mqtt::{ClientId, PacketId};
+use tessera_shard::ReadError;
+use tessera_store_base::PublishOrigin;
+use tessera_store_base::payloads::PayloadRef;
+use tessera_tenancy::TenantId;
+
+use super::Inbox;
+use crate::answer::Answer;
+use crate::bounds::PACKET_IDS_MAX;
+use crate::command::{Command, Fence};
+use crate::error::SessionError;
+use crate::progress::{AckCommit, AckTask, OwnerProgress};
+use crate::query::{self, FetchBounds};
+use crate::queue::Fetched;
+use crate::registry::Ownership;
+use crate::rows::{Mark, Presence};
+use crate::session::{SessionKind, SessionRef};
+
+impl Inbox {
+    /// Reads messages from the sequence number `from` on: at most `messages_max`, and at most
+    /// `bytes_max` bytes, but at least one message. Start at
+    /// [`Attached::cursor`](crate::Attached::cursor), continue at [`Fetched::next`]. It reads on
+    /// the caller's thread, a few thousand messages at most.
+    ///
+    /// `now_ms` is the caller's Unix time in milliseconds. Messages that have expired by then are
+    /// skipped.
+    pub fn fetch(
+        &self,
+        session: &SessionRef,
+        from: u64,
+        messages_max: usize,
+        bytes_max: usize,
+        now_ms: u64,
+    ) -> Result<Fetched, SessionError> {
+        let progress = self.progress(session)?;
+        progress.note_taken(from);
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let bounds = FetchBounds {
+            messages_max,
+            bytes_max,
+        };
+        let ours = (session.incarnation.0, session.epoch.0);
+        let fetched = self.read(tenant, |rows| {
+            let row = query::session(rows, tenant, client)?;
+            let found = row.as_ref().map(|row| (row.incarnation, row.epoch));
+            let Some(row) = row.filter(|_| found == Some(ours)) else {
+                // This node may not have applied the attach yet. Then it has no messages to show.
+                return Ok((found < Some(ours)).then(|| Fetched::nothing(from)));
+            };
+            if row.presence != Presence::Online {
+                return Ok(None);
+            }
+            query::fetch(rows, tenant, client, &row, from, bounds, now_ms).map(Some)
+        })?;
+        let mut fetched = fetched.ok_or(SessionError::Stale)?;
+        self.complete_last_message(tenant, &mut fetched);
+        progress.note_sent(fetched.next);
+        Ok(fetched)
+    }
+
+    /// Gives a large message its payload if that is in memory, and leaves the message for a later fetch otherwise.
+    fn complete_last_message(&self, tenant: TenantId, fetched: &mut Fetched) {
+        let (Some(payload), Some(last)) = (fetched.to_load, fetched.messages.last_mut()) else {
+            return;
+        };
+        if let Some(payload) = self.inner.payloads.loaded(tenant, payload) {
+            last.message.payload = payload;
+            fetched.to_load = None;
+        } else {
+            fetched.next = last.sequence;
+            fetched.messages.pop();
+        }
+    }
+
+    /// Reads the payload that [`Fetched::to_load`] names, on another thread. It waits while too many others of the tenant
+    /// are in memory. `None`: its message has left the queue meanwhile.
+    pub async fn load_payload(
+        &self,
+        tenant: TenantId,
+        payload: PayloadRef,
+    ) -> Result<Option<Bytes>, ReadError> {
+        self.inner.payloads.load(tenant, payload).await
+    }
+
+    /// All messages with smaller sequence numbers are acknowledged, and leave the queue.
+    /// Idempotent. While one call is being committed, other calls wait, and are then committed
+    /// together.
+    pub async fn acknowledge(&self, session: &SessionRef, below: u64) -> Result<(), SessionError> {
+        let progress = self.progress(session)?;
+        loop {
+            let commit_ended = progress.commit_ended();
+            match progress.request_ack(below) {
+                AckTask::Done => return Ok(()),
+                // The commit may fail. Then one of the waiting callers tries.
+                AckTask::Wait => commit_ended.await,
+                AckTask::Commit(commit) => return self.commit_acks(session, commit).await,
+            }
+        }
+    }
+
+    /// PUBREC arrived for a QoS 2 message. When this returns, PUBREL may be sent.
+    pub async fn received(&self, session: &SessionRef, sequence: u64) -> Result<(), SessionError> {
+        self.mark(session, sequence, Mark::Released).await
+    }
+
+    /// PUBCOMP arrived for a QoS 2 message while an earlier message is not acknowledged, or the
+    /// message expired before it was sent. It is not sent again. If there is no earlier message,
+    /// [`acknowledge`](Self::acknowledge) is enough.
+    pub async fn completed(&self, session: &SessionRef, sequence: u64) -> Result<(), SessionError> {
+        self.mark(session, sequence, Mark::Completed).await
+    }
+
+    /// The client sent a QoS 2 PUBLISH. Returns the number of this publish. Until PUBREL, the same
+    /// packet identifier gets the same number. So each queue stores the message once, even if it is
+    /// sent again.
+    pub async fn qos2_publishing(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+    ) -> Result<PublishOrigin, SessionError> {
+        let command = Command::Publishing {
+            fence: self.fence(session)?,
+            id: id.get(),
+        };
+        let answer = self.command(session, command).await?;
+        if answer == Answer::Full {
+            return Err(SessionError::TooManyPacketIds {
+                limit: PACKET_IDS_MAX,
+            });
+        }
+        let Answer::Number { number, floor } = answer else {
+            return Err(refusal(&answer));
+        };
+        let (client, incarnation) = (ClientId::clone(&session.client), session.incarnation);
+        Ok(PublishOrigin {
+            client,
+            incarnation,
+            number,
+            floor,
+        })
+    }
+
+    /// Every receiver has the message. When this returns, PUBREC may be sent. From now on the
+    /// message is not routed again.
+    pub async fn qos2_received(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+    ) -> Result<(), SessionError> {
+        let command = Command::PublishReceived {
+            fence: self.fence(session)?,
+            id: id.get(),
+        };
+        done(&self.command(session, command).await?)
+    }
+
+    /// PUBREL arrived. When this returns, the packet identifier is free and PUBCOMP may be sent.
+    /// Idempotent.
+    pub async fn qos2_released(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+    ) -> Result<(), SessionError> {
+        let command = Command::PublishReleased {
+            fence: self.fence(session)?,
+            id: id.get(),
+        };
+        done(&self.command(session, command).await?)
+    }
+
+    async fn mark(
+        &self,
+        session: &SessionRef,
+        sequence: u64,
+        mark: Mark,
+    ) -> Result<(), SessionError> {
+        let command = Command::Mark {
+            fence: self.fence(session)?,
+            sequence,
+            mark,
+        };
+        done(&self.command(session, command).await?)
+    }
+
+    /// Commits acknowledgements for all callers that wait.
+    async fn commit_acks(
+        &self,
+        session: &SessionRef,
+        commit: AckCommit<'_>,
+    ) -> Result<(), SessionError> {
+        let below = commit.below;
+        loop {
+            let command = Command::Acknowledge {
+                fence: Fence::of(session),
+                below,
+            };
+            let answer = self.command(session, command).await?;
+            if answer != Answer::More {
+                done(&answer)?;
+                commit.finish();
+                return Ok(());
+            }
+        }
+    }
+
+    pub(super) async fn command(
+        &self,
+        session: &SessionRef,
+        command: Command<'_>,
+    ) -> Result<Answer, SessionError> {
+        Ok(self.propose(session.tenant, command).await?)
+    }
+
+    /// The fence of a session that the caller still owns, as far as this process knows. The shard
+    /// checks it again.
+    pub(super) fn fence<'a>(&self, session: &'a SessionRef) -> Result<Fence<'a>, SessionError> {
+        self.progress(session).map(|_| Fence::of(session))
+    }
+
+    fn progress(&self, session: &SessionRef) -> Result<Arc<OwnerProgress>, SessionError> {
+        if session.kind == SessionKind::Transient {
+            return Err(SessionError::Transient);
+        }
+        let ours = Ownership {
+            incarnation: session.incarnation,
+            epoch: session.epoch,
+        };
+        let client = session.client.as_bytes();
+        let progress = self
+            .inner
+            .registry
+            .with(session.tenant, client, |registered| {
+                registered
+                    .progress
+                    .clone()
+                    .filter(|_| registered.ownership == ours)
+            });
+        progress.flatten().ok_or(SessionError::Stale)
+    }
+}
+
+pub(super) fn done(answer: &Answer) -> Result<(), SessionError> {
+    if *answer == Answer::Done {
+        Ok(())
+    } else {
+        Err(refusal(answer))
+    }
+}
+
+/// The error for an answer that is not the expected one.
+pub(super) fn refusal(answer: &Answer) -> SessionError {
+    match answer {
+        Answer::Stale => SessionError::Stale,
+        Answer::Unknown => SessionError::Unknown,
+        Answer::Malformed
+        | Answer::Done
+        | Answer::More
+        | Answer::Full
+        | Answer::Intended(_)
+        | Answer::Attach { .. }
+        | Answer::Ended
+        | Answer::Offline { .. }
+        | Answer::Number { .. }
+        | Answer::Inserted(_)
+        | Answer::Erased(_) => SessionError::Answer,
+    }
+}

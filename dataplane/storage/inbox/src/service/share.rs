@@ -1,0 +1,175 @@
+//! Shared subscriptions of stored sessions. `apply/share.rs` explains them.
+
+use std::sync::Arc;
+
+use tessera_mqtt::{ClientId, FilterSpec};
+use tessera_shard::ReadError;
+use tessera_store_base::{OwnerEpoch, PublishOrigin, SessionIncarnation};
+use tessera_tenancy::TenantId;
+
+use super::attach::Abandoned;
+use super::owner::{done, refusal};
+use super::{Inbox, key_of};
+use crate::answer::{Answer, AttachOutcome};
+use crate::command::{Command, StoreSession, TakeShared};
+use crate::error::SessionError;
+use crate::keys::shared_queue_name;
+use crate::progress::OwnerProgress;
+use crate::query;
+use crate::registry::{Ownership, SessionKey};
+use crate::rows::Presence;
+use crate::session::{Owner, SessionKind, SessionRef, WillEnd};
+use crate::shared_members::SharedMembership;
+
+impl Inbox {
+    /// How many messages are in the queue of a shared subscription, as far as this node has applied
+    /// the log. `None`: no stored session has this subscription.
+    pub fn shared_queue_len(
+        &self,
+        tenant: TenantId,
+        filter: &FilterSpec,
+    ) -> Result<Option<u64>, ReadError> {
+        let name = shared_queue_name(filter.to_string().as_bytes());
+        let row = self.read(tenant, |rows| query::session(rows, tenant, &name))?;
+        let row = row.filter(|row| row.presence != Presence::Ended);
+        Ok(row.map(|row| row.queue_messages()))
+    }
+
+    /// Whether a member can be sent one more message now. `None`: it is not connected here.
+    pub fn has_room(&self, tenant: TenantId, client: &ClientId) -> Option<bool> {
+        let registry = &self.inner.registry;
+        let (owner, progress) = registry.with(tenant, client.as_bytes(), |found| {
+            (Arc::clone(&found.owner), found.progress.clone())
+        })?;
+        let Some(progress) = progress else {
+            return Some(owner.room() > 0);
+        };
+        // A message is being committed, then in the queue, then in the outbox. Read in this order, it may count twice
+        // for a moment, but it is never missed.
+        let committing = progress.committing();
+        let row = self.read(tenant, |rows| {
+            query::session(rows, tenant, client.as_bytes())
+        });
+        let next = row.ok()?.map_or(0, |row| row.next);
+        let in_queue = next.saturating_sub(progress.taken_below());
+        let in_queue = usize::try_from(in_queue).unwrap_or(usize::MAX);
+        Some(owner.room() > committing.saturating_add(in_queue))
+    }
+
+    /// Messages in a client's queue, sent or not, as far as this node has applied the log.
+    pub fn queued(&self, tenant: TenantId, client: &ClientId) -> Result<u64, ReadError> {
+        let client = client.as_bytes();
+        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        Ok(row.map_or(0, |row| row.queue_messages()))
+    }
+
+    /// Whether queues of the tenant have this publish already, as far as this node has applied the log: then it
+    /// has been sent again.
+    pub fn is_publish_known(
+        &self,
+        tenant: TenantId,
+        origin: &PublishOrigin,
+    ) -> Result<bool, ReadError> {
+        self.read(tenant, |rows| query::is_publish_known(rows, tenant, origin))
+    }
+
+    /// From now on the member is notified when the shared queue has messages. Then it may
+    /// [take](Self::take_shared) some.
+    pub fn join_shared(
+        &self,
+        tenant: TenantId,
+        filter: &FilterSpec,
+        member: Arc<dyn Owner>,
+    ) -> SharedMembership {
+        self.inner
+            .shared_members
+            .join(shared_queue_key(tenant, filter), member)
+    }
+
+    /// Moves messages from the shared queue to the session's own queue, the oldest first; at most
+    /// `messages_max`. The owner is told. Returns whether the shared queue has more: then other
+    /// members are notified.
+    pub async fn take_shared(
+        &self,
+        session: &SessionRef,
+        filter: &FilterSpec,
+        messages_max: u16,
+    ) -> Result<bool, SessionError> {
+        let text = filter.to_string();
+        let command = Command::TakeShared(TakeShared {
+            fence: self.fence(session)?,
+            filter: text.as_bytes(),
+            messages_max,
+        });
+        let answer = self.command(session, command).await?;
+        let is_more = answer == Answer::More;
+        if is_more {
+            self.inner
+                .shared_members
+                .notify(&shared_queue_key(session.tenant, filter));
+        } else {
+            done(&answer)?;
+        }
+        Ok(is_more)
+    }
+
+    /// Makes a stored session for a transient one, so that it can join a shared subscription of
+    /// stored sessions. The stored session ends with the connection. Use the returned value from
+    /// now on.
+    pub async fn store_session(&self, session: &SessionRef) -> Result<SessionRef, SessionError> {
+        let (key, client) = (key_of(session), session.client.as_bytes());
+        // If too many connections wait for this client, one of them will take the session over.
+        let lock = self.inner.client_locks.lock(&key).await;
+        let _lock = lock.map_err(|_contended| SessionError::Stale)?;
+        let before = Ownership {
+            incarnation: session.incarnation,
+            epoch: session.epoch,
+        };
+        let registry = &self.inner.registry;
+        let owner = registry.with(session.tenant, client, |found| {
+            (found.ownership, found.principal)
+        });
+        let Some((_, principal)) = owner.filter(|(ownership, _)| *ownership == before) else {
+            return Err(SessionError::Stale);
+        };
+        let mut abandoned = Abandoned {
+            inbox: self,
+            key: Some(key.clone()),
+            will: Some(WillEnd::PublishedUnlessBack),
+        };
+        let command = Command::StoreSession(StoreSession {
+            client,
+            principal,
+            registration: session.registration.map(|registration| registration.0),
+        });
+        let answer = self.command(session, command).await?;
+        let Answer::Attach {
+            outcome: AttachOutcome::Owned {
+                incarnation, epoch, ..
+            },
+            ..
+        } = answer
+        else {
+            return Err(refusal(&answer));
+        };
+        let ownership = Ownership {
+            incarnation: SessionIncarnation(incarnation),
+            epoch: OwnerEpoch(epoch),
+        };
+        if !registry.set_stored(&key, before, ownership, Arc::<OwnerProgress>::default()) {
+            return Err(SessionError::Stale);
+        }
+        abandoned.key = None;
+        self.check_taken_elsewhere(&key);
+        Ok(SessionRef {
+            incarnation: ownership.incarnation,
+            epoch: ownership.epoch,
+            kind: SessionKind::Persistent { expiry_seconds: 0 },
+            ..session.clone()
+        })
+    }
+}
+
+fn shared_queue_key(tenant: TenantId, filter: &FilterSpec) -> SessionKey {
+    SessionKey::of_bytes(tenant, &shared_queue_name(filter.to_string().as_bytes()))
+}

@@ -1,0 +1,85 @@
+//! Wills that are due. The front end publishes them.
+
+use tessera_shard::ReadError;
+use tessera_store_base::NOT_LEADER_PAUSE_MS;
+use tessera_tenancy::TenantId;
+
+use super::Inbox;
+use super::owner::done;
+use crate::command::Command;
+use crate::error::SessionError;
+use crate::scan::{due_wills, earlier_wills, first_will_due};
+use crate::session::SessionRef;
+use crate::will::DueWill;
+
+impl Inbox {
+    /// When the first will is due, in Unix milliseconds. The time may be too early, but never too
+    /// late.
+    pub fn next_will_due(&self) -> Option<u64> {
+        self.inner.wills_due.first()
+    }
+
+    /// Waits until [`next_will_due`](Self::next_will_due) is earlier than before. For one waiter.
+    /// Cancel safe.
+    pub async fn next_will_due_changed(&self) {
+        self.inner.wills_due.first_changed().await;
+    }
+
+    /// Takes the tenants with wills that are due by `now_ms`, the oldest time first. The caller
+    /// must publish their wills, then call [`note_next_will`](Self::note_next_will).
+    pub fn take_tenants_with_wills(&self, now_ms: u64) -> Vec<TenantId> {
+        let (led, others) = self.split_led(self.inner.wills_due.take(now_ms));
+        for tenant in others {
+            self.inner
+                .wills_due
+                .note(tenant, now_ms + NOT_LEADER_PAUSE_MS);
+        }
+        led
+    }
+
+    /// The tenant's wills that are due, the oldest time first; at most `max`. It returns no will
+    /// that any node removed before the call.
+    pub async fn due_wills(
+        &self,
+        tenant: TenantId,
+        now_ms: u64,
+        max: usize,
+    ) -> Result<Vec<DueWill>, ReadError> {
+        let shard = self.shard(tenant);
+        if self.inner.nodes.is_some() {
+            shard.read_linearizable(|_rows| Ok(())).await?;
+        }
+        if !self.leads(&shard) {
+            return Ok(Vec::new());
+        }
+        shard.read(|rows| due_wills(rows, tenant, now_ms, max))
+    }
+
+    /// Wills of the client's earlier connections that still have to be published. They are due: the
+    /// client has come back, and this did not cancel them.
+    pub fn earlier_wills(&self, session: &SessionRef) -> Result<Vec<DueWill>, ReadError> {
+        let client = session.client.as_bytes();
+        self.read(session.tenant, |rows| {
+            earlier_wills(rows, session.tenant, client)
+        })
+    }
+
+    /// Notes when the tenant's next will is due, but not before `earliest_ms`.
+    pub fn note_next_will(&self, tenant: TenantId, earliest_ms: u64) -> Result<(), ReadError> {
+        let shard = self.shard(tenant);
+        if let Some(due_ms) = shard.read(|rows| first_will_due(rows, tenant))? {
+            self.inner.wills_due.note(tenant, due_ms.max(earliest_ms));
+        }
+        Ok(())
+    }
+
+    /// Removes a will: every receiver has it, or the policy does not allow it.
+    pub async fn forget_will(&self, will: &DueWill) -> Result<(), SessionError> {
+        let client = will.client.as_bytes();
+        let command = Command::ForgetWill {
+            client,
+            number: will.number.0,
+        };
+        done(&self.propose(will.tenant, command).await?)
+    }
+}

@@ -1,0 +1,308 @@
+//! Types of this crate's API that are about sessions: who owns one, and what it has.
+
+use std::fmt;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tessera_mqtt::{
+    ClientId, FilterSpec, Message, PacketId, SubscriptionId, SubscriptionOptions, Will,
+};
+use tessera_store_base::{OwnerEpoch, SessionIncarnation};
+use tessera_tenancy::{PrincipalId, TenantId};
+
+use crate::keys::read_filter;
+use crate::registration::Registration;
+use crate::will::WillNumber;
+
+/// A Session Expiry Interval that never ends (MQTT 5, 3.1.2.11.2).
+pub const EXPIRY_NEVER: u32 = u32::MAX;
+
+/// How long a session lives.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SessionKind {
+    /// It ends with its connection, and is only in memory.
+    Transient,
+    /// It is stored, and outlives its connection.
+    Persistent {
+        /// How long it lasts without a connection. [`EXPIRY_NEVER`] is for ever. 0: a stored
+        /// session ends with its connection.
+        expiry_seconds: u32,
+    },
+}
+
+/// Why a stored session has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SessionEnd {
+    /// The client did not come back within the Session Expiry Interval.
+    Expired,
+    /// The client connected again and asked for a new session.
+    CleanStart,
+    /// The client disconnected, and wanted the session to last no longer.
+    Disconnected,
+}
+
+/// The right to use a session. Each call that changes the session needs it. After another
+/// connection has attached, such a call fails with
+/// [`SessionError::Stale`](crate::SessionError::Stale).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SessionRef {
+    /// The tenant.
+    pub tenant: TenantId,
+    /// The client.
+    pub client: Arc<ClientId>,
+    /// Which of the client's sessions.
+    pub incarnation: SessionIncarnation,
+    /// Which attach of that session.
+    pub epoch: OwnerEpoch,
+    /// The kind that was granted. A request for a transient session that resumed a stored one has a
+    /// persistent session.
+    pub kind: SessionKind,
+    /// The stored will of this connection.
+    pub will: Option<WillNumber>,
+    /// The registration of this connection, if there are several nodes.
+    pub registration: Option<Registration>,
+}
+
+/// What happens to a will when its connection ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum WillEnd {
+    /// It is removed: the client sent DISCONNECT (MQTT-3.14.4-3), or there is no will.
+    Dropped,
+    /// It is published after its delay, or when the session ends if that is earlier (MQTT-3.1.2-8).
+    Published,
+    /// The same, but the client has some seconds to come back first: the server failed, not the
+    /// client.
+    PublishedUnlessBack,
+}
+
+/// The connection that owns a session. Other tasks call it, also the thread that applies commands.
+/// So each method returns quickly: it sets a flag, writes to an outbox or wakes a task.
+pub trait Owner: Send + Sync {
+    /// Another connection has the session now. Close this one with reason 0x8E. It must not write
+    /// or acknowledge anything of the session any more.
+    fn taken_over(&self);
+
+    /// To be called after [`taken_over`](Self::taken_over). Returns when this connection starts no
+    /// more work for packets that its client sent.
+    fn closed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(std::future::ready(()))
+    }
+
+    /// The queue has new messages: read them with [`Inbox::fetch`](crate::Inbox::fetch). It may
+    /// also be called when there is nothing new.
+    fn available(&self);
+
+    /// How many messages of QoS 1 and 2 can be sent to the client now.
+    fn room(&self) -> usize;
+
+    /// The queue of a shared subscription has messages: take some with
+    /// [`Inbox::take_shared`](crate::Inbox::take_shared) when there is room. Returns whether there
+    /// is room now. It may also be called when there is nothing new.
+    fn notify_shared(&self) -> bool;
+
+    /// Delivers a QoS 0 message to a connected client with a persistent session. Such messages are
+    /// not queued. `false`: the connection has ended.
+    fn deliver_live(&self, message: &Message, grant: &LiveGrant<'_>) -> bool;
+}
+
+/// How a message that is not queued is delivered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LiveGrant<'a> {
+    /// The RETAIN flag of the packet to the client.
+    pub retain: bool,
+    /// The identifiers of all matching subscriptions.
+    pub subscription_ids: &'a [SubscriptionId],
+    /// When the message expires, on the connection's clock.
+    pub expires_at: Option<Duration>,
+}
+
+/// A connection asks for a client's session.
+#[derive(Clone)]
+pub struct AttachRequest {
+    /// The tenant.
+    pub tenant: TenantId,
+    /// The client. The connection and the inbox share this.
+    pub client: Arc<ClientId>,
+    /// Who the client has logged in as. A client identifier belongs to the principal that opened
+    /// its session.
+    pub principal: PrincipalId,
+    /// When CONNECT arrived, in Unix milliseconds. A session that had not expired by then is
+    /// resumed, even if this command takes long. A will that was not due by then is not published.
+    pub arrived_ms: u64,
+    /// End the stored session, and start a new one.
+    pub clean_start: bool,
+    /// The kind of session that the client asks for.
+    pub kind: SessionKind,
+    /// The connection.
+    pub owner: Arc<dyn Owner>,
+    /// The client's will. It is on disk before the attach is answered.
+    pub will: Option<Box<Will>>,
+}
+
+impl fmt::Debug for AttachRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AttachRequest")
+            .field("tenant", &self.tenant)
+            .field("clean_start", &self.clean_start)
+            .field("kind", &self.kind)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The connection that owned the session before.
+#[derive(Clone)]
+pub struct FormerOwner(pub(crate) Arc<dyn Owner>);
+
+impl FormerOwner {
+    /// Waits until that connection starts no more work for packets that its client sent. Cancel
+    /// safe.
+    pub async fn closed(&self) {
+        self.0.closed().await;
+    }
+}
+
+impl fmt::Debug for FormerOwner {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("FormerOwner")
+    }
+}
+
+/// The result of an attach: the caller owns the session.
+#[derive(Debug, Clone)]
+pub struct Attached {
+    /// The right to use the session.
+    pub session: SessionRef,
+    /// A stored session was resumed. [`Inbox::subscriptions`](crate::Inbox::subscriptions) reads
+    /// its subscriptions.
+    pub session_present: bool,
+    /// The client had a stored session that this attach did not resume: why it has ended.
+    pub ended: Option<SessionEnd>,
+    /// Another connection owned the session. It was told, and can change nothing any more.
+    pub former: Option<FormerOwner>,
+    /// `false`: [`Inbox::earlier_wills`](crate::Inbox::earlier_wills) would find none.
+    pub may_have_earlier_wills: bool,
+    /// Packet identifiers of QoS 2 messages from the client that are stored for every receiver and
+    /// wait for their PUBREL. If the client sends one again, do not route it again.
+    pub received_qos2: Vec<PacketId>,
+    /// The first sequence number that is not acknowledged: start sending here.
+    pub cursor: u64,
+    /// An earlier connection may have sent the messages with smaller sequence numbers: set DUP on
+    /// them (MQTT-3.3.1-1). Messages from this number on were never sent.
+    pub sent_below: u64,
+    /// Sequence numbers of messages whose PUBREC is stored and whose PUBCOMP is missing: send
+    /// PUBREL. In order.
+    pub released: Vec<u64>,
+}
+
+/// Some of what an ended session has left. First remove its routes in dist, then call
+/// [`Inbox::remove_ended`](crate::Inbox::remove_ended).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EndedSession {
+    /// The tenant.
+    pub tenant: TenantId,
+    /// A client identifier, or the name of a shared queue.
+    pub(crate) name: Vec<u8>,
+    /// Which of the client's sessions.
+    pub incarnation: SessionIncarnation,
+    /// Filters of its subscriptions, in the order of their keys.
+    pub(crate) filters: Vec<Vec<u8>>,
+}
+
+impl EndedSession {
+    /// The client whose routes may still exist. `None`: it was a shared queue, which has no routes.
+    pub fn client(&self) -> Option<ClientId> {
+        ClientId::try_from(Bytes::copy_from_slice(&self.name)).ok()
+    }
+
+    /// The filters of routes that may still exist.
+    pub fn filters(&self) -> impl Iterator<Item = FilterSpec> + '_ {
+        self.filters.iter().filter_map(|filter| read_filter(filter))
+    }
+}
+
+/// A subscription that a client asks for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewSubscription {
+    /// The filter.
+    pub filter: FilterSpec,
+    /// The subscription options.
+    pub options: SubscriptionOptions,
+    /// The Subscription Identifier.
+    pub subscription_id: Option<SubscriptionId>,
+}
+
+/// The result of recording a subscription. This is done before its route is added.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Intent {
+    /// Recorded. The client did not have this subscription.
+    New,
+    /// Recorded. The client had this subscription already.
+    Known,
+    /// Not recorded: the session has the maximum number of subscriptions.
+    Full,
+    /// Not recorded: the tenant has as many subscriptions as it may have.
+    TenantFull,
+    /// Not recorded: the shared subscription has as many members as it may have.
+    ShareFull,
+}
+
+/// A subscription of a persistent session.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredSubscription {
+    /// The filter.
+    pub filter: FilterSpec,
+    /// The subscription options.
+    pub options: SubscriptionOptions,
+    /// The Subscription Identifier.
+    pub subscription_id: Option<SubscriptionId>,
+    /// Whether its route exists.
+    pub state: SubscriptionState,
+}
+
+/// The state of a subscription and of its route in dist.
+///
+/// ```text
+/// subscribe ─> Intended ── route added, confirm ──> Confirmed
+///                 ^─────────── subscribe ──────────────┤
+///                                                      └─ unsubscribe ─> Leaving ── route removed, confirm ─> (removed)
+/// ```
+/// A subscription can go from every state to `Intended` and to `Leaving`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SubscriptionState {
+    /// Its route may not exist yet: add the route, then confirm.
+    Intended,
+    /// Its route exists.
+    Confirmed,
+    /// Its route may still exist: remove the route, then confirm.
+    Leaving,
+}
+
+/// What one tenant has in this store, after the last applied command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct TenantFigures {
+    /// Clients that are connected to any node. 0 if this node is alone.
+    pub connections: u64,
+    /// Stored sessions, online or not.
+    pub sessions: u64,
+    /// Subscriptions of these sessions.
+    pub subscriptions: u64,
+    /// Messages in their queues. A message in two queues counts twice.
+    pub queue_messages: u64,
+    /// Bytes of these messages.
+    pub queue_bytes: u64,
+}
+
+/// The result of one step of expiry.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Expired {
+    /// Sessions that have ended. [`Inbox::ended_sessions`](crate::Inbox::ended_sessions) finds what
+    /// they have left.
+    pub sessions: usize,
+    /// Whose sessions have expired. One step ends only a few hundred.
+    pub clients: Vec<(TenantId, ClientId)>,
+    /// The round over all tenants is not complete: call again.
+    pub more: bool,
+}

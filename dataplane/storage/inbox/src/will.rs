@@ -1,0 +1,165 @@
+//! Wills: messages that the server publishes if a connection ends without DISCONNECT (MQTT 5,
+//! 3.1.2.5).
+//!
+//! ```text
+//! CONNECT ─> Armed ── the connection ends ──> Waiting ── due ──> (published, then removed)
+//!              │                                 └── the client resumes its session ──> (removed)
+//!              ├── the server failed ──> Grace ── due ──> (published, then removed)
+//!              │                           └── the client comes back ──> (removed)
+//!              └── DISCONNECT 0x00 ──> (removed)
+//! ```
+
+use tessera_mqtt::{ClientId, Message};
+use tessera_store_base::{PublishOrigin, Reader, SessionIncarnation, Writer};
+use tessera_tenancy::{PrincipalId, TenantId};
+
+const FORM: u8 = 1;
+
+/// The publish number of a will. The publishes of a session are numbered from 0 on.
+pub(crate) const WILL_PUBLISH: u64 = u64::MAX;
+
+/// The will of one CONNECT. Its number comes from the same counter as the tenant's session
+/// incarnations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct WillNumber(pub u64);
+
+/// A will that is due. Publish it, then [remove it](crate::Inbox::forget_will).
+#[derive(Debug, Clone)]
+pub struct DueWill {
+    /// The tenant.
+    pub tenant: TenantId,
+    /// The client whose will it is.
+    pub client: ClientId,
+    /// Which of the client's wills.
+    pub number: WillNumber,
+    /// The message.
+    pub message: Message,
+    /// Who wrote it. The policy is checked again when the will is published.
+    pub writer: PrincipalId,
+}
+
+impl DueWill {
+    /// Identifies this publish. If the process dies after publishing and before the will is
+    /// removed, the will is published again: then each queue still stores it once. After it is
+    /// removed, no queue stores it.
+    pub fn origin(&self) -> PublishOrigin {
+        PublishOrigin {
+            client: self.client.clone(),
+            incarnation: SessionIncarnation(self.number.0),
+            number: WILL_PUBLISH,
+            floor: 0,
+        }
+    }
+}
+
+/// The state of a will.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WillState {
+    /// Its connection is open.
+    Armed,
+    /// It will be published at this time.
+    Waiting { due_ms: u64 },
+    /// It will be published at this time. The server failed, not the client: any return of the
+    /// client cancels it.
+    Grace { due_ms: u64 },
+}
+
+impl WillState {
+    /// When it will be published.
+    pub(crate) const fn due_ms(self) -> Option<u64> {
+        match self {
+            Self::Armed => None,
+            Self::Waiting { due_ms } | Self::Grace { due_ms } => Some(due_ms),
+        }
+    }
+}
+
+/// A stored will. `body` has the message as `body.rs` stores it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct WillRow {
+    pub(crate) state: WillState,
+    pub(crate) delay_seconds: u32,
+    pub(crate) body: Vec<u8>,
+}
+
+impl WillRow {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut row = Writer::with_capacity(self.body.len() + 16);
+        row.u8(FORM);
+        match self.state {
+            WillState::Armed => row.u8(0),
+            WillState::Waiting { due_ms } => row.u8(1).u64(due_ms),
+            WillState::Grace { due_ms } => row.u8(2).u64(due_ms),
+        };
+        row.u32(self.delay_seconds).raw(&self.body);
+        row.finish()
+    }
+
+    pub(crate) fn decode(value: &[u8]) -> Option<Self> {
+        let mut row = Reader::new(value);
+        if row.u8()? != FORM {
+            return None;
+        }
+        Some(Self {
+            state: match row.u8()? {
+                0 => WillState::Armed,
+                1 => WillState::Waiting { due_ms: row.u64()? },
+                2 => WillState::Grace { due_ms: row.u64()? },
+                _ => return None,
+            },
+            delay_seconds: row.u32()?,
+            body: row.rest().to_vec(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use tessera_tenancy::encode_hex;
+
+    #[test]
+    fn a_will_is_golden() {
+        let armed = WillRow {
+            state: WillState::Armed,
+            delay_seconds: 60,
+            body: b"body".to_vec(),
+        };
+        let waiting = WillRow {
+            state: WillState::Waiting { due_ms: 0x0102 },
+            ..armed.clone()
+        };
+        assert_eq!(encode_hex(&armed.encode()), "01000000003c626f6479");
+        let grace = WillRow {
+            state: WillState::Grace { due_ms: 0x0102 },
+            ..waiting.clone()
+        };
+        assert_eq!(
+            encode_hex(&waiting.encode()),
+            "010100000000000001020000003c626f6479"
+        );
+        assert_eq!(
+            encode_hex(&grace.encode()),
+            "010200000000000001020000003c626f6479"
+        );
+    }
+
+    proptest! {
+        #[test]
+        fn a_will_reads_back(due_ms: u64, state in 0..3, delay_seconds: u32, body: Vec<u8>) {
+            let state = match state {
+                0 => WillState::Armed,
+                1 => WillState::Waiting { due_ms },
+                _ => WillState::Grace { due_ms },
+            };
+            let row = WillRow { state, delay_seconds, body };
+            prop_assert_eq!(WillRow::decode(&row.encode()), Some(row));
+        }
+
+        #[test]
+        fn no_value_panics_a_reader(value: Vec<u8>) {
+            let _ = WillRow::decode(&value);
+        }
+    }
+}

@@ -1,0 +1,363 @@
+//! Applies committed commands to rows. The result depends only on the command, the rows and the
+//! group's time.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use tessera_shard::{ApplyContext, RowError, RowsMut, Scope, StateMachine};
+use tessera_store_base::payloads::{PayloadRef, PayloadRows};
+use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span};
+use tessera_tenancy::TenantId;
+
+use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
+use crate::command::{Answer, Command};
+use crate::keys::{Row, due_until, everything_but_figures};
+use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
+use crate::path::is_path;
+use crate::publisher::{Origin, PublisherRow};
+
+/// Rows that one expire command handles. Each touches three rows, so the command stays below 1,000.
+const EXPIRED_MAX: usize = 300;
+
+const FIGURES_FORM: u8 = 1;
+
+/// The state machine of one shard. All its state is in rows.
+#[derive(Debug)]
+pub(crate) struct Machine {
+    due: Arc<DueTenants>,
+    /// When something of a tenant expires, from commands since the last commit. It is announced
+    /// after the commit, when readers can see the rows.
+    pending: Mutex<BTreeMap<TenantId, u64>>,
+}
+
+impl Machine {
+    /// The machine notes here when something expires.
+    pub(crate) fn new(due: Arc<DueTenants>) -> Self {
+        Self {
+            due,
+            pending: Mutex::default(),
+        }
+    }
+}
+
+impl StateMachine for Machine {
+    fn apply(
+        &self,
+        cx: &ApplyContext,
+        rows: &mut dyn RowsMut,
+        scope: Scope,
+        command: &[u8],
+    ) -> Result<Bytes, RowError> {
+        let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
+            return Ok(Answer::Malformed.encode());
+        };
+        let (answer, due_ms) = apply_command(cx, rows, tenant, &command)?;
+        if let Some(due_ms) = due_ms {
+            let mut pending = self.pending.lock();
+            let first = pending.entry(tenant).or_insert(due_ms);
+            *first = due_ms.min(*first);
+        }
+        Ok(answer.encode())
+    }
+
+    fn committed(&self) {
+        for (tenant, due_ms) in std::mem::take(&mut *self.pending.lock()) {
+            self.due.note(tenant, due_ms);
+        }
+    }
+}
+
+/// Applies one command of one tenant. Returns the answer, and when something that it stored
+/// expires.
+pub(crate) fn apply_command(
+    cx: &ApplyContext,
+    rows: &mut dyn RowsMut,
+    tenant: TenantId,
+    command: &Command<'_>,
+) -> Result<(Answer, Option<u64>), RowError> {
+    if *command == Command::Erase {
+        return Ok((Answer::Erased(erase(rows, tenant)?), None));
+    }
+    let before = read_figures(rows.get(&Row::Figures.key(tenant))?.as_deref())?;
+    let mut change = Change {
+        rows,
+        tenant,
+        now_ms: cx.time_ms,
+        figures: before,
+        due_ms: None,
+    };
+    let answer = match command {
+        Command::Put { path, .. } | Command::Clear { path, .. } if !is_path(path) => {
+            Answer::Malformed
+        }
+        Command::Put {
+            path,
+            bounds,
+            body,
+            origin,
+        } => change.once(*origin, |change| {
+            let outcome = change.put(path, *bounds, body)?;
+            Ok(outcome.map_or(Answer::Malformed, Answer::Put))
+        })?,
+        Command::PutAll { bounds, messages } => change.put_all(*bounds, messages)?,
+        Command::Clear { path, origin } => change.once(*origin, |change| {
+            let existed = change.remove(path)?;
+            Ok(Answer::Put(PutOutcome::Cleared { existed }))
+        })?,
+        Command::PutPart(part) => {
+            change.payloads().put_part(part)?;
+            Answer::PutAll(Vec::new())
+        }
+        Command::Expire => change.expire()?,
+        // Handled above.
+        Command::Erase => Answer::Malformed,
+    };
+    let due_ms = change.due_ms;
+    change.finish(before)?;
+    Ok((answer, due_ms))
+}
+
+/// Removes some rows of a tenant. The figures are removed last, so that they show that more is
+/// left.
+fn erase(rows: &mut dyn RowsMut, tenant: TenantId) -> Result<Erased, RowError> {
+    let mut erased = erase_span(rows, &everything_but_figures(tenant))?;
+    if !erased.more {
+        erased.rows += u64::from(rows.delete(&Row::Figures.key(tenant))?);
+    }
+    Ok(erased)
+}
+
+/// The changes of one command.
+struct Change<'a> {
+    rows: &'a mut dyn RowsMut,
+    tenant: TenantId,
+    now_ms: u64,
+    figures: TenantFigures,
+    due_ms: Option<u64>,
+}
+
+impl Change<'_> {
+    /// Applies a publish, unless it was applied before: the topic may have a newer message now. A
+    /// refused publish is not recorded.
+    fn once(
+        &mut self,
+        origin: Option<Origin<'_>>,
+        act: impl FnOnce(&mut Self) -> Result<Answer, RowError>,
+    ) -> Result<Answer, RowError> {
+        let Some(origin) = origin else {
+            return act(self);
+        };
+        let publisher = origin.publisher;
+        let key = Row::Publisher { publisher }.key(self.tenant);
+        let mut row = match self.rows.get(&key)? {
+            None => PublisherRow::default(),
+            Some(value) => {
+                PublisherRow::decode(&value).ok_or(RowError::undecodable("publisher"))?
+            }
+        };
+        if row.knows(origin.number) {
+            return Ok(Answer::Put(PutOutcome::Known));
+        }
+        let answer = act(self)?;
+        if matches!(answer, Answer::Malformed | Answer::Put(PutOutcome::Full)) {
+            return Ok(answer);
+        }
+        let former_ms = row.due_ms;
+        if row.note(&origin, self.now_ms) {
+            let due = |due_ms| Row::PublisherDue { due_ms, publisher }.key(self.tenant);
+            self.rows.delete(&due(former_ms))?;
+            self.rows.put(&due(row.due_ms), &[])?;
+            self.note_due(row.due_ms);
+        }
+        self.rows.put(&key, &row.encode())?;
+        Ok(answer)
+    }
+
+    /// Applies puts that came together, unless one of them cannot be read.
+    fn put_all(
+        &mut self,
+        bounds: RetainBounds,
+        messages: &[(&[u8], &[u8])],
+    ) -> Result<Answer, RowError> {
+        let is_readable =
+            |(path, body): &(&[u8], &[u8])| is_path(path) && due_of(body, self.now_ms).is_some();
+        if messages.len() > PUTS_MAX || !messages.iter().all(is_readable) {
+            return Ok(Answer::Malformed);
+        }
+        let mut outcomes = Vec::with_capacity(messages.len());
+        for (path, body) in messages {
+            outcomes.extend(self.put(path, bounds, body)?);
+        }
+        Ok(Answer::PutAll(outcomes))
+    }
+
+    /// `None`: the body cannot be read, or its large payload is not complete.
+    fn put(
+        &mut self,
+        path: &[u8],
+        bounds: RetainBounds,
+        body: &[u8],
+    ) -> Result<Option<PutOutcome>, RowError> {
+        let Some(due_ms) = due_of(body, self.now_ms) else {
+            return Ok(None);
+        };
+        if due_ms.is_some_and(|due_ms| due_ms <= self.now_ms) {
+            self.remove(path)?;
+            return Ok(Some(PutOutcome::Expired));
+        }
+        let large = large_payload_of(body);
+        if let Some(payload) = large
+            && !self.payloads().renew(payload)?
+        {
+            return Ok(None);
+        }
+        let value = encode_value(body, self.now_ms);
+        let key = Row::Message { path }.key(self.tenant);
+        let before = self.rows.get(&key)?;
+        let before_cost = before.as_ref().map(|value| cost(path, value));
+        if !self.has_room(bounds, before_cost, cost(path, &value)) {
+            return Ok(Some(PutOutcome::Full));
+        }
+        let replaced = before.is_some();
+        if let Some(before) = before {
+            self.forget(path, &before)?;
+        }
+        self.rows.put(&key, &value)?;
+        if let Some(payload) = large {
+            self.payloads().add_reference(payload)?;
+        }
+        if let Some(due_ms) = due_ms {
+            self.rows
+                .put(&Row::Due { due_ms, path }.key(self.tenant), &[])?;
+            self.note_due(due_ms);
+        }
+        self.figures.messages += 1;
+        self.figures.bytes += cost(path, &value);
+        Ok(Some(PutOutcome::Stored { replaced }))
+    }
+
+    /// Whether the tenant may keep the message. A message that needs no more than the one before is
+    /// always accepted, even if the limit was lowered.
+    fn has_room(&self, bounds: RetainBounds, before: Option<u64>, cost: u64) -> bool {
+        let freed = before.unwrap_or_default();
+        let bytes = self
+            .figures
+            .bytes
+            .saturating_sub(freed)
+            .saturating_add(cost);
+        let messages_fit = before.is_some() || self.figures.messages < bounds.messages_max;
+        let bytes_fit = bytes <= bounds.bytes_max || cost <= freed;
+        messages_fit && bytes_fit
+    }
+
+    /// Removes a topic's message and its due row. Returns whether there was one.
+    fn remove(&mut self, path: &[u8]) -> Result<bool, RowError> {
+        let key = Row::Message { path }.key(self.tenant);
+        let Some(value) = self.rows.get(&key)? else {
+            return Ok(false);
+        };
+        self.forget(path, &value)?;
+        self.rows.delete(&key)?;
+        Ok(true)
+    }
+
+    /// Counts a topic's message out, and removes its due row.
+    fn forget(&mut self, path: &[u8], value: &[u8]) -> Result<(), RowError> {
+        let due = split_value(value).and_then(|(stored_at_ms, body)| due_of(body, stored_at_ms));
+        let due = due.ok_or(RowError::undecodable("retained message"))?;
+        if let Some(due_ms) = due {
+            self.rows
+                .delete(&Row::Due { due_ms, path }.key(self.tenant))?;
+        }
+        if let Some(payload) = large_payload_in(value) {
+            self.payloads().remove_reference(payload)?;
+        }
+        self.figures.messages = self.figures.messages.saturating_sub(1);
+        self.figures.bytes = self.figures.bytes.saturating_sub(cost(path, value));
+        Ok(())
+    }
+
+    fn payloads(&mut self) -> PayloadRows<'_> {
+        PayloadRows {
+            rows: self.rows,
+            tenant: self.tenant,
+            now_ms: self.now_ms,
+            due_ms: &mut self.due_ms,
+        }
+    }
+
+    /// Something of the tenant expires at this time.
+    fn note_due(&mut self, due_ms: u64) {
+        self.due_ms = Some(self.due_ms.map_or(due_ms, |first| first.min(due_ms)));
+    }
+
+    fn expire(&mut self) -> Result<Answer, RowError> {
+        let (from, until) = due_until(self.tenant, self.now_ms);
+        let mut due = Vec::new();
+        let mut more = false;
+        self.rows.scan(&from, &until, &mut |key, _| {
+            more = due.len() >= EXPIRED_MAX;
+            if more {
+                return ControlFlow::Break(());
+            }
+            due.push(key.to_vec());
+            ControlFlow::Continue(())
+        })?;
+        let mut messages = 0;
+        for key in due {
+            match Row::parse(&key) {
+                Some((_, Row::Due { path, .. })) => messages += u64::from(self.remove(path)?),
+                Some((_, Row::PublisherDue { publisher, .. })) => {
+                    self.rows
+                        .delete(&Row::Publisher { publisher }.key(self.tenant))?;
+                }
+                Some((_, Row::Figures | Row::Message { .. } | Row::Publisher { .. })) | None => {
+                    return Err(RowError::undecodable("key"));
+                }
+            }
+            self.rows.delete(&key)?;
+        }
+        more |= self.payloads().remove_due()?;
+        Ok(Answer::Expired { messages, more })
+    }
+
+    fn finish(self, before: TenantFigures) -> Result<(), RowError> {
+        if self.figures == before {
+            return Ok(());
+        }
+        let mut out = Writer::with_capacity(20);
+        out.u8(FIGURES_FORM)
+            .varint(self.figures.messages)
+            .varint(self.figures.bytes);
+        self.rows.put(&Row::Figures.key(self.tenant), &out.finish())
+    }
+}
+
+/// Reads the row with a tenant's figures.
+pub(crate) fn read_figures(value: Option<&[u8]>) -> Result<TenantFigures, RowError> {
+    let Some(value) = value else {
+        return Ok(TenantFigures::default());
+    };
+    let mut reader = Reader::new(value);
+    let mut read = || {
+        let known = reader.u8()? == FIGURES_FORM;
+        let figures = TenantFigures {
+            messages: reader.varint()?,
+            bytes: reader.varint()?,
+        };
+        known.then_some(figures)
+    };
+    read().ok_or(RowError::undecodable("figures"))
+}
+
+/// How many bytes a message counts for.
+fn cost(path: &[u8], value: &[u8]) -> u64 {
+    let large = large_payload_in(value).map_or(0, PayloadRef::bytes);
+    u64::try_from(path.len() + value.len() + large).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,386 @@
+//! The commands that the log carries, as bytes, and their answers. The shard engine adds the
+//! tenant.
+//!
+//! ```text
+//! form(1) = 01 · kind(1) · fields…
+//! ```
+//! The number of a kind is never used for another one. A command that cannot be read is answered
+//! with [`Answer::Malformed`] and changes nothing.
+
+use bytes::Bytes;
+use tessera_shard::{DiskUse, Submission};
+use tessera_store_base::payloads::Part;
+use tessera_store_base::{Erased, Reader, Writer};
+
+use crate::message::{PutOutcome, RetainBounds};
+use crate::publisher::Origin;
+
+/// The form that this version writes and reads.
+const FORM: u8 = 1;
+
+const PUT: u8 = 1;
+const CLEAR: u8 = 2;
+const EXPIRE: u8 = 3;
+const PUT_ONCE: u8 = 4;
+const CLEAR_ONCE: u8 = 5;
+const ERASE: u8 = 32;
+const PUT_ALL: u8 = 33;
+const PUT_PART: u8 = 34;
+
+/// What [`Command::PutPart`] begins with.
+pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
+
+/// A change of one tenant's retained messages.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Command<'a> {
+    /// The topic gets this message.
+    Put {
+        path: &'a [u8],
+        bounds: RetainBounds,
+        body: &'a [u8],
+        /// Set for a publish that may be sent again.
+        origin: Option<Origin<'a>>,
+    },
+    /// Several topics get messages that came together: the path of each, and its body.
+    PutAll {
+        bounds: RetainBounds,
+        messages: Vec<(&'a [u8], &'a [u8])>,
+    },
+    /// Stores a part of a large payload.
+    PutPart(Part<'a>),
+    /// The topic gets no message.
+    Clear {
+        path: &'a [u8],
+        origin: Option<Origin<'a>>,
+    },
+    /// Removes some messages that have expired by the group's time, and parts of a payload that no message needs.
+    Expire,
+    /// Removes some rows of a deleted tenant.
+    Erase,
+}
+
+impl<'a> Command<'a> {
+    /// The bytes for the log.
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut out = Writer::with_capacity(64);
+        out.u8(FORM);
+        match self {
+            Self::Put {
+                path,
+                bounds,
+                body,
+                origin,
+            } => {
+                write_kind(&mut out, [PUT, PUT_ONCE], origin.as_ref())
+                    .blob(path)
+                    .varint(bounds.messages_max)
+                    .varint(bounds.bytes_max);
+                out.blob(body);
+            }
+            Self::PutAll { bounds, messages } => {
+                out.u8(PUT_ALL)
+                    .varint(bounds.messages_max)
+                    .varint(bounds.bytes_max);
+                out.count(messages.len());
+                for (path, body) in messages {
+                    out.blob(path).blob(body);
+                }
+            }
+            Self::PutPart(part) => part.write(out.u8(PUT_PART)),
+            Self::Clear { path, origin } => {
+                write_kind(&mut out, [CLEAR, CLEAR_ONCE], origin.as_ref()).blob(path);
+            }
+            Self::Expire => {
+                out.u8(EXPIRE);
+            }
+            Self::Erase => {
+                out.u8(ERASE);
+            }
+        }
+        out.finish().into()
+    }
+
+    /// How the command uses the disk.
+    pub(crate) const fn disk_use(&self) -> DiskUse {
+        match self {
+            Self::Clear { .. } | Self::Expire | Self::Erase => DiskUse::Frees,
+            Self::Put { .. } | Self::PutAll { .. } | Self::PutPart(_) => DiskUse::Stores,
+        }
+    }
+
+    /// Reads what [`encode`](Self::encode) wrote, and nothing else.
+    pub(crate) fn decode(bytes: &'a [u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes);
+        if reader.u8()? != FORM {
+            return None;
+        }
+        let kind = reader.u8()?;
+        let origin = match kind {
+            PUT_ONCE | CLEAR_ONCE => Some(Origin::read(&mut reader)?),
+            _ => None,
+        };
+        let command = match kind {
+            PUT | PUT_ONCE => Self::Put {
+                path: reader.blob()?,
+                bounds: read_bounds(&mut reader)?,
+                body: reader.blob()?,
+                origin,
+            },
+            PUT_ALL => Self::PutAll {
+                bounds: read_bounds(&mut reader)?,
+                messages: read_messages(&mut reader)?,
+            },
+            CLEAR | CLEAR_ONCE => Self::Clear {
+                path: reader.blob()?,
+                origin,
+            },
+            PUT_PART => Self::PutPart(Part::read(&mut reader)?),
+            EXPIRE => Self::Expire,
+            ERASE => Self::Erase,
+            _ => return None,
+        };
+        reader.end(command)
+    }
+}
+
+impl From<&Command<'_>> for Submission {
+    fn from(command: &Command<'_>) -> Self {
+        Self::new(command.encode(), command.disk_use())
+    }
+}
+
+fn read_bounds(reader: &mut Reader<'_>) -> Option<RetainBounds> {
+    Some(RetainBounds {
+        messages_max: reader.varint()?,
+        bytes_max: reader.varint()?,
+    })
+}
+
+fn read_messages<'a>(reader: &mut Reader<'a>) -> Option<Vec<(&'a [u8], &'a [u8])>> {
+    let count = reader.count()?;
+    let read = |_| Some((reader.blob()?, reader.blob()?));
+    (0..count).map(read).collect()
+}
+
+/// Writes the kind for a command with or without an origin, then the origin.
+fn write_kind<'w>(
+    out: &'w mut Writer,
+    [plain, once]: [u8; 2],
+    origin: Option<&Origin<'_>>,
+) -> &'w mut Writer {
+    match origin {
+        None => out.u8(plain),
+        Some(origin) => {
+            origin.write(out.u8(once));
+            out
+        }
+    }
+}
+
+/// The result of a command. It is not stored: the process that sent the command reads it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Answer {
+    /// The command cannot be read. It changed nothing.
+    Malformed,
+    /// The result of a put or a clear.
+    Put(PutOutcome),
+    /// The result for each message that came together with others.
+    PutAll(Vec<PutOutcome>),
+    /// How many messages were removed, and whether there are more.
+    Expired { messages: u64, more: bool },
+    /// What one step removed of a tenant.
+    Erased(Erased),
+}
+
+impl Answer {
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut out = Writer::with_capacity(8);
+        out.u8(FORM);
+        match self {
+            Self::Malformed => out.u8(0),
+            Self::Put(outcome) => write_outcome(&mut out, *outcome),
+            Self::PutAll(outcomes) => {
+                out.u8(7).count(outcomes.len());
+                let write = |out, outcome: &PutOutcome| write_outcome(out, *outcome);
+                outcomes.iter().fold(&mut out, write)
+            }
+            Self::Expired { messages, more } => out.u8(5).varint(*messages).u8(u8::from(*more)),
+            Self::Erased(erased) => out.u8(32).varint(erased.rows).flag(erased.more),
+        };
+        out.finish().into()
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes);
+        if reader.u8()? != FORM {
+            return None;
+        }
+        let answer = match reader.u8()? {
+            0 => Self::Malformed,
+            5 => Self::Expired {
+                messages: reader.varint()?,
+                more: reader.u8()? != 0,
+            },
+            7 => {
+                let count = reader.count()?;
+                let outcomes = (0..count).map(|_| {
+                    let kind = reader.u8()?;
+                    read_outcome(kind, &mut reader)
+                });
+                Self::PutAll(outcomes.collect::<Option<_>>()?)
+            }
+            32 => Self::Erased(Erased {
+                rows: reader.varint()?,
+                more: reader.flag()?,
+            }),
+            kind => Self::Put(read_outcome(kind, &mut reader)?),
+        };
+        reader.end(answer)
+    }
+}
+
+fn write_outcome(out: &mut Writer, outcome: PutOutcome) -> &mut Writer {
+    match outcome {
+        PutOutcome::Stored { replaced } => out.u8(1).u8(u8::from(replaced)),
+        PutOutcome::Cleared { existed } => out.u8(2).u8(u8::from(existed)),
+        PutOutcome::Expired => out.u8(3),
+        PutOutcome::Full => out.u8(4),
+        PutOutcome::Known => out.u8(6),
+    }
+}
+
+fn read_outcome(kind: u8, reader: &mut Reader<'_>) -> Option<PutOutcome> {
+    Some(match kind {
+        1 => PutOutcome::Stored {
+            replaced: reader.u8()? != 0,
+        },
+        2 => PutOutcome::Cleared {
+            existed: reader.u8()? != 0,
+        },
+        3 => PutOutcome::Expired,
+        4 => PutOutcome::Full,
+        6 => PutOutcome::Known,
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use tessera_tenancy::encode_hex;
+
+    fn golden() -> [(Command<'static>, &'static str); 7] {
+        let bounds = RetainBounds {
+            messages_max: 3,
+            bytes_max: 300,
+        };
+        let put = Command::Put {
+            path: b"\x01a",
+            bounds,
+            body: b"body",
+            origin: None,
+        };
+        let origin = Some(Origin {
+            publisher: b"p",
+            number: 5,
+            floor: 4,
+        });
+        let put_once = Command::Put {
+            path: b"\x01a",
+            bounds,
+            body: b"body",
+            origin,
+        };
+        let clear = |origin| Command::Clear {
+            path: b"\x01a",
+            origin,
+        };
+        [
+            (put, "0101 020161 03 ac02 04626f6479"),
+            (clear(None), "0102 020161"),
+            (Command::Expire, "0103"),
+            (Command::Erase, "0120"),
+            (put_once, "0104 0170 05 04 020161 03 ac02 04626f6479"),
+            (clear(origin), "0105 0170 05 04 020161"),
+            (
+                Command::PutAll {
+                    bounds,
+                    messages: vec![(b"\x01a", b"body"), (b"\x01b", b"")],
+                },
+                "0121 03 ac02 02 020161 04626f6479 020162 00",
+            ),
+        ]
+    }
+
+    #[test]
+    fn commands_are_golden_and_read_back() {
+        for (command, golden) in golden() {
+            let bytes = command.encode();
+            assert_eq!(encode_hex(&bytes), golden.replace(' ', ""), "{command:?}");
+            assert_eq!(Command::decode(&bytes), Some(command));
+        }
+    }
+
+    #[test]
+    fn a_cut_or_longer_command_is_refused() {
+        for (command, _) in golden() {
+            let bytes = command.encode();
+            for len in 0..bytes.len() {
+                assert_eq!(
+                    Command::decode(&bytes[..len]),
+                    None,
+                    "{command:?} cut to {len}"
+                );
+            }
+            assert_eq!(
+                Command::decode(&[&bytes[..], &[0]].concat()),
+                None,
+                "{command:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn answers_read_back() {
+        let answers = [
+            Answer::Malformed,
+            Answer::Put(PutOutcome::Stored { replaced: true }),
+            Answer::Put(PutOutcome::Cleared { existed: false }),
+            Answer::Put(PutOutcome::Expired),
+            Answer::Put(PutOutcome::Full),
+            Answer::Put(PutOutcome::Known),
+            Answer::PutAll(vec![
+                PutOutcome::Stored { replaced: false },
+                PutOutcome::Full,
+            ]),
+            Answer::Expired {
+                messages: 300,
+                more: true,
+            },
+            Answer::Erased(Erased {
+                rows: 300,
+                more: true,
+            }),
+        ];
+        for answer in answers {
+            assert_eq!(Answer::decode(&answer.encode()), Some(answer));
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_put_reads_back(path: Vec<u8>, body: Vec<u8>, messages_max: u64, bytes_max: u64) {
+            let bounds = RetainBounds { messages_max, bytes_max };
+            let command = Command::Put { path: &path, bounds, body: &body, origin: None };
+            let bytes = command.encode();
+            prop_assert_eq!(Command::decode(&bytes), Some(command));
+        }
+
+        #[test]
+        fn no_command_panics_the_reader(bytes: Vec<u8>, kind in 0_u8..7) {
+            let _ = Command::decode(&bytes);
+            let _ = Command::decode(&[&[FORM, kind], &bytes[..]].concat());
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Types of this crate's API.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_mqtt::Message;
+use tessera_store_base::PublishOrigin;
+use tessera_store_base::payloads::PayloadRef;
+use tessera_tenancy::PrincipalId;
+
+/// A message with the RETAIN flag. An empty payload clears the topic (MQTT-3.3.1-6, -7).
+#[derive(Debug, Clone)]
+pub struct PutRequest {
+    /// The message as published.
+    pub message: Arc<Message>,
+    /// How long the server has had the message. This time counts against its Message Expiry
+    /// Interval.
+    pub waited: Duration,
+    /// Who published it. Before it is delivered, the policy is checked again.
+    pub writer: PrincipalId,
+    /// The limits of the tenant.
+    pub bounds: RetainBounds,
+    /// Set for a QoS 2 message of a persistent session: if the client sends it again, nothing
+    /// changes.
+    pub origin: Option<PublishOrigin>,
+}
+
+/// Messages that share a command.
+pub const PUTS_MAX: usize = 64;
+
+impl PutRequest {
+    /// Whether the message can be stored with the command of others, as
+    /// [`Retain::submit_puts`](crate::Retain::submit_puts) does it.
+    pub fn can_share_a_command(&self) -> bool {
+        self.origin.is_none() && !self.message.payload.is_empty() && !self.message.is_large()
+    }
+}
+
+/// The limits of one tenant. They are part of the command, so that every replica decides alike.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RetainBounds {
+    /// Topics with a retained message.
+    pub messages_max: u64,
+    /// Bytes of topics, payloads and properties.
+    pub bytes_max: u64,
+}
+
+impl Default for RetainBounds {
+    /// 1,000,000 messages, 1 `GiB`.
+    fn default() -> Self {
+        Self {
+            messages_max: 1_000_000,
+            bytes_max: 1 << 30,
+        }
+    }
+}
+
+/// The result of a put. Except for `Full`, the change is on disk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PutOutcome {
+    /// The topic has this message now.
+    Stored {
+        /// It had another message before.
+        replaced: bool,
+    },
+    /// The topic has no message now.
+    Cleared {
+        /// It had a message before.
+        existed: bool,
+    },
+    /// The message had expired already: the topic has no message now.
+    Expired,
+    /// A limit of the tenant is reached: the topic is unchanged.
+    Full,
+    /// The same publish was applied before. The topic may have another message now.
+    Known,
+}
+
+/// One retained message.
+#[derive(Debug, Clone)]
+pub struct RetainedMessage {
+    /// The message as published.
+    pub message: Message,
+    /// Who published it.
+    pub writer: PrincipalId,
+    /// When it was stored, in Unix milliseconds of the group's time.
+    pub stored_at_ms: u64,
+    /// How much of its Message Expiry Interval is left at the time of the read. `None`: it never
+    /// expires.
+    pub left: Option<Duration>,
+}
+
+/// One page of matches.
+#[derive(Debug, Clone, Default)]
+pub struct Matches {
+    /// Sorted level by level, shorter levels first.
+    pub messages: Vec<RetainedMessage>,
+    /// Set if a limit ended the page: where the next page starts. A page can be empty and still
+    /// have it.
+    pub next: Option<MatchCursor>,
+    /// How many rows were read for it.
+    pub rows_read: usize,
+    /// The payload of the last message, if it is large and still to be read.
+    pub(crate) unloaded: Option<PayloadRef>,
+}
+
+/// Where the next page of matches starts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MatchCursor(pub(crate) Vec<u8>);
+
+/// What one tenant has in this store, after the last applied command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct TenantFigures {
+    /// Topics with a retained message.
+    pub messages: u64,
+    /// Bytes of topics, payloads and properties.
+    pub bytes: u64,
+}
+
+/// The result of one step of expiry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Expired {
+    /// Messages that were removed.
+    pub messages: u64,
+    /// The round over all tenants is not complete: call again.
+    pub more: bool,
+}

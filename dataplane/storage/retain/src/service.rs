@@ -1,0 +1,274 @@
+//! The service that a node calls.
+
+mod backup;
+mod erase;
+mod expire;
+
+use std::fmt;
+use std::sync::Arc;
+
+use tessera_mqtt::TopicFilter;
+use tessera_shard::{
+    ChangeError, Engine, OpenError, Proposal, ReadError, Rows, Shard, ShardId, ShardStatus,
+    StepBudget, Store, StoreKind,
+};
+use tessera_store_base::payloads::{Payloads, Upload};
+use tessera_store_base::{DueTenants, ExpiryRound};
+use tessera_tenancy::TenantId;
+
+use crate::apply::Machine;
+use crate::body::{encode_body, encode_large_body};
+use crate::command::{Answer, Command, PUT_PART_PREFIX};
+use crate::error::PutError;
+use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
+use crate::path::path_of;
+use crate::publisher::Origin;
+use crate::query;
+use crate::search::Search;
+
+pub use backup::{RetainedPage, RetainedPages};
+
+/// A round of expiry. The position in a shard is the next tenant.
+type Round = ExpiryRound<[u8; 16]>;
+
+/// The retained messages on this node. Cheap to clone.
+#[derive(Clone)]
+pub struct Retain {
+    store: Store<Machine>,
+    payloads: Arc<Payloads<Machine>>,
+    due: Arc<DueTenants>,
+    round: Arc<tokio::sync::Mutex<Round>>,
+    /// This node has all shards. Otherwise whoever leads a shard expires its messages.
+    is_alone: bool,
+}
+
+impl Retain {
+    /// Opens the store. `ranges` is how many key ranges a new store of a node that is alone begins
+    /// with, cut evenly by the first byte of the tenant; on return it leads them all. Several nodes have
+    /// the ranges that [`Engine::init_store`] made.
+    pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, OpenError> {
+        let due = Arc::new(DueTenants::default());
+        let store = engine.open_or_join_store(StoreKind::Retain, ranges, maker(&due));
+        let store = store.await?;
+        Ok(Self {
+            payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
+            store,
+            due,
+            round: Arc::new(tokio::sync::Mutex::new(Round::with_scan())),
+            is_alone: engine.transport().is_none(),
+        })
+    }
+
+    /// Whether this node has a replica of the tenant's retained messages.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.store.has(tenant)
+    }
+
+    /// The state of this node's replicas, in key order.
+    pub fn shards(&self) -> Vec<ShardStatus> {
+        self.store.shards().map(|shard| shard.status()).collect()
+    }
+
+    /// Splits a shard: the new shard has this tenant and those after it. Only on the node that
+    /// leads the tenant's shard.
+    pub async fn split_before(&self, tenant: TenantId) -> Result<ShardId, ChangeError> {
+        self.shard(tenant).split(tenant.as_bytes()).await
+    }
+
+    /// Returns when this node has applied everything that was committed for the tenant before the
+    /// call. At once if the node is alone: then it has applied what is committed.
+    pub async fn catch_up(&self, tenant: TenantId) -> Result<(), ReadError> {
+        if self.is_alone {
+            return Ok(());
+        }
+        self.store.catch_up(tenant).await.map(drop)
+    }
+
+    /// Sets the message of a topic, or clears the topic if the payload is empty. Messages keep the
+    /// order of the calls. When the future resolves, the change is on disk and readers see it.
+    pub fn submit_put(
+        &self,
+        tenant: TenantId,
+        request: &PutRequest,
+    ) -> impl Future<Output = Result<PutOutcome, PutError>> + Send + use<> {
+        let answer = self.submit_one(tenant, request);
+        async move {
+            match answer.answer().await? {
+                Some(Answer::Put(outcome)) => Ok(outcome),
+                Some(
+                    Answer::Malformed
+                    | Answer::PutAll(_)
+                    | Answer::Expired { .. }
+                    | Answer::Erased(_),
+                )
+                | None => Err(PutError::Answer),
+            }
+        }
+    }
+
+    /// Sets the messages of several topics, for requests that
+    /// [can share a command](PutRequest::can_share_a_command); at most [`PUTS_MAX`]. A single request may be of any kind.
+    /// Returns an outcome for each, in order.
+    pub fn submit_puts(
+        &self,
+        tenant: TenantId,
+        requests: &[PutRequest],
+    ) -> impl Future<Output = Result<Vec<PutOutcome>, PutError>> + Send + use<> {
+        let answer = match requests {
+            [request] => self.submit_one(tenant, request),
+            _ => Submitted {
+                proposal: self.submit_all(tenant, requests),
+                upload: None,
+            },
+        };
+        async move {
+            match answer.answer().await? {
+                Some(Answer::Put(outcome)) => Ok(vec![outcome]),
+                Some(Answer::PutAll(outcomes)) => Ok(outcomes),
+                Some(Answer::Malformed | Answer::Expired { .. } | Answer::Erased(_)) | None => {
+                    Err(PutError::Answer)
+                }
+            }
+        }
+    }
+
+    fn submit_one(&self, tenant: TenantId, request: &PutRequest) -> Submitted {
+        let path = path_of(&request.message.topic);
+        let publisher = request.origin.as_ref().map(|origin| {
+            let client = origin.client.as_bytes();
+            Origin::publisher_of(client, origin.incarnation)
+        });
+        let origin = request.origin.as_ref().zip(publisher.as_deref());
+        let origin = origin.map(|(origin, publisher)| Origin {
+            publisher,
+            number: origin.number,
+            floor: origin.floor,
+        });
+        let PutRequest {
+            message,
+            writer,
+            waited,
+            ..
+        } = request;
+        let upload = message
+            .is_large()
+            .then(|| self.payloads.upload(tenant, &message.payload));
+        let body;
+        let command = if request.message.payload.is_empty() {
+            Command::Clear {
+                path: &path,
+                origin,
+            }
+        } else {
+            body = match &upload {
+                None => encode_body(message, *writer, *waited),
+                Some(upload) => encode_large_body(message, upload.reference(), *writer, *waited),
+            };
+            Command::Put {
+                path: &path,
+                bounds: request.bounds,
+                body: &body,
+                origin,
+            }
+        };
+        let proposal = self.store.submit(tenant, Vec::new(), (&command).into());
+        Submitted { proposal, upload }
+    }
+
+    fn submit_all(&self, tenant: TenantId, requests: &[PutRequest]) -> Proposal {
+        let encoded = requests.iter().map(|request| {
+            let body = encode_body(&request.message, request.writer, request.waited);
+            (path_of(&request.message.topic), body)
+        });
+        let encoded: Vec<_> = encoded.collect();
+        let messages = encoded.iter().map(|(path, body)| (&path[..], &body[..]));
+        let command = Command::PutAll {
+            bounds: requests
+                .first()
+                .map_or_else(RetainBounds::default, |first| first.bounds),
+            messages: messages.collect(),
+        };
+        self.store.submit(tenant, Vec::new(), (&command).into())
+    }
+
+    /// One page of the messages that a filter matches: at most `limit`, and at most 4 `MiB`, but at
+    /// least one. Continue with `after` = [`Matches::next`]. Topics that cannot match are skipped
+    /// without being read. It runs on another thread, in turns with other tenants.
+    pub async fn matching(
+        &self,
+        tenant: TenantId,
+        filter: &TopicFilter,
+        after: Option<MatchCursor>,
+        limit: usize,
+        now_ms: u64,
+    ) -> Result<Matches, ReadError> {
+        loop {
+            let mut search = Search::new(tenant, filter, after.clone(), limit, now_ms);
+            let step = move |rows: &dyn Rows, budget: &mut StepBudget| search.step(rows, budget);
+            let mut page = self.store.walk(tenant, step).await?;
+            let (Some(payload), Some(last)) = (page.unloaded.take(), page.messages.last_mut())
+            else {
+                return Ok(page);
+            };
+            // Otherwise the topic got another message while this one waited for memory.
+            if let Some(payload) = self.payloads.load(tenant, payload).await? {
+                last.message.payload = payload;
+                return Ok(page);
+            }
+        }
+    }
+
+    /// The same page, if one step is enough to find it and it has no large message; otherwise `None`. It runs on the caller's
+    /// thread.
+    pub fn matching_at_once(
+        &self,
+        tenant: TenantId,
+        filter: &TopicFilter,
+        limit: usize,
+        now_ms: u64,
+        budget: &mut StepBudget,
+    ) -> Result<Option<Matches>, ReadError> {
+        let mut search = Search::new(tenant, filter, None, limit, now_ms);
+        let step = self.shard(tenant).read(|rows| search.step(rows, budget))?;
+        Ok(step.break_value().filter(|page| page.unloaded.is_none()))
+    }
+
+    /// What the tenant has in this store, as far as this node has applied the log.
+    pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
+        self.shard(tenant).read(|rows| query::figures(rows, tenant))
+    }
+
+    /// All keys of a tenant are in one shard: shards are split between tenants.
+    fn shard(&self, tenant: TenantId) -> Shard<Machine> {
+        self.store.shard_for(tenant, &[])
+    }
+}
+
+/// A command that was submitted, behind the parts of its large payload.
+struct Submitted {
+    proposal: Proposal,
+    upload: Option<Upload>,
+}
+
+impl Submitted {
+    async fn answer(self) -> Result<Option<Answer>, PutError> {
+        if let Some(upload) = &self.upload {
+            upload.stored().await?;
+        }
+        match Answer::decode(&self.proposal.await?) {
+            Some(Answer::Malformed) if self.upload.is_some() => Err(PutError::PayloadRemoved),
+            answer => Ok(answer),
+        }
+    }
+}
+
+fn maker(due: &Arc<DueTenants>) -> impl Fn(ShardId) -> Machine + Send + Sync + 'static {
+    let due = Arc::clone(due);
+    move |_shard| Machine::new(Arc::clone(&due))
+}
+
+impl fmt::Debug for Retain {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Retain").finish_non_exhaustive()
+    }
+}

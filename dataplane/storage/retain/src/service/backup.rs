@@ -1,0 +1,143 @@
+//! Reads the retained messages of a tenant for a backup, and loads them from one.
+//!
+//! A backup has only the rows of messages. They are loaded as new puts, which make all other rows again.
+//! A large message has a page of its own, in which its row has the whole payload.
+
+use std::collections::VecDeque;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tessera_shard::{ReadError, Rows, StepBudget};
+use tessera_store_base::payloads::{PayloadReader, PayloadRef};
+use tessera_store_base::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
+use tessera_tenancy::TenantId;
+
+use super::Retain;
+use crate::body::{decode_value, large_payload_in, with_payload};
+use crate::error::PutError;
+use crate::keys::{Row, messages_end};
+use crate::message::{PUTS_MAX, PutRequest, RetainBounds, RetainedMessage, TenantFigures};
+use crate::path::topic_of;
+use crate::query::{self, DAMAGED};
+
+/// A restore brings back everything, also if the tenant's limits are lower now.
+const NO_BOUNDS: RetainBounds = RetainBounds {
+    messages_max: u64::MAX,
+    bytes_max: u64::MAX,
+};
+
+/// Reads the retained messages of a tenant as they were at one moment, page by page.
+#[derive(Debug)]
+pub struct RetainedPages {
+    tenant: TenantId,
+    rows: Pages,
+    /// The large messages of the last page, which come next.
+    large: VecDeque<(OwnedRow, PayloadRef)>,
+}
+
+impl RetainedPages {
+    /// The next page, which may be empty; `None` after the last one.
+    pub async fn next_page(&mut self) -> Result<Option<Vec<u8>>, ReadError> {
+        if let Some(((key, value), reference)) = self.large.front() {
+            let mut reader = PayloadReader::new(self.tenant, *reference);
+            let step = move |rows: &dyn Rows, budget: &mut StepBudget| reader.step(rows, budget);
+            let payload = self.rows.frozen().walk(step).await?;
+            let value = payload.and_then(|payload| with_payload(value, *reference, &payload));
+            let page = row_in_page(&(key.clone(), value.ok_or(DAMAGED)?));
+            self.large.pop_front();
+            return Ok(Some(page));
+        }
+        let Some(page) = self.rows.next_page().await? else {
+            return Ok(None);
+        };
+        let mut small = Vec::with_capacity(page.len());
+        for (rest, value) in read_page(&page).ok_or(DAMAGED)? {
+            let row = ([self.tenant.as_bytes(), rest].concat(), value.to_vec());
+            match large_payload_in(value) {
+                None => small.extend(row_in_page(&row)),
+                Some(reference) => self.large.push_back((row, reference)),
+            }
+        }
+        Ok(Some(small))
+    }
+}
+
+/// The messages in a page of a backup.
+#[derive(Debug)]
+pub struct RetainedPage(pub(crate) Vec<PutRequest>);
+
+impl RetainedPage {
+    /// Reads a page, without the messages that have expired by now. `None`: this version cannot read it.
+    pub fn read(page: &Bytes, now_ms: u64) -> Option<Self> {
+        let mut puts = Vec::new();
+        for (rest, value) in read_page(page)? {
+            let key = [&[0; 16][..], rest].concat();
+            let (_, Row::Message { path }) = Row::parse(&key)? else {
+                return None;
+            };
+            if large_payload_in(value).is_some() {
+                return None;
+            }
+            let message = decode_value(topic_of(path)?, &page.slice_ref(value), now_ms)?;
+            puts.extend(message.map(put_of));
+        }
+        let page = Self(puts);
+        let can_share = page.0.iter().all(PutRequest::can_share_a_command);
+        (can_share || page.is_large_message()).then_some(page)
+    }
+
+    /// Whether it is the page of a large message.
+    pub fn is_large_message(&self) -> bool {
+        matches!(&self.0[..], [put] if put.message.is_large())
+    }
+}
+
+impl Retain {
+    /// The retained messages of a tenant at one moment after the call, and their figures. They include everything that
+    /// was committed before the call.
+    pub async fn export(
+        &self,
+        tenant: TenantId,
+    ) -> Result<(RetainedPages, TenantFigures), ReadError> {
+        let frozen = self.store.freeze(tenant).await?;
+        let figures = move |rows: &dyn Rows, _: &mut StepBudget| {
+            query::figures(rows, tenant).map(ControlFlow::Break)
+        };
+        let figures = frozen.walk(figures).await?;
+        let messages = (Row::Message { path: &[] }.key(tenant), messages_end(tenant));
+        let same: ToBackup = |key, value| Ok(Some((key.to_vec(), value.to_vec())));
+        let pages = RetainedPages {
+            tenant,
+            rows: Pages::new(frozen, messages, same),
+            large: VecDeque::new(),
+        };
+        Ok((pages, figures))
+    }
+
+    /// Stores the messages of a page. It may be repeated.
+    pub async fn load(&self, tenant: TenantId, page: &RetainedPage) -> Result<(), PutError> {
+        let commands = page.0.chunks(PUTS_MAX);
+        let commands: Vec<_> = commands
+            .map(|puts| self.submit_puts(tenant, puts))
+            .collect();
+        for command in commands {
+            command.await?;
+        }
+        Ok(())
+    }
+}
+
+/// The put after which the message expires at the same time as before.
+fn put_of(stored: RetainedMessage) -> PutRequest {
+    let seconds = stored.message.expiry_seconds.unwrap_or_default();
+    let interval = Duration::from_secs(seconds.into());
+    PutRequest {
+        waited: interval.saturating_sub(stored.left.unwrap_or_default()),
+        message: Arc::new(stored.message),
+        writer: stored.writer,
+        bounds: NO_BOUNDS,
+        origin: None,
+    }
+}

@@ -1,0 +1,39 @@
+//! Removes the messages of deleted tenants in steps.
+
+use tessera_shard::ReadError;
+use tessera_store_base::{Erased, has_rows, tenants_after};
+use tessera_tenancy::TenantId;
+
+use super::Retain;
+use crate::command::{Answer, Command};
+use crate::error::ExpireError;
+
+impl Retain {
+    /// Removes some rows of a deleted tenant. Call it again while there are more.
+    pub async fn erase(&self, tenant: TenantId) -> Result<Erased, ExpireError> {
+        let submission = (&Command::Erase).into();
+        let answer = self.store.submit(tenant, Vec::new(), submission).await?;
+        match Answer::decode(&answer) {
+            Some(Answer::Erased(erased)) => Ok(erased),
+            Some(
+                Answer::Malformed | Answer::Put(_) | Answer::PutAll(_) | Answer::Expired { .. },
+            )
+            | None => Err(ExpireError::Answer),
+        }
+    }
+
+    /// Whether this store has any row of a tenant, as far as this node has applied the log.
+    pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
+        self.shard(tenant).read(|rows| has_rows(rows, tenant))
+    }
+
+    /// The next tenants with rows after the id `after`, sorted by id; at most `max`.
+    pub fn tenants(&self, after: Option<TenantId>, max: usize) -> Result<Vec<TenantId>, ReadError> {
+        let mut tenants = Vec::new();
+        for shard in self.store.shards() {
+            let left = max - tenants.len();
+            tenants.extend(shard.read(|rows| tenants_after(rows, after, left))?);
+        }
+        Ok(tenants)
+    }
+}
