@@ -17,6 +17,7 @@
 //! - [`whoami`], [`health`]: about the caller, about the process.
 //! - [`headers`]: the names of headers and parameters that the API gives a meaning to.
 //! - [`named`]: names of schemas that the API document fills in.
+//! - `context`: the file in which `tessera dev` leaves its addresses and keys for the client commands. Not part of the SDK.
 //!
 //! # Invariants
 //! - Requests refuse unknown members; answers tolerate them, so that v1 can grow.
@@ -37,6 +38,9 @@ pub mod api_keys;
 pub mod clients;
 pub mod cluster;
 pub mod connect_attempts;
+#[doc(hidden)]
+#[allow(missing_docs, reason = "only the program `tessera` uses it")]
+pub mod context;
 pub mod credentials;
 pub mod endpoints;
 pub mod headers;

@@ -126,6 +126,20 @@ pub fn is_invisible(c: char) -> bool {
     ranges.any(|(first, last)| (*first..=*last).contains(&c))
 }
 
+/// The text with control characters, direction marks and other invisible characters spelled out: `\n`, `\u{1b}`.
+/// Backslashes stay, so that text that is escaped already does not change.
+pub fn escape(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        if is_invisible(character) {
+            escaped.extend(character.escape_default());
+        } else {
+            escaped.push(character);
+        }
+    }
+    escaped
+}
+
 impl DeviceUsername {
     /// Whether nodes below level 4 refuse a push with this name. They read 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`.
     pub fn needs_upgraded_nodes(&self) -> bool {

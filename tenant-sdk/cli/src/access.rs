@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use anyhow::{Context as _, bail};
 use tessera_sdk::rest::Client;
 
-use crate::context::Context;
 use crate::output::Format;
 use crate::trust::{TrustArgs, host_of, warn_of_plain_text};
+use tessera_api_types::context::Context;
 
 /// Options of every command that calls the API.
 #[derive(Debug, clap::Args)]
@@ -120,7 +120,7 @@ mod tests {
 
     #[test]
     fn options_win_over_the_context_and_its_key_is_sent_to_its_own_installation_only() {
-        let context = crate::context::tests::example();
+        let context = tessera_api_types::context::example();
         let some = |text: &str| Some(text.to_owned());
         let own_url = "http://127.0.0.1:7880";
         let resolved = |url, key| resolve(url, key, Some(&context)).ok();

@@ -45,7 +45,7 @@ pub(crate) struct CommandLine {
 enum Command {
     /// Starts a complete installation on this machine, for development.
     #[cfg(feature = "server")]
-    Dev(Box<crate::dev::DevArgs>),
+    Dev(Box<tessera_server::DevArgs>),
     /// Tenants. Each has its own MQTT clients and topics.
     Tenant(TenantArgs),
     /// Credentials of devices.
@@ -104,12 +104,12 @@ enum Command {
     },
     /// Runs a data node.
     #[cfg(feature = "server")]
-    Node(Box<crate::serve::NodeArgs>),
+    Node(Box<tessera_server::NodeArgs>),
     /// Clusters of several data nodes.
     Cluster(ClusterArgs),
     /// Runs a control plane.
     #[cfg(feature = "server")]
-    Control(Box<crate::serve::ControlArgs>),
+    Control(Box<tessera_server::ControlArgs>),
 }
 
 impl CommandLine {
@@ -152,12 +152,12 @@ impl CommandLine {
             Command::Doctor(args) => on_this_thread(args.run()),
             // `dev` needs this thread: the kernel ends a child process when the thread that started it ends.
             #[cfg(feature = "server")]
-            Command::Dev(args) => on_this_thread(crate::dev::run(*args)),
+            Command::Dev(args) => on_this_thread(args.run()),
             Command::Cluster(args) => on_this_thread(args.run()),
             #[cfg(feature = "server")]
-            Command::Node(args) => on_all_cores(args.run()),
+            Command::Node(args) => on_all_cores(args.run(crate::VERSION)),
             #[cfg(feature = "server")]
-            Command::Control(args) => on_all_cores(args.run()),
+            Command::Control(args) => on_all_cores(args.run(crate::VERSION)),
         }
     }
 }

@@ -6,7 +6,7 @@
 use std::io::{self, Write as _};
 
 use serde::Serialize;
-use tessera_tenancy::names::is_invisible;
+pub(crate) use tessera_tenancy::names::escape;
 
 /// How results are printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -86,20 +86,6 @@ pub(crate) fn print_text(text: &str) -> anyhow::Result<()> {
 pub(crate) fn note(line: &str) {
     // If standard error is closed, the line is lost.
     writeln!(io::stderr(), "{}", escape(line)).unwrap_or_default();
-}
-
-/// The text with control characters, direction marks and other invisible characters spelled out: `\n`, `\u{1b}`.
-/// Backslashes stay, so that text that is escaped already does not change.
-pub(crate) fn escape(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        if is_invisible(character) {
-            escaped.extend(character.escape_default());
-        } else {
-            escaped.push(character);
-        }
-    }
-    escaped
 }
 
 /// [`escape`] for a text whose line breaks are its own.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
 
-use crate::context::Context;
 use crate::output::note;
+use tessera_api_types::context::Context;
 
 /// The option that names the trusted authorities.
 #[derive(Debug, Clone, clap::Args)]
@@ -106,7 +106,7 @@ mod tests {
             std::fs::write(&path, name).unwrap();
             path
         };
-        let mut context = crate::context::tests::example();
+        let mut context = tessera_api_types::context::example();
         context.other_ports.as_mut().unwrap().ca_file = file("dev.pem");
         let trusted = |ca_file: Option<PathBuf>, url| {
             let trust = TrustArgs { ca_file };

@@ -1,4 +1,4 @@
-//! A database that a released version filled is taken over whole. `tenant-sdk/cli/tests/released/make` and
+//! A database that a released version filled is taken over whole. `tests/released/make` and
 //! `make-cluster` made them: read there what is in them.
 
 use std::fs;
@@ -14,9 +14,7 @@ use crate::rig::Rig;
 /// `name` begins with the commit of the release.
 fn released(name: &str) -> PathBuf {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-    folder
-        .join("../../tenant-sdk/cli/tests/released")
-        .join(name)
+    folder.join("../../tests/released").join(name)
 }
 
 /// The text in a compressed file of a release.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::document::{Operation, operations_of};
 use crate::released::unpacked;
 
-const FIRST: &str = include_str!("../../../../tenant-sdk/cli/tests/released/9e0f034/rest-api.txt");
+const FIRST: &str = include_str!("../../../../tests/released/9e0f034/rest-api.txt");
 
 /// Marks what a request cannot do without.
 const NEEDS: &str = " needs ";

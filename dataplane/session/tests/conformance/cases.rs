@@ -11,7 +11,7 @@ const TEST_FOLDERS: [&str; 4] = [
     "libs/mqtt/tests",
     "dataplane/session/tests",
     "dataplane/frontend/tests",
-    "tenant-sdk/cli/tests",
+    "tests",
 ];
 
 /// Rows that `libs/mqtt` and `dataplane/session` run: numbers stand in the cell after these.

@@ -7,8 +7,8 @@ use clap::{Arg, Command, CommandFactory as _};
 
 use super::CommandLine;
 
-const FIRST: &str = include_str!("../../tests/released/9e0f034/command-line.txt");
-const SECOND: &str = include_str!("../../tests/released/3d58365/command-line.txt");
+const FIRST: &str = include_str!("../../../../tests/released/9e0f034/command-line.txt");
+const SECOND: &str = include_str!("../../../../tests/released/3d58365/command-line.txt");
 
 /// Stands between a command and an argument that it requires.
 const REQUIRES: &str = " needs ";

@@ -7,8 +7,8 @@ use clap::ArgGroup;
 use tessera_sdk::mqtt::{ConnectOptions, Connected, ProtocolVersion, Qos, ServerUrl, connect};
 
 use crate::access::ContextArgs;
-use crate::context::Context;
 use crate::trust::{TrustArgs, warn_of_plain_text};
+use tessera_api_types::context::Context;
 
 /// The standard port of MQTT.
 const PORT: u16 = 1883;
@@ -248,7 +248,7 @@ mod tests {
         let words = std::iter::once("x").chain(line.split_whitespace());
         Line::try_parse_from(words)?
             .mqtt
-            .target(Some(&crate::context::tests::example()))
+            .target(Some(&tessera_api_types::context::example()))
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tessera_tenancy::LimitCode;
 
-use crate::context::{Context, Login, OtherPorts, TenantContext};
+use tessera_api_types::context::{Context, Login, OtherPorts, TenantContext};
 
 /// The values that the banner shows.
 #[derive(Debug)]
@@ -247,7 +247,7 @@ mod tests {
 
     #[test]
     fn the_banner_has_complete_commands() {
-        let context = crate::context::tests::example();
+        let context = tessera_api_types::context::example();
         let text = Banner {
             context: &context,
             data: Path::new(".tessera/dev"),

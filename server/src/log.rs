@@ -5,29 +5,28 @@ use std::io::IsTerminal as _;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
+use tessera_tenancy::names::escape;
 use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::format::{DefaultFields, FormatFields, Writer};
 use tracing_subscriber::{EnvFilter, Layer, Registry};
 
-use crate::output::escape;
-
-pub(super) const LOG_DEFAULT: &str = "info,openraft=warn";
+pub(crate) const LOG_DEFAULT: &str = "info,openraft=warn";
 /// While a node is down, openraft warns many times a second. `tessera_cluster` says it once.
 const LESS_OF_RAFT: &str = "openraft=error";
 
 /// Takes what the program logs or traces.
-pub(super) type Output = Box<dyn Layer<Registry> + Send + Sync>;
+pub(crate) type Output = Box<dyn Layer<Registry> + Send + Sync>;
 
 /// How the lines of the log are written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum LogFormat {
+pub(crate) enum LogFormat {
     #[default]
     Text,
     Json,
 }
 
-pub(super) fn output(filter_text: &str, format: LogFormat) -> anyhow::Result<Output> {
+pub(crate) fn output(filter_text: &str, format: LogFormat) -> anyhow::Result<Output> {
     let mut filter = EnvFilter::try_new(filter_text)
         .with_context(|| format!("--log {filter_text:?} is not a valid filter"))?;
     if filter_text == LOG_DEFAULT {

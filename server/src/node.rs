@@ -14,12 +14,12 @@ use tessera_node::{
     ListenOn, NodeOptions, Role,
 };
 
-use super::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text, network};
-use super::process::{ProcessArgs, notify_ready, read_key};
 use crate::dev::TenantNames;
+use crate::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text, network};
+use crate::process::{ProcessArgs, notify_ready, read_key};
 
 /// Stands below the options in the help.
-pub(super) const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
+pub(crate) const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
 
 data-dir = "/var/lib/tessera"
 # Limits and settings of tenants that hold instead of the control plane's. From a file: { from = "file", file = "tenants.json" }.
@@ -135,7 +135,7 @@ struct Flags {
 
 /// Runs a data node.
 #[derive(Debug)]
-pub(crate) struct NodeArgs {
+pub struct NodeArgs {
     flags: Flags,
     /// Options that nobody has given, so that they have their defaults.
     defaults: BTreeSet<String>,
@@ -169,7 +169,8 @@ impl Args for NodeArgs {
 }
 
 impl NodeArgs {
-    pub(crate) async fn run(self) -> anyhow::Result<()> {
+    /// Serves until a signal ends the process. `version` is that of the program.
+    pub async fn run(self, version: &'static str) -> anyhow::Result<()> {
         let print_config = self.flags.print_config;
         let holding = self.holding()?;
         if print_config {
@@ -183,8 +184,13 @@ impl NodeArgs {
             traces_url: holding.traces_url.clone(),
             traces_percent: holding.traces_percent.unwrap_or_default(),
         };
-        let (_traces, shutdown) = process.begin("tessera-node")?;
-        Ok(tessera_node::run(node_options(holding)?, notify_ready, Box::pin(shutdown)).await?)
+        let (_traces, shutdown) = process.begin("tessera-node", version)?;
+        Ok(tessera_node::run(
+            node_options(holding, version)?,
+            notify_ready,
+            Box::pin(shutdown),
+        )
+        .await?)
     }
 
     /// What the command line and the file say together.
@@ -250,8 +256,8 @@ fn pick<T>(flag: T, in_file: Option<T>, is_default: bool) -> Option<T> {
     in_file.filter(|_| is_default).or(Some(flag))
 }
 
-fn node_options(holding: NodeFile) -> anyhow::Result<NodeOptions> {
-    let cluster = cluster_options(&holding)?;
+fn node_options(holding: NodeFile, version: &'static str) -> anyhow::Result<NodeOptions> {
+    let cluster = cluster_options(&holding, version)?;
     let data_dir = required(holding.data_dir, "data-dir")?;
     let certificates = match (holding.tls_certificate_file, holding.tls_key_file) {
         (None, None) => Vec::new(),
@@ -312,7 +318,10 @@ fn node_options(holding: NodeFile) -> anyhow::Result<NodeOptions> {
     })
 }
 
-fn cluster_options(holding: &NodeFile) -> anyhow::Result<Option<ClusterOptions>> {
+fn cluster_options(
+    holding: &NodeFile,
+    version: &'static str,
+) -> anyhow::Result<Option<ClusterOptions>> {
     let Some(Text(listen)) = holding.cluster_listen else {
         ensure!(
             holding.join.is_empty(),
@@ -361,7 +370,7 @@ fn cluster_options(holding: &NodeFile) -> anyhow::Result<Option<ClusterOptions>>
         join,
         roles: roles.to_vec(),
         level_max,
-        version: crate::VERSION,
+        version,
     }))
 }
 
@@ -436,7 +445,7 @@ mod tests {
         // What is printed says the same as the file.
         let printed = toml::to_string(&held).unwrap();
         assert_eq!(holding(&printed, &[]), held);
-        let options = node_options(held).unwrap();
+        let options = node_options(held, "").unwrap();
         let ports: Vec<_> = options
             .listeners
             .iter()
@@ -452,7 +461,7 @@ mod tests {
         assert_eq!(second.certificates[0].chain.to_str(), Some("node.pem"));
         // A port on the command line is one more.
         let held = holding(&file, &["--mqtt-listen", "127.0.0.1:1"]);
-        assert_eq!(node_options(held).unwrap().listeners.len(), 3);
+        assert_eq!(node_options(held, "").unwrap().listeners.len(), 3);
     }
 
     #[test]
@@ -476,7 +485,7 @@ mod tests {
 
     #[test]
     fn what_is_missing_is_named() {
-        let error = node_options(holding("", &[])).unwrap_err().to_string();
+        let error = node_options(holding("", &[]), "").unwrap_err().to_string();
         assert!(error.contains("data-dir is missing"), "{error}");
     }
 }

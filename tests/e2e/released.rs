@@ -38,7 +38,7 @@ struct Release(&'static str);
 
 impl Release {
     fn file(self, name: &str) -> PathBuf {
-        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/released");
+        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/released");
         folder.join(self.0).join(name)
     }
 

@@ -6,32 +6,33 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use tessera_api_types::Secret;
+
+use crate::Secret;
 
 /// The default data folder of `tessera dev`, relative to the working folder.
-pub(crate) const DATA_FOLDER_DEFAULT: &str = ".tessera/dev";
+pub const DATA_FOLDER_DEFAULT: &str = ".tessera/dev";
 /// The name of the context file in the data folder.
-pub(crate) const CONTEXT_FILE: &str = "dev.json";
+pub const CONTEXT_FILE: &str = "dev.json";
 
 /// The addresses and secrets of one installation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Context {
+pub struct Context {
     /// `http://host:port`
-    pub(crate) api_url: String,
+    pub api_url: String,
     /// `https://host:port`
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) api_tls_url: Option<String>,
-    pub(crate) mqtt_host: String,
-    pub(crate) mqtt_port: u16,
+    pub api_tls_url: Option<String>,
+    pub mqtt_host: String,
+    pub mqtt_port: u16,
     /// The ports of the other nodes, if there are several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) further_mqtt_ports: Vec<u16>,
+    pub further_mqtt_ports: Vec<u16>,
     #[serde(flatten)]
-    pub(crate) other_ports: Option<OtherPorts>,
+    pub other_ports: Option<OtherPorts>,
     /// The key of a platform administrator.
-    pub(crate) platform_api_key: Secret,
+    pub platform_api_key: Secret,
     /// The first one is the default.
-    pub(crate) tenants: Vec<TenantContext>,
+    pub tenants: Vec<TenantContext>,
 }
 
 /// The members of the ready file of `tessera dev` that a context needs.
@@ -73,37 +74,37 @@ impl From<ReadyFile> for Context {
 
 /// The ports for MQTT over TLS and WebSocket.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct OtherPorts {
-    pub(crate) mqtts_port: u16,
+pub struct OtherPorts {
+    pub mqtts_port: u16,
     /// MQTT over WebSocket. The path is `/mqtt`, here and for `wss_port`.
-    pub(crate) ws_port: u16,
-    pub(crate) wss_port: u16,
+    pub ws_port: u16,
+    pub wss_port: u16,
     /// The certificate that clients must trust (PEM).
-    pub(crate) ca_file: PathBuf,
+    pub ca_file: PathBuf,
 }
 
 /// One tenant with its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct TenantContext {
-    pub(crate) slug: String,
-    pub(crate) plan: String,
+pub struct TenantContext {
+    pub slug: String,
+    pub plan: String,
     /// The key of an administrator of this tenant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) api_key: Option<Secret>,
+    pub api_key: Option<Secret>,
     /// The first one is the default.
-    pub(crate) credentials: Vec<Login>,
+    pub credentials: Vec<Login>,
 }
 
 /// User name and password exactly as an MQTT client sends them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Login {
-    pub(crate) username: String,
-    pub(crate) password: Secret,
+pub struct Login {
+    pub username: String,
+    pub password: Secret,
 }
 
 impl Context {
     /// Reads the context at `path`; `None` if there is no such file.
-    pub(crate) fn read(path: &Path) -> io::Result<Option<Self>> {
+    pub fn read(path: &Path) -> io::Result<Option<Self>> {
         match fs::read(path) {
             Ok(bytes) => Self::parse(&bytes)
                 .map(Some)
@@ -125,7 +126,7 @@ impl Context {
     }
 
     /// Looks for a context in `from` and in the folders above it, and reads the nearest one.
-    pub(crate) fn find(from: &Path) -> io::Result<Option<(PathBuf, Self)>> {
+    pub fn find(from: &Path) -> io::Result<Option<(PathBuf, Self)>> {
         for folder in from.ancestors() {
             let path = folder.join(DATA_FOLDER_DEFAULT).join(CONTEXT_FILE);
             if let Some(context) = Self::read(&path)? {
@@ -136,13 +137,12 @@ impl Context {
     }
 
     /// The port for MQTT of each node.
-    #[cfg(feature = "server")]
-    pub(crate) fn mqtt_ports(&self) -> impl Iterator<Item = u16> {
+    pub fn mqtt_ports(&self) -> impl Iterator<Item = u16> {
         std::iter::once(self.mqtt_port).chain(self.further_mqtt_ports.iter().copied())
     }
 
     /// The tenant with this slug, or the first one if no slug is given.
-    pub(crate) fn tenant(&self, slug: Option<&str>) -> Option<&TenantContext> {
+    pub fn tenant(&self, slug: Option<&str>) -> Option<&TenantContext> {
         self.tenants
             .iter()
             .find(|tenant| slug.is_none_or(|slug| tenant.slug == slug))
@@ -151,7 +151,7 @@ impl Context {
 
 impl TenantContext {
     /// The login with the user name `name`, which may include the tenant. Without a name, the first one.
-    pub(crate) fn login(&self, name: Option<&str>) -> Option<&Login> {
+    pub fn login(&self, name: Option<&str>) -> Option<&Login> {
         self.credentials.iter().find(|login| {
             name.is_none_or(|name| {
                 login.username == name
@@ -162,44 +162,45 @@ impl TenantContext {
     }
 }
 
-#[cfg(test)]
-pub(crate) mod tests {
-    use super::*;
-
-    pub(crate) fn example() -> Context {
-        let login = |name: &str| Login {
-            username: name.to_owned(),
-            password: Secret::new(format!("tsd_{name}")),
-        };
-        Context {
-            api_url: "http://127.0.0.1:7880".into(),
-            api_tls_url: Some("https://127.0.0.1:7443".into()),
-            mqtt_host: "127.0.0.1".into(),
-            mqtt_port: 1883,
-            further_mqtt_ports: Vec::new(),
-            other_ports: Some(OtherPorts {
-                mqtts_port: 8883,
-                ws_port: 8083,
-                wss_port: 8084,
-                ca_file: "/x/ca.pem".into(),
-            }),
-            platform_api_key: Secret::new("tsk_platform".into()),
-            tenants: vec![
-                TenantContext {
-                    slug: "demo".into(),
-                    plan: "dev".into(),
-                    api_key: Some(Secret::new("tsk_demo".into())),
-                    credentials: vec![login("demo.device-1"), login("demo.device-2")],
-                },
-                TenantContext {
-                    slug: "tiny".into(),
-                    plan: "free".into(),
-                    api_key: None,
-                    credentials: vec![login("tiny.device-1")],
-                },
-            ],
-        }
+/// An installation with two tenants, for the tests of the programs that read and write contexts.
+pub fn example() -> Context {
+    let login = |name: &str| Login {
+        username: name.to_owned(),
+        password: Secret::new(format!("tsd_{name}")),
+    };
+    Context {
+        api_url: "http://127.0.0.1:7880".into(),
+        api_tls_url: Some("https://127.0.0.1:7443".into()),
+        mqtt_host: "127.0.0.1".into(),
+        mqtt_port: 1883,
+        further_mqtt_ports: Vec::new(),
+        other_ports: Some(OtherPorts {
+            mqtts_port: 8883,
+            ws_port: 8083,
+            wss_port: 8084,
+            ca_file: "/x/ca.pem".into(),
+        }),
+        platform_api_key: Secret::new("tsk_platform".into()),
+        tenants: vec![
+            TenantContext {
+                slug: "demo".into(),
+                plan: "dev".into(),
+                api_key: Some(Secret::new("tsk_demo".into())),
+                credentials: vec![login("demo.device-1"), login("demo.device-2")],
+            },
+            TenantContext {
+                slug: "tiny".into(),
+                plan: "free".into(),
+                api_key: None,
+                credentials: vec![login("tiny.device-1")],
+            },
+        ],
     }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
 
     #[test]
     fn a_ready_file_can_be_used_as_a_context() {

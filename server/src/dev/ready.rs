@@ -7,7 +7,7 @@ use serde::Serialize;
 use tessera_api_types::Secret;
 
 use super::private_file;
-use crate::context::{Context, Login, OtherPorts};
+use tessera_api_types::context::{Context, Login, OtherPorts};
 
 /// The content of the ready file. Scripts rely on its members: new ones may be added, existing ones never change.
 #[derive(Debug, PartialEq, Eq, Serialize)]
@@ -117,7 +117,7 @@ mod tests {
             control: 2,
             postgres: None,
         };
-        file.write(&Ready::new(&crate::context::tests::example(), pids).unwrap())
+        file.write(&Ready::new(&tessera_api_types::context::example(), pids).unwrap())
             .unwrap();
         assert_eq!(
             fs::metadata(&path).unwrap().permissions().mode() & 0o777,

@@ -16,7 +16,7 @@ use tessera_tenancy::{GeneratedSecret, KeyId, SecretKind};
 use tokio::time::{Instant, sleep};
 
 use super::private_file;
-use crate::context::{Context, Login, TenantContext};
+use tessera_api_types::context::{Context, Login, TenantContext};
 
 const ORGANIZATION: &str = "demo";
 /// The name of the tenant's key among its API keys.

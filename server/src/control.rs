@@ -9,12 +9,12 @@ use tessera_api_types::Endpoint;
 use tessera_node::IpNet;
 use tessera_sdk::mqtt::ServerUrl;
 
-use super::node_file::network;
-use super::process::{ProcessArgs, notify_ready};
+use crate::node_file::network;
+use crate::process::{ProcessArgs, notify_ready};
 
 /// Runs a control plane.
 #[derive(Debug, clap::Args)]
-pub(crate) struct ControlArgs {
+pub struct ControlArgs {
     /// The folder with push.key and server.key, if the options for these files are not given.
     #[arg(long, value_name = "FOLDER", required_unless_present_all = ["push_key_file", "server_key_file"])]
     data_dir: Option<PathBuf>,
@@ -57,8 +57,9 @@ pub(crate) struct ControlArgs {
 }
 
 impl ControlArgs {
-    pub(crate) async fn run(self) -> anyhow::Result<()> {
-        let (_traces, shutdown) = self.process.begin("tessera-control")?;
+    /// Serves until a signal ends the process. `version` is that of the program.
+    pub async fn run(self, version: &'static str) -> anyhow::Result<()> {
+        let (_traces, shutdown) = self.process.begin("tessera-control", version)?;
         // Without the folder, both files are named.
         let data_dir = self.data_dir.unwrap_or_default();
         let key_file =

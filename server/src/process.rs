@@ -13,15 +13,15 @@ use tokio::sync::oneshot;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use super::log::{self, LOG_DEFAULT, LogFormat};
-use super::traces::Traces;
+use crate::log::{self, LOG_DEFAULT, LogFormat};
+use crate::traces::Traces;
 
 /// Options that node and control plane share.
 #[derive(Debug, clap::Args)]
-pub(super) struct ProcessArgs {
+pub(crate) struct ProcessArgs {
     /// Stops when standard input closes. That happens when the process that started this one ends.
     #[arg(long)]
-    pub(super) exit_with_parent: bool,
+    pub(crate) exit_with_parent: bool,
     /// What is logged: a level, or a comma-separated list of MODULE=LEVEL.
     #[arg(
         long,
@@ -29,7 +29,7 @@ pub(super) struct ProcessArgs {
         env = "TESSERA_LOG",
         default_value = LOG_DEFAULT
     )]
-    pub(super) log: String,
+    pub(crate) log: String,
     /// How the log is written. With json, each line is one object.
     #[arg(
         long,
@@ -38,7 +38,7 @@ pub(super) struct ProcessArgs {
         value_enum,
         default_value_t
     )]
-    pub(super) log_format: LogFormat,
+    pub(crate) log_format: LogFormat,
     /// Sends traces to this collector, by OTLP over HTTP. Give the whole address, such as
     /// `http://127.0.0.1:4318/v1/traces`. Without it, nothing is traced.
     #[arg(
@@ -47,22 +47,23 @@ pub(super) struct ProcessArgs {
         env = "TESSERA_TRACES_URL",
         hide_env_values = true
     )]
-    pub(super) traces_url: Option<String>,
+    pub(crate) traces_url: Option<String>,
     /// How many of 100 traces are sent.
     #[arg(long, value_name = "PERCENT", default_value_t = 100)]
-    pub(super) traces_percent: u8,
+    pub(crate) traces_percent: u8,
 }
 
 impl ProcessArgs {
     /// Starts log and traces. Keep the traces until the process ends. The future resolves when the process must stop.
-    pub(super) fn begin(
+    pub(crate) fn begin(
         &self,
         service: &'static str,
+        version: &'static str,
     ) -> anyhow::Result<(Option<Traces>, impl Future<Output = ()> + Send + use<>)> {
         let traces = self
             .traces_url
             .as_deref()
-            .map(|url| Traces::start(service, url, self.traces_percent));
+            .map(|url| Traces::start(service, version, url, self.traces_percent));
         let traces = traces.transpose()?;
         let mut outputs = vec![log::output(&self.log, self.log_format)?];
         outputs.extend(traces.as_ref().map(Traces::output));
@@ -95,7 +96,7 @@ async fn ignore_hangups(mut hangup: Signal) {
 }
 
 /// Tells systemd that the server is ready, if systemd has started it.
-pub(super) fn notify_ready() {
+pub(crate) fn notify_ready() {
     let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else {
         return;
     };
@@ -155,7 +156,7 @@ async fn parent_ended(parent: Option<oneshot::Receiver<()>>) {
 }
 
 /// Reads the keys of a file.
-pub(super) fn read_key<T: FromStr<Err = KeyFileError>>(path: &Path) -> anyhow::Result<T> {
+pub(crate) fn read_key<T: FromStr<Err = KeyFileError>>(path: &Path) -> anyhow::Result<T> {
     let text =
         std::fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))?;
     text.parse()

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use clap::{Arg, ArgAction, Args, Command};
 
-use super::control::ControlArgs;
-use super::node::{FILE_HELP, NodeArgs};
-use super::node_file::NodeFile;
+use crate::control::ControlArgs;
+use crate::node::{FILE_HELP, NodeArgs};
+use crate::node_file::NodeFile;
 
-const BLESS: &str = "TESSERA_BLESS=1 cargo test -p tessera-cli --bin tessera reference";
+const BLESS: &str = "TESSERA_BLESS=1 cargo test -p tessera-server reference";
 /// On the page, what follows this text is generated.
 const MARK: &str = "<!-- The rest is made from the options";
 const COMMENT_WIDTH: usize = 118;
@@ -103,7 +103,7 @@ fn each_default_in_the_file_of_the_package_is_valid_without_its_comment_sign() {
 }
 
 fn root() -> &'static Path {
-    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
 }
 
 fn check(path: &str, made: &str) {

@@ -16,7 +16,7 @@ use crate::clients::{Login, v311};
 use crate::cluster::publish;
 use crate::dev::{Dev, Place, TESSERA, TIMEOUT, free_port, kill, text, until};
 
-const PAGE: &str = include_str!("../../../../docs/cluster.md");
+const PAGE: &str = include_str!("../../docs/cluster.md");
 
 /// Somebody who follows the page. `dev` provides the control plane.
 struct Operator {

@@ -14,7 +14,7 @@ use super::s3::{KEY_ID, S3};
 use crate::clients::{Login, v311};
 use crate::dev::{Place, TESSERA, TIMEOUT, text};
 
-const PAGE: &str = include_str!("../../../../../docs/backup.md");
+const PAGE: &str = include_str!("../../../docs/backup.md");
 
 /// Messages in the queue of the client `away`. They need several pages.
 pub(super) const QUEUED: usize = 140;

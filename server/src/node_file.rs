@@ -14,76 +14,76 @@ use tessera_node::{
     WebhookOptions,
 };
 
-use super::log::LogFormat;
+use crate::log::LogFormat;
 
 /// What the file may have. What it does not have is `None` or empty.
 #[derive(Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
-pub(super) struct NodeFile {
-    pub(super) data_dir: Option<PathBuf>,
-    pub(super) mqtt_listen: Option<Text<SocketAddr>>,
-    pub(super) listen: Vec<Text<ListenOn>>,
-    pub(super) tls_certificate_file: Option<PathBuf>,
-    pub(super) tls_key_file: Option<PathBuf>,
-    pub(super) dev_ca_key_file: Option<PathBuf>,
-    pub(super) ask_client_certificates: Option<bool>,
-    pub(super) device_domain: Option<String>,
+pub(crate) struct NodeFile {
+    pub(crate) data_dir: Option<PathBuf>,
+    pub(crate) mqtt_listen: Option<Text<SocketAddr>>,
+    pub(crate) listen: Vec<Text<ListenOn>>,
+    pub(crate) tls_certificate_file: Option<PathBuf>,
+    pub(crate) tls_key_file: Option<PathBuf>,
+    pub(crate) dev_ca_key_file: Option<PathBuf>,
+    pub(crate) ask_client_certificates: Option<bool>,
+    pub(crate) device_domain: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) egress_allow: Vec<Text<IpNet>>,
-    pub(super) egress_ca_file: Option<PathBuf>,
-    pub(super) admin_listen: Option<Text<SocketAddr>>,
-    pub(super) control_url: Option<String>,
-    pub(super) control_ca_file: Option<PathBuf>,
-    pub(super) push_key_file: Option<PathBuf>,
-    pub(super) server_key_file: Option<PathBuf>,
-    pub(super) init_cluster: Option<bool>,
-    pub(super) initial_ranges: Option<usize>,
-    pub(super) cluster_listen: Option<Text<SocketAddr>>,
-    pub(super) cluster_advertise: Option<String>,
+    pub(crate) egress_allow: Vec<Text<IpNet>>,
+    pub(crate) egress_ca_file: Option<PathBuf>,
+    pub(crate) admin_listen: Option<Text<SocketAddr>>,
+    pub(crate) control_url: Option<String>,
+    pub(crate) control_ca_file: Option<PathBuf>,
+    pub(crate) push_key_file: Option<PathBuf>,
+    pub(crate) server_key_file: Option<PathBuf>,
+    pub(crate) init_cluster: Option<bool>,
+    pub(crate) initial_ranges: Option<usize>,
+    pub(crate) cluster_listen: Option<Text<SocketAddr>>,
+    pub(crate) cluster_advertise: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) join: Vec<String>,
-    pub(super) join_token_file: Option<PathBuf>,
+    pub(crate) join: Vec<String>,
+    pub(crate) join_token_file: Option<PathBuf>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) roles: Vec<Role>,
-    pub(super) cluster_level_max: Option<u16>,
-    pub(super) exit_with_parent: Option<bool>,
-    pub(super) log: Option<String>,
-    pub(super) log_format: Option<LogFormat>,
-    pub(super) traces_url: Option<String>,
-    pub(super) traces_percent: Option<u8>,
+    pub(crate) roles: Vec<Role>,
+    pub(crate) cluster_level_max: Option<u16>,
+    pub(crate) exit_with_parent: Option<bool>,
+    pub(crate) log: Option<String>,
+    pub(crate) log_format: Option<LogFormat>,
+    pub(crate) traces_url: Option<String>,
+    pub(crate) traces_percent: Option<u8>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) tenant_settings: Option<TenantSettingsTable>,
+    pub(crate) tenant_settings: Option<TenantSettingsTable>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(super) listener: Vec<ListenerTable>,
+    pub(crate) listener: Vec<ListenerTable>,
 }
 
 /// A port for devices.
 #[derive(Debug, Clone, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(super) struct ListenerTable {
-    pub(super) on: Text<ListenOn>,
+pub(crate) struct ListenerTable {
+    pub(crate) on: Text<ListenOn>,
     /// Without any, an encrypted port has the certificate of the node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) certificates: Vec<CertificateTable>,
+    pub(crate) certificates: Vec<CertificateTable>,
     #[serde(default)]
-    pub(super) client_certificates: ClientCertificatesTable,
+    pub(crate) client_certificates: ClientCertificatesTable,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) proxies: Vec<Text<IpNet>>,
+    pub(crate) proxies: Vec<Text<IpNet>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) session_tickets: Option<bool>,
+    pub(crate) session_tickets: Option<bool>,
 }
 
 #[derive(Debug, Clone, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(super) struct CertificateTable {
-    pub(super) certificate_file: PathBuf,
-    pub(super) key_file: PathBuf,
+pub(crate) struct CertificateTable {
+    pub(crate) certificate_file: PathBuf,
+    pub(crate) key_file: PathBuf,
 }
 
 /// Whether clients are asked for a certificate: `demand` is `off`, `optional` or `required`.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, tag = "demand", rename_all = "kebab-case")]
-pub(super) enum ClientCertificatesTable {
+pub(crate) enum ClientCertificatesTable {
     #[default]
     Off,
     Optional,
@@ -98,7 +98,7 @@ pub(super) enum ClientCertificatesTable {
 /// Who gives tenants limits and settings: `from` is `control-plane`, `file` or `webhook`.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, tag = "from", rename_all = "kebab-case")]
-pub(super) enum TenantSettingsTable {
+pub(crate) enum TenantSettingsTable {
     #[default]
     ControlPlane,
     File {
@@ -121,7 +121,7 @@ const fn cache_seconds() -> u32 {
 }
 
 impl TenantSettingsTable {
-    pub(super) fn source(self) -> SettingsSource {
+    pub(crate) fn source(self) -> SettingsSource {
         match self {
             Self::ControlPlane => SettingsSource::ControlPlane,
             Self::File { file } => SettingsSource::File(file),
@@ -141,7 +141,7 @@ impl TenantSettingsTable {
 }
 
 impl NodeFile {
-    pub(super) fn read(path: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn read(path: &Path) -> anyhow::Result<Self> {
         let name = path.display();
         let text = std::fs::read_to_string(path).with_context(|| format!("reading {name}"))?;
         // The error shows the line, and what is wrong with it.
@@ -150,7 +150,7 @@ impl NodeFile {
 }
 
 impl ListenerTable {
-    pub(super) fn options(self, of_node: &[CertificateFiles]) -> ListenerOptions {
+    pub(crate) fn options(self, of_node: &[CertificateFiles]) -> ListenerOptions {
         let own = self.certificates.into_iter().map(|files| CertificateFiles {
             chain: files.certificate_file,
             key: files.key_file,
@@ -179,10 +179,10 @@ impl ListenerTable {
 
 /// A value that is written as a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Text<T>(pub(super) T);
+pub(crate) struct Text<T>(pub(crate) T);
 
 /// What may be written for a value.
-pub(super) trait Allowed: FromStr + Display {
+pub(crate) trait Allowed: FromStr + Display {
     const ALLOWED: &'static str;
 }
 
@@ -200,7 +200,7 @@ impl Allowed for IpNet {
 }
 
 /// Reads a network on the command line.
-pub(super) fn network(text: &str) -> Result<IpNet, String> {
+pub(crate) fn network(text: &str) -> Result<IpNet, String> {
     text.parse()
         .map_err(|_invalid| format!("expected {}", IpNet::ALLOWED))
 }

@@ -19,17 +19,22 @@ use tracing::Level;
 use tracing_subscriber::Layer as _;
 use tracing_subscriber::filter::filter_fn;
 
-use super::log::Output;
+use crate::log::Output;
 
 /// How long a process that stops waits until its last spans are sent.
 const LAST_SPANS_LIMIT: Duration = Duration::from_secs(2);
 
 /// Sends the last spans when it is dropped.
 #[derive(Debug)]
-pub(super) struct Traces(SdkTracerProvider);
+pub(crate) struct Traces(SdkTracerProvider);
 
 impl Traces {
-    pub(super) fn start(service: &'static str, url: &str, percent: u8) -> anyhow::Result<Self> {
+    pub(crate) fn start(
+        service: &'static str,
+        version: &'static str,
+        url: &str,
+        percent: u8,
+    ) -> anyhow::Result<Self> {
         ensure!(
             url.starts_with("http://") || url.starts_with("https://"),
             "traces-url must begin with http:// or https://"
@@ -48,7 +53,7 @@ impl Traces {
         };
         let resource = Resource::builder()
             .with_service_name(service)
-            .with_attribute(KeyValue::new("service.version", crate::VERSION));
+            .with_attribute(KeyValue::new("service.version", version));
         let provider = SdkTracerProvider::builder()
             .with_resource(resource.build())
             .with_sampler(Sampler::TraceIdRatioBased(f64::from(percent) / 100.0))
@@ -57,7 +62,7 @@ impl Traces {
         Ok(Self(provider.build()))
     }
 
-    pub(super) fn output(&self) -> Output {
+    pub(crate) fn output(&self) -> Output {
         let spans = tracing_opentelemetry::layer()
             .with_tracer(self.0.tracer("tessera"))
             .with_location(false)

@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 
 use cargo_metadata::{Metadata, MetadataCommand};
 
-#[path = "tidy/circles.rs"]
 mod circles;
 
 /// Longest source file. One that must be longer stands in [`LONG_FILES`] with its reason.

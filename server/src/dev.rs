@@ -48,7 +48,7 @@ use ready::ReadyFile;
 use session::Session;
 use signals::Signals;
 
-use crate::context::DATA_FOLDER_DEFAULT;
+use tessera_api_types::context::DATA_FOLDER_DEFAULT;
 
 /// The default port for MQTT.
 const MQTT_PORT: u16 = 1883;
@@ -64,7 +64,7 @@ const API_TLS_PORT: u16 = 7443;
 
 /// Starts a complete installation on this machine, for development.
 #[derive(Debug, clap::Args)]
-pub(crate) struct DevArgs {
+pub struct DevArgs {
     /// The folder for all data, keys and logs.
     #[arg(long, value_name = "FOLDER", default_value = DATA_FOLDER_DEFAULT)]
     data_dir: PathBuf,
@@ -106,32 +106,36 @@ pub(crate) struct DevArgs {
     search_path: OsString,
 }
 
-/// Runs until a signal ends it. Stops every process that it started, after an error too.
-pub(crate) async fn run(args: DevArgs) -> anyhow::Result<()> {
-    let mut signals = Signals::listen().context("listening for signals")?;
-    let data_dir = if args.ephemeral {
-        ephemeral_folder().await?
-    } else {
-        args.data_dir.clone()
-    };
-    let folder = DataFolder::open(&data_dir)?;
-    let ready_file = args
-        .ready_file
-        .as_deref()
-        .map(std::path::absolute)
-        .transpose()?;
-    let ready_file = ReadyFile::new(ready_file).context("removing the old ready file")?;
-    let root = folder.root().to_owned();
-    let mut session = Session::new(&args, data_dir, folder, ready_file)?;
-    let outcome = session.run(&mut signals).await;
-    let stopped = session.stop(&mut signals).await;
-    drop(session);
-    if args.ephemeral {
-        std::fs::remove_dir_all(&root)
-            .with_context(|| format!("removing {}", root.display()))
-            .unwrap_or_else(|error| say(&format!("{error:#}")));
+impl DevArgs {
+    /// Runs until a signal ends it. Stops every process that it started, after an error too.
+    ///
+    /// Await it on the main thread: the kernel ends a child process when the thread that started it ends.
+    pub async fn run(self) -> anyhow::Result<()> {
+        let mut signals = Signals::listen().context("listening for signals")?;
+        let data_dir = if self.ephemeral {
+            ephemeral_folder().await?
+        } else {
+            self.data_dir.clone()
+        };
+        let folder = DataFolder::open(&data_dir)?;
+        let ready_file = self
+            .ready_file
+            .as_deref()
+            .map(std::path::absolute)
+            .transpose()?;
+        let ready_file = ReadyFile::new(ready_file).context("removing the old ready file")?;
+        let root = folder.root().to_owned();
+        let mut session = Session::new(&self, data_dir, folder, ready_file)?;
+        let outcome = session.run(&mut signals).await;
+        let stopped = session.stop(&mut signals).await;
+        drop(session);
+        if self.ephemeral {
+            std::fs::remove_dir_all(&root)
+                .with_context(|| format!("removing {}", root.display()))
+                .unwrap_or_else(|error| say(&format!("{error:#}")));
+        }
+        outcome.and(stopped)
     }
-    outcome.and(stopped)
 }
 
 async fn ephemeral_folder() -> anyhow::Result<PathBuf> {

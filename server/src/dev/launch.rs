@@ -188,10 +188,16 @@ const fn local(port: u16) -> SocketAddr {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command_line::CommandLine;
     use crate::dev::{certificates, keys};
+    use crate::{ControlArgs, NodeArgs};
     use clap::Parser as _;
     use std::ffi::OsString;
+
+    #[derive(Debug, clap::Parser)]
+    enum CommandLine {
+        Node(Box<NodeArgs>),
+        Control(Box<ControlArgs>),
+    }
 
     #[test]
     fn arguments_are_valid_contain_the_data_folder_and_contain_no_secret() {

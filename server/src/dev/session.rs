@@ -33,7 +33,7 @@ use super::signals::Signals;
 use super::state::State;
 use super::supervise::{Event, Stop, supervise};
 use super::{DevArgs, say};
-use crate::context::{CONTEXT_FILE, Context, OtherPorts};
+use tessera_api_types::context::{CONTEXT_FILE, Context, OtherPorts};
 
 /// The most events that can wait to be handled.
 const EVENTS_MAX: usize = 16;
