@@ -1,6 +1,7 @@
 //! The work of a node that no client waits for: it removes what has expired or ended, and frees memory that is
 //! not used. All of it runs in bounded steps.
 
+pub(crate) mod ended;
 mod remove_ended;
 
 use std::time::Duration;
@@ -12,8 +13,8 @@ use tessera_retain::Retain;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
+use crate::background::ended::session_ended;
 use crate::clock::Seams;
-use crate::ended::session_ended;
 
 /// Pause between rounds.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);

@@ -17,7 +17,7 @@ use tessera_shard::ShardId;
 use tessera_tenancy::NodeId;
 
 use crate::peers::{Request, Response, client_id};
-use crate::shared::Shared;
+use crate::state::Shared;
 
 pub(crate) use catch_up::RoutesNotShown;
 pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, renew};

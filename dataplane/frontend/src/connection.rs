@@ -59,11 +59,11 @@ use self::pass_on::Served;
 use self::session::Session;
 use self::steps::Step;
 use self::turn::Turn;
-use crate::buffers;
+use crate::fairness::turns::Place;
+use crate::outbox::buffers;
 use crate::outbox::{EndReason, Woken};
-use crate::shared::Shared;
+use crate::state::Shared;
 use crate::stream::DeviceStream;
-use crate::turns::Place;
 
 /// Bytes that may wait to be written to the client. Above this, nothing more is read from it.
 const UNWRITTEN_BYTES_MAX: usize = 256 * 1024;

@@ -10,8 +10,8 @@ use tessera_limits::TenantLimits;
 use tessera_tenancy::TenantId;
 
 use crate::clock::Clock;
+use crate::fairness::throttle::TenantWork;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
-use crate::slowdown::TenantWork;
 
 /// What one tenant's connections did since this process started. Everything is counted for all tenants together
 /// too.

@@ -45,58 +45,33 @@
 //! - **A publisher above the tenant's rate first waits, then is refused**: reading pauses for up to a second. After that,
 //!   publishes are refused with the reason until the tenant has kept the rate for a second.
 
-mod answers;
 mod background;
-mod bounds;
-mod buffers;
-mod client_sessions;
-mod client_subscriptions;
-mod clients;
 mod clock;
 mod cluster;
+mod connected;
 mod connection;
-mod connection_limits;
 mod counts;
-mod dice;
-mod durable;
-mod ended;
-mod event_counts;
-mod expiring;
+mod fairness;
 mod frontend;
-mod keep_alive;
-mod local;
+mod management;
 mod metrics;
-mod node_routes;
-mod once;
-mod orders;
 mod outbox;
-mod passing;
 mod peers;
-mod registry;
-mod retaining;
-mod route;
-mod shared;
-mod slowdown;
+mod publish;
+mod state;
 mod stores;
 mod stream;
-mod system_topics;
-mod targets;
-mod tenants;
-mod totals;
-mod turns;
-mod unsent;
+mod tenant;
 mod usage;
-mod will;
-mod writers;
 
-pub use answers::AnswerError;
 pub use background::Background;
 pub use clock::Seams;
 pub use frontend::{Frontend, Services, TenantLive};
+pub use management::requests::AnswerError;
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
-pub use passing::{Duplex, OtherServers, Passage};
+pub use peers::forward::{Duplex, OtherServers, Passage};
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::Events;

@@ -6,10 +6,13 @@
 //! Once the connection ends, the outbox accepts no more messages. Once another connection has taken the session over,
 //! nothing more is written to this client, not even what was taken from the outbox before: [`Outbox::pass`] refuses it.
 
+pub(crate) mod bounds;
+pub(crate) mod buffers;
 mod burst;
 mod end_reason;
 mod filter;
 mod held;
+pub(crate) mod keep_alive;
 mod large;
 mod live_topics;
 mod memory;
@@ -42,10 +45,9 @@ use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
 use self::wake::Wake;
-use crate::buffers;
 use crate::counts::TenantCounts;
-use crate::keep_alive::{KeepAlive, Watched};
 use crate::metrics::DropReason;
+use crate::outbox::keep_alive::{KeepAlive, Watched};
 
 pub(crate) use burst::Unwoken;
 pub(crate) use end_reason::EndReason;

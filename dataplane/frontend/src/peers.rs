@@ -3,6 +3,7 @@
 //! A call may be lost, come twice, or arrive after a later one. So every request can be repeated, and messages
 //! travel in numbered batches. `cluster` answers the calls.
 
+pub(crate) mod forward;
 #[cfg(test)]
 mod golden;
 mod link;

@@ -3,6 +3,9 @@
 //! Each node knows the usage of all nodes. Only the one that leads a tenant's sessions tells it, so that each event
 //! comes once. How often a limit was exceeded, each node tells for itself.
 
+pub(crate) mod event_counts;
+pub(crate) mod totals;
+
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +15,7 @@ use tessera_events::Event;
 use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
 use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// The percentages at which a tenant gets an event.
 const LEVELS: [u16; 3] = [80, 95, 100];

@@ -12,8 +12,8 @@ use tessera_dist::{NodeSession, OwnerEpoch, Receiver, RouteError, RouteOptions};
 use tessera_mqtt::{FilterSpec, Qos};
 use tessera_tenancy::TenantId;
 
-use crate::shared::Shared;
-use crate::tenants::Tenant;
+use crate::state::Shared;
+use crate::tenant::Tenant;
 
 /// Pause before removing routes is tried again.
 const REMOVE_PAUSE: Duration = Duration::from_secs(1);

@@ -10,7 +10,7 @@ use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::peers::{Peers, Request, Response};
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// How long a subscription waits for the other front ends: longer than the lease of one that crashed.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(8);

@@ -15,7 +15,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
 use crate::outbox::EndReason;
 use crate::peers::{Peers, Request, Response};
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// How long one round of renewals may take: a leader that does not answer must not delay the others.
 const ROUND_MAX: Duration = Duration::from_millis(700);

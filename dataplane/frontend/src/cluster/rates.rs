@@ -9,7 +9,7 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use crate::peers::{Peers, Request, TenantDemand};
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// Tenants in one call, and between two turns of other tasks.
 const TENANTS_AT_ONCE: usize = 128;

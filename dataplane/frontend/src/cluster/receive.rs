@@ -9,14 +9,14 @@ use tessera_session::Delivery;
 use tessera_tenancy::NodeId;
 use tokio::sync::oneshot;
 
-use crate::once::Receivers;
 use crate::outbox::{HeldOutcome, STALL_MAX};
 use crate::peers::{
     Batch, BatchState, Clocks, Copies, Item, Response, WireOrigin, client_id, subscription_ids,
 };
-use crate::shared::Shared;
-use crate::targets::Targets;
-use crate::tenants::Tenant;
+use crate::publish::targets::Targets;
+use crate::state::Shared;
+use crate::tenant::Tenant;
+use crate::tenant::deduplication::Receivers;
 
 /// Delivers a batch once, however often it comes. Waits a while for clients whose queues are full.
 pub(super) async fn deliver_batch(shared: &Arc<Shared>, batch: Batch) -> Response {

@@ -12,8 +12,8 @@ use tessera_tenancy::{LimitCode, PrincipalId};
 
 use super::Connection;
 use super::completions::detail_of;
-use crate::connection_limits::{is_allowed, without_large_messages};
-use crate::tenants::Tenant;
+use crate::tenant::Tenant;
+use crate::tenant::connection_limits::{is_allowed, without_large_messages};
 
 /// Counts a connection for the limit of its credential until the registry has it.
 #[derive(Debug)]

@@ -14,12 +14,12 @@ use tokio::io::{AsyncReadExt as _, Interest};
 
 use super::admit::at_limit;
 use super::{Connection, End};
-use crate::buffers;
 use crate::outbox::Outbox;
-use crate::route::DurableError;
-use crate::shared::Shared;
-use crate::tenants::Tenant;
-use crate::will::publish_earlier;
+use crate::outbox::buffers;
+use crate::publish::route::DurableError;
+use crate::publish::will::publish_earlier;
+use crate::state::Shared;
+use crate::tenant::Tenant;
 
 /// How long a client waits until its previous connection handles no more packets.
 const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);

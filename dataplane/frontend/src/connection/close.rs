@@ -12,10 +12,10 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use super::completions::Completions;
 use super::session::Session;
 use super::{Connection, End, WritePosition};
-use crate::buffers;
 use crate::outbox::EndReason;
-use crate::route::return_loan;
-use crate::shared::Shared;
+use crate::outbox::buffers;
+use crate::publish::route::return_loan;
+use crate::state::Shared;
 
 /// How long the connection waits for the client's last publishes to be stored.
 const STORE_WAIT_MAX: Duration = Duration::from_secs(3);

@@ -15,7 +15,7 @@ use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
 
 use super::replay::Page;
-use crate::route::DurableError;
+use crate::publish::route::DurableError;
 
 /// Work that is done, or failed.
 #[derive(Debug)]

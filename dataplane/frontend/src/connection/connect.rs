@@ -31,13 +31,13 @@ use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
 use super::turn::{CONNECT_COST, STORED_CONNECT_COST};
 use super::{Connection, End, WritePosition};
-use crate::bounds::OUTBOX_BOUNDS;
-use crate::keep_alive::KeepAlive;
+use crate::outbox::bounds::OUTBOX_BOUNDS;
+use crate::outbox::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
-use crate::route::DurableError;
-use crate::shared::Shared;
-use crate::targets::Memo;
-use crate::tenants::Tenant;
+use crate::publish::route::DurableError;
+use crate::publish::targets::Memo;
+use crate::state::Shared;
+use crate::tenant::Tenant;
 
 /// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
 const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(20);

@@ -9,8 +9,8 @@ use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest, is_dot_segmen
 
 use super::session::Session;
 use super::{Connection, End};
-use crate::ended::session_ended;
-use crate::shared::Shared;
+use crate::background::ended::session_ended;
+use crate::state::Shared;
 
 impl Connection {
     pub(super) fn report_connected(&self, session: &Session, session_present: bool) {

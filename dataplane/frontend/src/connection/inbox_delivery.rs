@@ -12,11 +12,11 @@ use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
-use crate::bounds::MEMORY_STEP_BYTES;
 use crate::metrics::DropReason;
 use crate::outbox::EndReason;
-use crate::shared::Shared;
-use crate::system_topics::send_current_values;
+use crate::outbox::bounds::MEMORY_STEP_BYTES;
+use crate::publish::system_topics::send_current_values;
+use crate::state::Shared;
 
 /// Bytes of one fetch from the inbox.
 const FETCH_BYTES_MAX: usize = 256 * 1024;

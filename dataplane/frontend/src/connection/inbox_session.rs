@@ -7,7 +7,7 @@ use std::time::Duration;
 use tessera_inbox::{Attached, Inbox, SessionError, SessionKind, SessionRef};
 use tessera_mqtt::PacketId;
 
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// How long a connection waits before it repeats a request that the inbox did not take. A shard without a leader
 /// answers at once, so without this pause the connection would ask all the time.

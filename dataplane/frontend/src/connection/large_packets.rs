@@ -17,8 +17,8 @@ use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use super::steps::Step;
 use super::{Connection, End};
-use crate::buffers::READ_BYTES_MIN;
-use crate::shared::Shared;
+use crate::outbox::buffers::READ_BYTES_MIN;
+use crate::state::Shared;
 
 /// How long a packet waits for memory. The client's acknowledgements are not read meanwhile, and they may be what frees
 /// the memory.

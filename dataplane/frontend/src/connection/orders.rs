@@ -1,10 +1,10 @@
-//! What others have ordered: see [`crate::orders`].
+//! What others have ordered: see [`crate::connected::mailboxes`].
 
 use tessera_mqtt::{FilterSpec, ReasonCode, SubscribeFilter};
 use tessera_session::SubscribeOutcome;
 
 use super::{Connection, End};
-use crate::orders::Order;
+use crate::connected::mailboxes::Order;
 
 impl Connection {
     pub(super) fn has_orders(&self) -> bool {

@@ -10,7 +10,7 @@ use tessera_session::Refusal;
 use tessera_tenancy::TenantId;
 
 use super::{Connection, End};
-use crate::passing::OtherServers;
+use crate::peers::forward::OtherServers;
 
 /// Which node serves a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

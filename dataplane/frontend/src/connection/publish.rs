@@ -16,10 +16,10 @@ use super::rate::RateDecision;
 use super::session::Session;
 use super::steps::{LargeFanOut, Once, ReceivedPublish, Step};
 use super::{Connection, End};
-use crate::retaining::RetainedPublish;
-use crate::route::{Durable, DurableError, FanOut, Publication, Routed};
-use crate::shared::Shared;
-use crate::targets::Origin;
+use crate::publish::route::{Durable, DurableError, FanOut, Publication, Routed};
+use crate::publish::targets::Origin;
+use crate::state::Shared;
+use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
 const BURST_RECEIVERS_MIN: usize = 8;

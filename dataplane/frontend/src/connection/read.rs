@@ -11,7 +11,7 @@ use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
 use crate::metrics::DropReason;
-use crate::route::submit_unsent;
+use crate::publish::route::submit_unsent;
 
 impl Connection {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.

@@ -10,7 +10,7 @@ use tessera_tenancy::{Action, Policy, WideSubscriptions};
 
 use super::session::Session;
 use crate::outbox::EndReason;
-use crate::shared::Shared;
+use crate::state::Shared;
 
 impl Session {
     /// Whether the client may have this subscription. `wide` comes from [`Self::wide_subscriptions`].

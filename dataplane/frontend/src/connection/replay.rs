@@ -10,8 +10,8 @@ use tessera_retain::{MatchCursor, Matches, RetainedMessage};
 use tessera_shard::{ReadError, StepBudget};
 
 use crate::outbox::Position;
-use crate::retaining::Mark;
-use crate::system_topics::SystemSubscription;
+use crate::publish::system_topics::SystemSubscription;
+use crate::tenant::retained_in_flight::Mark;
 
 /// How often a topic is read again because it got another message before the first one was sent.
 const READS_MAX: usize = 8;

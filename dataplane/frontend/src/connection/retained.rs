@@ -21,12 +21,12 @@ use super::completions::Completion;
 use super::replay::{Page, Replays, Unfetched};
 use super::session::Session;
 use super::{Connection, End};
-use crate::bounds::queue_bounds;
 use crate::clock::waited;
 use crate::metrics::DropReason;
+use crate::outbox::bounds::queue_bounds;
 use crate::outbox::{HeldMessage, Position};
-use crate::retaining::Mark;
-use crate::shared::Shared;
+use crate::state::Shared;
+use crate::tenant::retained_in_flight::Mark;
 
 /// Rows that are searched before the SUBACK leaves.
 const ROWS_AT_ONCE: u32 = 256;

@@ -9,7 +9,7 @@ use tessera_mqtt::Connect;
 use tessera_session::{AuthExchange, AuthMethod, AuthMethods, AuthStep, Identity};
 use tessera_tenancy::TenantId;
 
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// What one client's CONNECT says, and who it has proved to be.
 #[derive(Debug)]

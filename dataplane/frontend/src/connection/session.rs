@@ -17,11 +17,11 @@ use super::replay::Replay;
 use super::scram::Scram;
 use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
-use crate::keep_alive::Watched as _;
+use crate::outbox::keep_alive::Watched as _;
 use crate::outbox::{EndReason, Outbox};
-use crate::shared::Shared;
-use crate::targets::Memo;
-use crate::tenants::Tenant;
+use crate::publish::targets::Memo;
+use crate::state::Shared;
+use crate::tenant::Tenant;
 
 /// Bytes of a publisher's messages that may wait for the stores, or for receivers without room. Above this, nothing more
 /// is read from the publisher.

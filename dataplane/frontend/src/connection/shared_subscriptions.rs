@@ -13,7 +13,7 @@ use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answ
 use super::subscriptions::Storing;
 use super::{Connection, End};
 use crate::outbox::Outbox;
-use crate::shared::Shared;
+use crate::state::Shared;
 
 impl Session {
     /// Has the inbox notify this connection when messages wait for a member. QoS 0 messages never wait.

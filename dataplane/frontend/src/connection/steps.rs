@@ -10,8 +10,8 @@ use tessera_session::{InboundPublish, SubscribeRequest, Ticket, UnsubscribeReque
 
 use super::turn::REST;
 use super::{Connection, End};
-use crate::route::{FanOut, Publication};
-use crate::targets::Targets;
+use crate::publish::route::{FanOut, Publication};
+use crate::publish::targets::Targets;
 
 /// Something to wait for before the next packet is handled.
 #[derive(Debug)]

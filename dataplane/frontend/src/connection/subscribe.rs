@@ -20,8 +20,8 @@ use super::subscription_state::Place;
 use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
-use crate::shared::Shared;
-use crate::system_topics::is_unknown_system_filter;
+use crate::publish::system_topics::is_unknown_system_filter;
+use crate::state::Shared;
 
 /// The answers to the filters of one SUBSCRIBE.
 #[derive(Debug, Default)]

@@ -22,9 +22,9 @@ use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answ
 use super::subscription_state::Place;
 use super::writer::WritePermit;
 use super::{Connection, End};
-use crate::local::Member;
 use crate::outbox::EndReason;
-use crate::shared::Shared;
+use crate::state::Shared;
+use crate::tenant::local::Member;
 
 /// Members that are added or removed while other connections of the tenant wait.
 const MEMBERS_AT_ONCE: usize = 256;

@@ -10,9 +10,9 @@ use tokio::io::{AsyncWriteExt as _, Interest};
 
 use super::session::Session;
 use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition};
-use crate::buffers;
+use crate::outbox::buffers;
 use crate::outbox::{EndReason, Outbox};
-use crate::shared::Shared;
+use crate::state::Shared;
 use crate::stream::DeviceStream;
 
 /// A device's stream and the bytes to be written to it.

@@ -19,9 +19,9 @@ use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 
 use super::{Outbox, State};
-use crate::bounds::{Full, QUEUE_MESSAGES_MAX, overflow_policy};
-use crate::buffers;
 use crate::metrics::DropReason;
+use crate::outbox::bounds::{Full, QUEUE_MESSAGES_MAX, overflow_policy};
+use crate::outbox::buffers;
 
 /// How long a client may take no messages before some are dropped.
 pub(crate) const STALL_MAX: Duration = Duration::from_secs(1);

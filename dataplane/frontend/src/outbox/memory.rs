@@ -8,7 +8,7 @@ use tessera_session::OutboundBounds;
 use tessera_tenancy::LimitCode;
 
 use super::{Extras, Outbox, State};
-use crate::bounds::{BLOCKED_BOUNDS, MEMORY_STEP_BYTES, OUTBOX_BOUNDS, SCARCE_BOUNDS};
+use crate::outbox::bounds::{BLOCKED_BOUNDS, MEMORY_STEP_BYTES, OUTBOX_BOUNDS, SCARCE_BOUNDS};
 
 /// What waits for one client, in whole steps.
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@ use bytes::BytesMut;
 use tessera_session::{AckKind, AckOutcome, ClientAck, Outbound, Violation};
 
 use super::{Outbox, State};
-use crate::buffers;
+use crate::outbox::buffers;
 
 impl Outbox {
     /// Uses [`Outbound`] and the buffer that is written next.

@@ -6,8 +6,8 @@ use bytes::BytesMut;
 use tessera_session::LeftQueue;
 
 use super::{Outbox, Signals, State};
-use crate::buffers;
 use crate::metrics::DropReason;
+use crate::outbox::buffers;
 
 impl Outbox {
     /// Moves the encoded messages to the end of `into`, and returns the signals since the last call.

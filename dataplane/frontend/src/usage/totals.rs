@@ -4,7 +4,7 @@ use tessera_limits::TenantLimits;
 use tessera_shard::ReadError;
 use tessera_tenancy::LimitCode;
 
-use crate::shared::Shared;
+use crate::state::Shared;
 
 impl Shared {
     /// The usage of each limit on a total, as far as this node has applied the logs.

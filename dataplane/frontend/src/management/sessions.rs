@@ -8,9 +8,9 @@ use tessera_inbox::{
 use tessera_mqtt::{ClientId, Message};
 use tessera_tenancy::TenantId;
 
-use crate::answers::AnswerError;
-use crate::ended::deleted_session;
+use crate::background::ended::deleted_session;
 use crate::frontend::Frontend;
+use crate::management::requests::AnswerError;
 use crate::outbox::{EndReason, ListedClient};
 
 /// Owns a session for the moment in which it is ended.

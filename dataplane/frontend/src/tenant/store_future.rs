@@ -8,7 +8,7 @@ use tessera_inbox::InsertError;
 use tessera_retain::PutError;
 use tessera_shard::ProposeError;
 
-use crate::bounds::Full;
+use crate::outbox::bounds::Full;
 use crate::peers::LinkError;
 
 /// How long a message may take to be stored. After this the publisher gets an error.

@@ -1,5 +1,15 @@
 //! What this node keeps in memory for each tenant that has connections here.
 
+pub(crate) mod connection_limits;
+pub(crate) mod deduplication;
+pub(crate) mod local;
+pub(crate) mod node_routes;
+pub(crate) mod publisher_rights;
+pub(crate) mod retained_in_flight;
+pub(crate) mod rng;
+pub(crate) mod store_batch;
+pub(crate) mod store_future;
+
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,18 +23,18 @@ use tessera_mqtt::FilterSpec;
 use tessera_shard::Walks;
 use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions};
 
-use crate::connection_limits::ConnectionLimits;
 use crate::counts::{AllCounts, TenantCounts};
-use crate::dice::Dice;
-use crate::durable::DurableError;
-use crate::local::LocalMembers;
 use crate::metrics::Gauge;
-use crate::node_routes::NodeRoutes;
-use crate::once::DeliveredPublishes;
 use crate::outbox::Unwoken;
 use crate::peers::{Link, ReceivedStreams};
-use crate::retaining::{RetainedPut, Retaining};
-use crate::unsent::Unsent;
+use crate::tenant::connection_limits::ConnectionLimits;
+use crate::tenant::deduplication::DeliveredPublishes;
+use crate::tenant::local::LocalMembers;
+use crate::tenant::node_routes::NodeRoutes;
+use crate::tenant::retained_in_flight::{RetainedPut, Retaining};
+use crate::tenant::rng::Dice;
+use crate::tenant::store_batch::Unsent;
+use crate::tenant::store_future::DurableError;
 
 /// The memory of one tenant. It is freed with the tenant's last connection.
 #[derive(Debug)]

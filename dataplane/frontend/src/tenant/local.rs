@@ -1,7 +1,7 @@
 //! The subscriptions of the transient sessions that are connected to this node (PROTOCOLS.md, Subscriptions).
 //!
 //! They are only in memory: such a session ends with its connection. Other nodes learn about them from routes in
-//! `dist`: see [`crate::node_routes`].
+//! `dist`: see [`crate::tenant::node_routes`].
 
 use std::collections::HashMap;
 use std::ops::ControlFlow;

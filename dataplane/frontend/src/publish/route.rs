@@ -12,7 +12,7 @@ mod stored;
 pub(crate) use share::return_loan;
 pub(crate) use stored::submit_unsent;
 
-pub(crate) use crate::durable::{Durable, DurableError};
+pub(crate) use crate::tenant::store_future::{Durable, DurableError};
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,13 +24,13 @@ use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
 use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
-use crate::once::Receivers;
 use crate::outbox::{HeldMessage, HeldOutcome, Outbox};
 use crate::peers::WireMessage;
-use crate::retaining::RetainedPublish;
-use crate::shared::Shared;
-use crate::targets::{Group, InboxTarget, LocalTarget, Targets};
-use crate::tenants::Tenant;
+use crate::publish::targets::{Group, InboxTarget, LocalTarget, Targets};
+use crate::state::Shared;
+use crate::tenant::Tenant;
+use crate::tenant::deduplication::Receivers;
+use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// Receivers that get the message before other tasks run.
 const RECEIVERS_PER_TURN: usize = 128;

@@ -13,9 +13,9 @@ use tessera_tenancy::{
     Answer, LISTED_FILTER_LEN_MAX, ListedSubscription, SubscriptionPage, TenantId,
 };
 
-use crate::answers::AnswerError;
+use crate::connected::mailboxes::Order;
 use crate::frontend::Frontend;
-use crate::orders::Order;
+use crate::management::requests::AnswerError;
 use crate::outbox::{ListedClient, Outbox};
 
 /// Subscriptions in the order of lists: shorter filters first, as the inbox has them.

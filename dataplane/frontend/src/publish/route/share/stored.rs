@@ -3,9 +3,9 @@
 use tessera_inbox::SharedTarget;
 
 use super::{Members, Readiness};
-use crate::bounds::WINDOW_MAX;
-use crate::route::Walk;
-use crate::targets::Group;
+use crate::outbox::bounds::WINDOW_MAX;
+use crate::publish::route::Walk;
+use crate::publish::targets::Group;
 
 /// The stored members of a group.
 pub(super) struct Stored<'a>(pub(super) &'a Group);

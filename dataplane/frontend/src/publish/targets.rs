@@ -16,9 +16,9 @@ use tessera_session::LoanTerms;
 use tessera_shard::StepBudget;
 use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy};
 
-use crate::local::Member;
 use crate::outbox::{ConnectionId, Outbox};
-use crate::tenants::{Spread, Tenant};
+use crate::tenant::local::Member;
+use crate::tenant::{Spread, Tenant};
 
 /// Subscriptions that are looked through on a thread that serves sockets; more are, elsewhere.
 const MATCHES_MAX: usize = 1_024;

@@ -19,19 +19,19 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::clock::{Clock, Seams};
+use crate::connected::expiring::Expiring;
+use crate::connected::index::Registry;
+use crate::connected::mailboxes::Orders;
 use crate::counts::AllCounts;
-use crate::expiring::Expiring;
-use crate::keep_alive::Wheel;
+use crate::fairness::throttle::Slowdown;
+use crate::fairness::turns::Turns;
 use crate::metrics::Metrics;
-use crate::orders::Orders;
+use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
-use crate::passing::OtherServers;
+use crate::peers::forward::OtherServers;
 use crate::peers::{Link, LinkSender, Peers};
-use crate::registry::Registry;
-use crate::slowdown::Slowdown;
-use crate::tenants::{Tenant, Tenants};
-use crate::turns::Turns;
-use crate::writers::Writers;
+use crate::tenant::publisher_rights::Writers;
+use crate::tenant::{Tenant, Tenants};
 
 /// See the module.
 #[derive(Debug)]

@@ -6,10 +6,10 @@ use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 
 use super::{DurableError, Walk};
-use crate::durable::within_deadline;
 use crate::metrics::DropReason;
 use crate::peers::{Item, LinkError};
-use crate::targets::InboxTarget;
+use crate::publish::targets::InboxTarget;
+use crate::tenant::store_future::within_deadline;
 
 impl Walk<'_> {
     /// Sends a QoS 0 message to a persistent session that is connected to another node. `false`: it is not connected.

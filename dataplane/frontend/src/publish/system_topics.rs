@@ -12,10 +12,10 @@ use tessera_tenancy::PrincipalId;
 
 use crate::metrics::DropReason;
 use crate::outbox::Outbox;
-use crate::route::{Publication, route};
-use crate::shared::Shared;
-use crate::targets::{Origin, Targets};
-use crate::tenants::Tenant;
+use crate::publish::route::{Publication, route};
+use crate::publish::targets::{Origin, Targets};
+use crate::state::Shared;
+use crate::tenant::Tenant;
 
 /// Pause between two messages of a topic.
 const INTERVAL: Duration = Duration::from_secs(10);

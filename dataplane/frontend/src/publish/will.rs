@@ -14,11 +14,11 @@ use tessera_inbox::{DueWill, SessionRef};
 use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
-use crate::retaining::RetainedPublish;
-use crate::route::{DurableError, Publication, Routed, route};
-use crate::shared::Shared;
-use crate::targets::{Origin, Targets};
-use crate::tenants::Tenant;
+use crate::publish::route::{DurableError, Publication, Routed, route};
+use crate::publish::targets::{Origin, Targets};
+use crate::state::Shared;
+use crate::tenant::Tenant;
+use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// Wills of one tenant that are published before the next tenant's turn.
 const WILLS_PER_TURN: usize = 32;

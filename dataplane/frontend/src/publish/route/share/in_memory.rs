@@ -6,10 +6,10 @@ use tessera_mqtt::{ClientId, Message};
 use tessera_session::Loan;
 
 use super::{Members, Readiness, give_to_group};
-use crate::route::{Publication, Walk};
-use crate::shared::Shared;
-use crate::targets::{LocalTarget, Origin, Targets};
-use crate::tenants::Tenant;
+use crate::publish::route::{Publication, Walk};
+use crate::publish::targets::{LocalTarget, Origin, Targets};
+use crate::state::Shared;
+use crate::tenant::Tenant;
 
 /// See the module.
 pub(super) struct InMemory<'a>(pub(super) &'a [LocalTarget]);

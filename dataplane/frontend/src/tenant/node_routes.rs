@@ -1,7 +1,7 @@
 //! What the other nodes were told about this node's clients (PROTOCOLS.md, Subscriptions).
 //!
 //! `dist` has one route for a filter and this node, however many clients subscribe to it. A node that is alone needs no
-//! such routes: it finds its clients in [`LocalMembers`](crate::local::LocalMembers).
+//! such routes: it finds its clients in [`LocalMembers`](crate::tenant::local::LocalMembers).
 
 use std::collections::HashMap;
 

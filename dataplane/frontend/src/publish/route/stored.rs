@@ -11,14 +11,14 @@ use tokio::sync::oneshot;
 
 use super::Walk;
 use super::share::give_to_group;
-use crate::bounds::{Full, queue_bounds, retain_bounds};
 use crate::clock::waited;
-use crate::durable::{DurableError, within_deadline};
 use crate::metrics::DropReason;
-use crate::retaining::{RetainedPublish, RetainedPut};
-use crate::shared::Shared;
-use crate::tenants::Tenant;
-use crate::unsent::{Added, Pending, Size};
+use crate::outbox::bounds::{Full, queue_bounds, retain_bounds};
+use crate::state::Shared;
+use crate::tenant::Tenant;
+use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
+use crate::tenant::store_batch::{Added, Pending, Size};
+use crate::tenant::store_future::{DurableError, within_deadline};
 
 /// Gives the stores the messages that were collected for them.
 pub(crate) fn submit_unsent(shared: &Arc<Shared>, tenant: &Arc<Tenant>) {

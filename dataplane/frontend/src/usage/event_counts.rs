@@ -9,7 +9,7 @@ use tessera_tenancy::TenantId;
 
 use crate::counts::TenantCounts;
 use crate::metrics::DropReason;
-use crate::shared::Shared;
+use crate::state::Shared;
 
 /// How often it is told.
 const TOLD_EVERY: Duration = Duration::from_secs(10);

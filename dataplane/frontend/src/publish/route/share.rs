@@ -24,10 +24,10 @@ use std::sync::Arc;
 use self::in_memory::InMemory;
 use self::stored::Stored;
 use super::{DurableError, Publication, Walk, route};
-use crate::once::Receivers;
-use crate::shared::Shared;
-use crate::targets::{Group, Targets};
-use crate::tenants::{Spread, Tenant};
+use crate::publish::targets::{Group, Targets};
+use crate::state::Shared;
+use crate::tenant::deduplication::Receivers;
+use crate::tenant::{Spread, Tenant};
 
 pub(crate) use in_memory::return_loan;
 
