@@ -1,7 +1,7 @@
 //! A cluster of several nodes, and the orders that operators give it.
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::{ClusterOrder, NodeId};
+use tessera_tenancy::{ClusterRequest, NodeId};
 use utoipa::ToSchema;
 
 /// The members of a cluster and its key ranges.
@@ -64,11 +64,11 @@ pub enum MemberState {
 
 impl MemberState {
     /// The order that gives a node this state.
-    pub const fn order_for(self, node: NodeId) -> ClusterOrder {
+    pub const fn order_for(self, node: NodeId) -> ClusterRequest {
         match self {
-            Self::Active => ClusterOrder::Stay { node },
-            Self::Leaving => ClusterOrder::Leave { node },
-            Self::Removed => ClusterOrder::Remove { node },
+            Self::Active => ClusterRequest::Stay { node },
+            Self::Leaving => ClusterRequest::Leave { node },
+            Self::Removed => ClusterRequest::Remove { node },
         }
     }
 }

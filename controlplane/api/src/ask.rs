@@ -4,7 +4,9 @@ use std::time::{Duration, Instant};
 
 use tessera_api_types::ErrorCode;
 use tessera_push::{Answers, AskError};
-use tessera_tenancy::{Answer, Ask, ClientAct, NodeId, Question, QuestionId, TenantId};
+use tessera_tenancy::{
+    ClientRequest, NodeId, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, TenantId,
+};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -30,10 +32,14 @@ impl App {
         &self,
         tenant: TenantId,
         node: NodeId,
-        (client_id, act): (String, ClientAct),
-    ) -> Result<Answer, ApiError> {
-        self.ask_one(Some(tenant), node, Ask::Client { client_id, act })
-            .await
+        (client_id, act): (String, ClientRequest),
+    ) -> Result<NodeResponse, ApiError> {
+        self.ask_one(
+            Some(tenant),
+            node,
+            NodeRequestKind::Client { client_id, act },
+        )
+        .await
     }
 
     /// Has one node do something, and waits until it is done.
@@ -41,13 +47,13 @@ impl App {
         &self,
         tenant: Option<TenantId>,
         node: NodeId,
-        ask: Ask,
-    ) -> Result<Answer, ApiError> {
-        let id = QuestionId::from_bytes(random_bytes()?);
-        let question = Question { id, tenant, ask };
+        ask: NodeRequestKind,
+    ) -> Result<NodeResponse, ApiError> {
+        let id = NodeRequestId::from_bytes(random_bytes()?);
+        let question = NodeRequest { id, tenant, ask };
         let answers = self.questions.ask(question, &[node], ORDER_LIMIT).await?;
         match answers.answers.into_iter().next() {
-            Some((_, Answer::Unavailable | Answer::Unknown)) | None => {
+            Some((_, NodeResponse::Unavailable | NodeResponse::Unknown)) | None => {
                 let detail =
                     format!("node {node} cannot do it now, or did not say that it is done");
                 Err(ApiError::new(ErrorCode::NodesUnavailable, detail))
@@ -60,11 +66,11 @@ impl App {
     pub(crate) async fn ask<T>(
         &self,
         tenant: Option<TenantId>,
-        ask: Ask,
-        read: impl Fn(Answer) -> Option<T>,
+        ask: NodeRequestKind,
+        read: impl Fn(NodeResponse) -> Option<T>,
     ) -> Result<Told<T>, ApiError> {
-        let id = QuestionId::from_bytes(random_bytes()?);
-        let question = Question { id, tenant, ask };
+        let id = NodeRequestId::from_bytes(random_bytes()?);
+        let question = NodeRequest { id, tenant, ask };
         let now = Instant::now();
         let nodes = self.hub.nodes().into_iter();
         let live: Vec<_> = nodes

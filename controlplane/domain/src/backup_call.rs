@@ -7,7 +7,7 @@
 //! ```
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::backup::{BackupNode, BackupOrder, Checksum};
+use tessera_tenancy::backup::{BackupNode, BackupRequest, Checksum};
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
 
 use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant};
@@ -18,8 +18,8 @@ use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant};
 pub enum BackupCall {
     /// What the nodes can do for a tenant, which need not exist: [`BackupNodes`].
     Nodes(TenantId),
-    /// Passes an order on to a node, and its [`BackupAnswer`](tessera_tenancy::backup::BackupAnswer) back.
-    Order(TenantId, NodeId, BackupOrder),
+    /// Passes an order on to a node, and its [`BackupResponse`](tessera_tenancy::backup::BackupResponse) back.
+    Order(TenantId, NodeId, BackupRequest),
     /// Reads a [`SavedTenant`]; null if there is no such tenant.
     ReadTenant(TenantId),
     /// Reads a [`CredentialPage`].

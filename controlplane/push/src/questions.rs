@@ -10,13 +10,14 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_tenancy::{
-    Answer, Ask, NodeAnswer, NodeId, Question, QuestionBatch, QuestionId, TenantId,
+    NodeId, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, RequestBatch,
+    ResponseEnvelope, TenantId,
 };
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// Questions that wait for answers at once.
-pub const QUESTIONS_MAX: usize = 64;
+pub const REQUESTS_MAX: usize = 64;
 /// Those about one tenant, so that others can ask as well.
 pub const QUESTIONS_OF_TENANT_MAX: usize = 8;
 /// How long a node counts as one that fetches questions, from the beginning of its last call.
@@ -26,7 +27,7 @@ pub const FETCHES_FOR: Duration = Duration::from_secs(30);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Answers {
     /// The answers of those that have answered.
-    pub answers: Vec<(NodeId, Answer)>,
+    pub answers: Vec<(NodeId, NodeResponse)>,
     /// How many live nodes have not.
     pub missing: u32,
 }
@@ -34,7 +35,7 @@ pub struct Answers {
 /// Why nothing was asked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum AskError {
-    /// [`QUESTIONS_MAX`] or [`QUESTIONS_OF_TENANT_MAX`] is reached.
+    /// [`REQUESTS_MAX`] or [`QUESTIONS_OF_TENANT_MAX`] is reached.
     #[error("too many requests wait for answers of nodes")]
     TooMany,
 }
@@ -49,27 +50,27 @@ pub struct Questions {
 
 #[derive(Debug, Default)]
 struct OpenQuestions {
-    open: BTreeMap<QuestionId, OpenQuestion>,
+    open: BTreeMap<NodeRequestId, OpenQuestion>,
     /// When each node last began to wait for questions.
     calls: BTreeMap<NodeId, Instant>,
 }
 
 #[derive(Debug)]
 struct OpenQuestion {
-    question: Question,
+    question: NodeRequest,
     /// Live nodes that have not fetched it.
     unsent: BTreeSet<NodeId>,
     /// Live nodes that have not answered.
     unanswered: BTreeSet<NodeId>,
     /// Those among them that fetch questions.
     awaited: BTreeSet<NodeId>,
-    answers: Vec<(NodeId, Answer)>,
+    answers: Vec<(NodeId, NodeResponse)>,
 }
 
 /// Removes the question when nobody waits for it any more.
 struct Asked<'a> {
     questions: &'a Questions,
-    id: QuestionId,
+    id: NodeRequestId,
 }
 
 impl Drop for Asked<'_> {
@@ -92,7 +93,7 @@ impl Questions {
     /// start, nobody knows yet which nodes do: then it waits for the first answer.
     pub async fn ask(
         &self,
-        question: Question,
+        question: NodeRequest,
         live: &[NodeId],
         limit: Duration,
     ) -> Result<Answers, AskError> {
@@ -112,7 +113,7 @@ impl Questions {
     }
 
     /// The questions for a node. Waits for the first one, but no longer than `limit`.
-    pub async fn next(&self, node: NodeId, limit: Duration) -> Vec<Question> {
+    pub async fn next(&self, node: NodeId, limit: Duration) -> Vec<NodeRequest> {
         let mut changes = self.changes.subscribe();
         self.open.lock().note_call(node, Instant::now());
         let waiting = async {
@@ -128,7 +129,7 @@ impl Questions {
     }
 
     /// Takes an answer. One that nobody waits for is dropped.
-    pub fn take_answer(&self, answer: NodeAnswer) {
+    pub fn take_answer(&self, answer: ResponseEnvelope) {
         self.open.lock().take_answer(answer);
         self.wake();
     }
@@ -140,9 +141,14 @@ impl Questions {
 }
 
 impl OpenQuestions {
-    fn begin(&mut self, question: Question, live: &[NodeId], now: Instant) -> Result<(), AskError> {
+    fn begin(
+        &mut self,
+        question: NodeRequest,
+        live: &[NodeId],
+        now: Instant,
+    ) -> Result<(), AskError> {
         let of_tenant = self.count_of(question.tenant);
-        if self.open.len() >= QUESTIONS_MAX || of_tenant >= QUESTIONS_OF_TENANT_MAX {
+        if self.open.len() >= REQUESTS_MAX || of_tenant >= QUESTIONS_OF_TENANT_MAX {
             return Err(AskError::TooMany);
         }
         let fetches = |node: &&NodeId| {
@@ -174,15 +180,16 @@ impl OpenQuestions {
     }
 
     /// The questions that the node has not fetched.
-    fn take(&mut self, node: NodeId) -> Vec<Question> {
+    fn take(&mut self, node: NodeId) -> Vec<NodeRequest> {
         let unsent = self.open.values_mut();
         let unsent = unsent.filter(|open| open.unsent.contains(&node));
-        let is_large = |open: &&mut OpenQuestion| matches!(open.question.ask, Ask::Backup { .. });
+        let is_large =
+            |open: &&mut OpenQuestion| matches!(open.question.ask, NodeRequestKind::Backup { .. });
         let (large, small): (Vec<_>, Vec<_>) = unsent.partition(is_large);
         // One large question may fill most of a batch.
         let (batch, count_max) = match small.len() {
             0 => (large, 1),
-            _ => (small, QuestionBatch::QUESTIONS_MAX),
+            _ => (small, RequestBatch::REQUESTS_MAX),
         };
         let send = |open: &mut OpenQuestion| {
             open.unsent.remove(&node);
@@ -191,7 +198,7 @@ impl OpenQuestions {
         batch.into_iter().take(count_max).map(send).collect()
     }
 
-    fn take_answer(&mut self, answer: NodeAnswer) {
+    fn take_answer(&mut self, answer: ResponseEnvelope) {
         if let Some(open) = self.open.get_mut(&answer.question)
             && open.unanswered.remove(&answer.node)
         {
@@ -200,7 +207,7 @@ impl OpenQuestions {
         }
     }
 
-    fn is_answered(&self, id: QuestionId) -> bool {
+    fn is_answered(&self, id: NodeRequestId) -> bool {
         let open = self.open.get(&id);
         open.is_none_or(|open| {
             let has_any = !open.answers.is_empty() || open.unanswered.is_empty();
@@ -208,7 +215,7 @@ impl OpenQuestions {
         })
     }
 
-    fn answers(&mut self, id: QuestionId) -> Answers {
+    fn answers(&mut self, id: NodeRequestId) -> Answers {
         let Some(open) = self.open.remove(&id) else {
             return Answers::default();
         };
@@ -224,21 +231,21 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use tessera_tenancy::ClientAct;
-    use tessera_tenancy::backup::BackupOrder;
+    use tessera_tenancy::ClientRequest;
+    use tessera_tenancy::backup::BackupRequest;
 
     const NODES: [NodeId; 2] = [NodeId(1), NodeId(2)];
     const SHORT: Duration = Duration::from_millis(20);
     /// Nothing waits for so long.
     const LONG: Duration = Duration::from_secs(3_600);
 
-    fn question(id: u8, tenant: u8) -> Question {
-        Question {
-            id: QuestionId::from_bytes([id; 16]),
+    fn question(id: u8, tenant: u8) -> NodeRequest {
+        NodeRequest {
+            id: NodeRequestId::from_bytes([id; 16]),
             tenant: Some(TenantId::from_bytes([tenant; 16])),
-            ask: Ask::Client {
+            ask: NodeRequestKind::Client {
                 client_id: "c".to_owned(),
-                act: ClientAct::Describe,
+                act: ClientRequest::Describe,
             },
         }
     }
@@ -246,10 +253,10 @@ mod tests {
     /// A node that fetches one batch of questions and answers it.
     async fn answer_once(questions: &Questions, node: NodeId) {
         for question in questions.next(node, LONG).await {
-            questions.take_answer(NodeAnswer {
+            questions.take_answer(ResponseEnvelope {
                 node,
                 question: question.id,
-                answer: Answer::Unavailable,
+                answer: NodeResponse::Unavailable,
             });
         }
     }
@@ -264,7 +271,7 @@ mod tests {
             questions.ask(question(1, 1), &NODES, LONG).await.unwrap()
         };
         let ((), (), answers) = tokio::join!(one, other, asking);
-        let expected = NODES.map(|node| (node, Answer::Unavailable));
+        let expected = NODES.map(|node| (node, NodeResponse::Unavailable));
         assert_eq!((answers.answers, answers.missing), (expected.into(), 0));
     }
 
@@ -274,8 +281,8 @@ mod tests {
         for id in 1..=4 {
             let mut question = question(id, 1);
             if id % 2 == 1 {
-                let order = BackupOrder::Describe;
-                question.ask = Ask::Backup { order };
+                let order = BackupRequest::Describe;
+                question.ask = NodeRequestKind::Backup { order };
             }
             open.begin(question, &NODES, Instant::now()).unwrap();
         }
@@ -304,10 +311,10 @@ mod tests {
     async fn an_answer_counts_once_and_only_while_its_question_is_open() {
         let questions = Questions::default();
         questions.next(NODES[0], Duration::ZERO).await;
-        let answer = NodeAnswer {
+        let answer = ResponseEnvelope {
             node: NODES[0],
             question: question(1, 1).id,
-            answer: Answer::Unavailable,
+            answer: NodeResponse::Unavailable,
         };
         questions.take_answer(answer.clone());
         let answering = async {

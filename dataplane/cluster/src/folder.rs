@@ -10,7 +10,7 @@ use crate::files::replace;
 use crate::join::Admission;
 use crate::key::{ClusterKey, KeyError};
 use crate::keys::ClusterKeys;
-use crate::members::{Member, MembersError, MembersFile, Order, Standing};
+use crate::members::{Member, MemberChange, MembersError, MembersFile, Standing};
 
 /// Why these files cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +77,7 @@ impl MemberFolder {
         let mut members = file.read()?;
         let mut removed = Vec::new();
         for (node, member) in members.iter_mut().filter(|(node, _)| is_lost(*node)) {
-            member.standing = member.standing.after(Order::Remove);
+            member.standing = member.standing.after(MemberChange::Remove);
             removed.push(*node);
         }
         if !removed.is_empty() {

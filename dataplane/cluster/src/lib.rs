@@ -70,7 +70,7 @@ pub use key::{ClusterKey, KeyError};
 pub use keys::{ClusterKeys, KeyStep};
 pub use life::Life;
 pub use link::{ArrivedStream, Link, LinkOptions};
-pub use members::{Member, MemberStatus, MembersError, Membership, Order, Record, Standing};
+pub use members::{Member, MemberChange, MemberStatus, MembersError, Membership, Record, Standing};
 pub use operate::{OperateError, operate};
 pub use services::Handler;
 pub use tls::TlsError;

@@ -29,7 +29,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 
 use self::detector::Detector;
 use self::list::{MemberList, Members, News};
-pub use self::member::{Member, Order, Record, Standing};
+pub use self::member::{Member, MemberChange, Record, Standing};
 pub use self::store::MembersError;
 pub(crate) use self::store::MembersFile;
 use crate::link::Link;
@@ -136,7 +136,7 @@ impl Membership {
     }
 
     /// Changes a member's standing, everywhere. `false`: there is no such member.
-    pub fn order(&self, node: NodeId, order: Order) -> bool {
+    pub fn order(&self, node: NodeId, order: MemberChange) -> bool {
         let changed = self.0.state.lock().list.order(node, order);
         changed.map(|member| self.spread(node, member)).is_some()
     }

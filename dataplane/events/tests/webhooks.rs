@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::Value;
 use tessera_config::{Config, MemoryDisk, PushStream};
 use tessera_egress::SigningKey;
-use tessera_egress::testing::{MadeUpNames, TestAnswer, TestRequest, TestServer, client_for};
+use tessera_egress::testing::{MadeUpNames, TestReaction, TestRequest, TestServer, client_for};
 use tessera_events::{Event, Events, Webhooks};
 use tessera_tenancy::object::{EventWebhook, WebhookSecret};
 use tessera_tenancy::{
@@ -109,7 +109,7 @@ fn counts(request: &TestRequest) -> Vec<u64> {
 
 #[tokio::test]
 async fn events_arrive_in_order_at_their_tenants_webhook_only() {
-    let accept = |_: &TestRequest| TestAnswer::Answer(204, Vec::new());
+    let accept = |_: &TestRequest| TestReaction::Response(204, Vec::new());
     let mut first = TestServer::start("one.example.com", accept).await;
     let mut second = TestServer::start("two.example.com", accept).await;
     let client = client_for(&[&first, &second], Arc::new(MadeUpNames::default()));
@@ -133,11 +133,11 @@ async fn events_arrive_in_order_at_their_tenants_webhook_only() {
 async fn a_webhook_that_fails_gets_the_same_events_again_and_delays_no_other_tenant() {
     let requests = AtomicUsize::new(0);
     let fails_once = move |_: &TestRequest| match requests.fetch_add(1, Ordering::Relaxed) {
-        0 => TestAnswer::Answer(503, Vec::new()),
-        _ => TestAnswer::Answer(200, Vec::new()),
+        0 => TestReaction::Response(503, Vec::new()),
+        _ => TestReaction::Response(200, Vec::new()),
     };
     let mut failing = TestServer::start("one.example.com", fails_once).await;
-    let mut silent = TestServer::start("two.example.com", |_| TestAnswer::Silence).await;
+    let mut silent = TestServer::start("two.example.com", |_| TestReaction::Silence).await;
     let client = client_for(&[&failing, &silent], Arc::new(MadeUpNames::default()));
     let config = config(&["one.example.com", "two.example.com"]);
     let webhooks = Webhooks::new(config, client, "p".into(), CancellationToken::new());
@@ -160,7 +160,7 @@ async fn a_webhook_that_fails_gets_the_same_events_again_and_delays_no_other_ten
 
 #[tokio::test]
 async fn what_finds_no_room_is_dropped_and_counted() {
-    let mut silent = TestServer::start("one.example.com", |_| TestAnswer::Silence).await;
+    let mut silent = TestServer::start("one.example.com", |_| TestReaction::Silence).await;
     let webhooks = Webhooks::new(
         config(&["one.example.com"]),
         silent.client(),
@@ -182,7 +182,7 @@ async fn after_a_rotation_both_secrets_sign_until_the_former_one_expires() {
     const NEW: &str = "whsec_AAAA";
     let former = WebhookSecret::new(SECRET.into());
     for (expires_at, signing) in [(u64::MAX, &[NEW, SECRET][..]), (1, &[NEW][..])] {
-        let accept = |_: &TestRequest| TestAnswer::Answer(204, Vec::new());
+        let accept = |_: &TestRequest| TestReaction::Response(204, Vec::new());
         let mut server = TestServer::start("one.example.com", accept).await;
         let secret = WebhookSecret::new(NEW.into()).overlapping(&former, expires_at);
         let config = config_with_secret(&["one.example.com"], &secret);

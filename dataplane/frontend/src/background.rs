@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use crate::background::ended::session_ended;
-use crate::clock::Seams;
+use crate::clock::Environment;
 
 /// Pause between rounds.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
@@ -30,7 +30,7 @@ pub struct Background {
     pub(crate) retain: Retain,
     /// Tenants are told whose sessions have expired.
     pub(crate) events: Events,
-    pub(crate) seams: Seams,
+    pub(crate) environment: Environment,
 }
 
 impl Background {
@@ -59,11 +59,12 @@ impl Background {
 
     /// Runs one step. `true`: there is more to do.
     async fn expire_sessions(&self) -> bool {
-        match self.inbox.expire(self.seams.now_ms()).await {
+        match self.inbox.expire(self.environment.now_ms()).await {
             Ok(expired) => {
                 for (tenant, client) in &expired.clients {
                     let event = session_ended(client, SessionEnd::Expired);
-                    self.events.report(*tenant, self.seams.now_ms(), event);
+                    self.events
+                        .report(*tenant, self.environment.now_ms(), event);
                 }
                 expired.more
             }
@@ -75,7 +76,7 @@ impl Background {
     }
 
     async fn expire_retained(&self) -> bool {
-        match self.retain.expire(self.seams.now_ms()).await {
+        match self.retain.expire(self.environment.now_ms()).await {
             Ok(expired) => expired.more,
             Err(error) => {
                 warn!(%error, "retained messages not expired");

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 /// Where the front end gets time and random numbers from. By default from the system. Monotonic time always comes
 /// from tokio.
 #[derive(Clone, Default)]
-pub struct Seams {
+pub struct Environment {
     /// Unix milliseconds. Default: the system's clock.
     pub unix_ms: Option<tessera_shard::Clock>,
     /// Unix milliseconds as the system has them now, also if somebody has just set its clock. The dates in tokens and
@@ -19,9 +19,9 @@ pub struct Seams {
     pub random: Option<tessera_shard::Random>,
 }
 
-impl fmt::Debug for Seams {
+impl fmt::Debug for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Seams")
+        f.debug_struct("Environment")
             .field("unix_ms", &self.unix_ms.is_some())
             .field("date_ms", &self.date_ms.is_some())
             .field("random", &self.random.is_some())
@@ -29,7 +29,7 @@ impl fmt::Debug for Seams {
     }
 }
 
-impl Seams {
+impl Environment {
     /// Unix milliseconds.
     pub fn now_ms(&self) -> u64 {
         self.unix_ms.as_ref().map_or_else(system_ms, |now| now())
@@ -108,13 +108,16 @@ mod tests {
 
     #[test]
     fn dates_follow_the_system_when_its_clock_is_set() {
-        let mut seams = Seams {
+        let mut environment = Environment {
             unix_ms: Some(std::sync::Arc::new(|| 5_999)),
-            ..Seams::default()
+            ..Environment::default()
         };
-        assert_eq!(seams.date_seconds(), 5);
-        seams.date_ms = Some(std::sync::Arc::new(|| 9_000));
-        assert_eq!((seams.date_seconds(), seams.now_ms()), (9, 5_999));
+        assert_eq!(environment.date_seconds(), 5);
+        environment.date_ms = Some(std::sync::Arc::new(|| 9_000));
+        assert_eq!(
+            (environment.date_seconds(), environment.now_ms()),
+            (9, 5_999)
+        );
     }
 
     #[test]

@@ -17,14 +17,14 @@ use tessera_shard::ShardId;
 use tessera_tenancy::NodeId;
 
 use crate::peers::{Request, Response, client_id};
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 pub(crate) use catch_up::RoutesNotShown;
 pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, renew};
 pub(crate) use rates::share_rates;
 
 /// Answers another front end.
-pub(crate) async fn handle(shared: &Arc<Shared>, request: &[u8]) -> Bytes {
+pub(crate) async fn handle(shared: &Arc<FrontendState>, request: &[u8]) -> Bytes {
     let response = match postcard::from_bytes(request) {
         Ok(request) => answer(shared, request).await,
         Err(error) => {
@@ -36,7 +36,7 @@ pub(crate) async fn handle(shared: &Arc<Shared>, request: &[u8]) -> Bytes {
     postcard::to_stdvec(&response).unwrap_or_default().into()
 }
 
-async fn answer(shared: &Arc<Shared>, request: Request) -> Response {
+async fn answer(shared: &Arc<FrontendState>, request: Request) -> Response {
     match request {
         Request::Renew { node, sessions } => {
             let node = NodeId(node);

@@ -62,7 +62,7 @@ use self::turn::Turn;
 use crate::fairness::turns::Place;
 use crate::outbox::buffers;
 use crate::outbox::{EndReason, Woken};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::stream::DeviceStream;
 
 /// Bytes that may wait to be written to the client. Above this, nothing more is read from it.
@@ -150,7 +150,7 @@ enum WritePosition {
 /// One connection and the state of its task.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    shared: Arc<Shared>,
+    shared: Arc<FrontendState>,
     /// Not a type parameter: that would compile all of this once for each protocol, and outside of this crate.
     stream: Box<dyn DeviceStream>,
     peer: Peer,
@@ -171,7 +171,11 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(crate) fn new(shared: Arc<Shared>, stream: Box<dyn DeviceStream>, peer: Peer) -> Self {
+    pub(crate) fn new(
+        shared: Arc<FrontendState>,
+        stream: Box<dyn DeviceStream>,
+        peer: Peer,
+    ) -> Self {
         Self {
             decoder: Decoder::server(shared.decode_limits),
             inbound: Inbound::new(
@@ -436,7 +440,7 @@ impl Connection {
 }
 
 /// Waits until this node holds its lease again, or its connections are ended.
-async fn wait_for_lease(shared: &Shared, session: &mut Session) -> Result<Wake, End> {
+async fn wait_for_lease(shared: &FrontendState, session: &mut Session) -> Result<Wake, End> {
     tokio::select! {
         biased;
         () = session.outbox.woken() => Ok(Wake::Signal),

@@ -17,28 +17,28 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::background::Background;
-use crate::clock::{Clock, Seams};
+use crate::clock::{Clock, Environment};
 use crate::cluster;
 use crate::connected::expiring::Expiring;
-use crate::connected::index::Registry;
-use crate::connected::mailboxes::Orders;
+use crate::connected::index::ConnectionIndex;
+use crate::connected::mailboxes::Mailboxes;
 use crate::connection::Connection;
 use crate::counts::{AllCounts, TenantCounts};
-use crate::fairness::throttle::Slowdown;
+use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::Turns;
 use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
 use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, inbox_bounds};
 use crate::outbox::keep_alive::{TICK, Wheel};
 use crate::peers::Peers;
-use crate::peers::forward::OtherServers;
+use crate::peers::forward::Forwarder;
 use crate::publish::{system_topics, will};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::stores::Stores;
 use crate::stream::DeviceStream;
 use crate::tenant::Tenants;
 use crate::tenant::connection_limits;
-use crate::tenant::publisher_rights::Writers;
+use crate::tenant::publisher_rights::PublisherRights;
 use crate::usage::UsageMeter;
 use crate::usage::event_counts;
 
@@ -81,14 +81,14 @@ pub struct TenantLive {
 /// A running front end. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Frontend {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<FrontendState>,
 }
 
 impl Frontend {
-    /// Starts on the current runtime. Devices are added with [`serve`](Self::serve). `seams`: what a simulation
+    /// Starts on the current runtime. Devices are added with [`serve`](Self::serve). `environment`: what a simulation
     /// replaces.
-    pub fn start(services: Services, seams: Seams) -> Self {
-        let shared = Arc::new(assemble(services, seams));
+    pub fn start(services: Services, environment: Environment) -> Self {
+        let shared = Arc::new(assemble(services, environment));
         let listener = Arc::new(ConfigListener(Arc::downgrade(&shared)));
         shared.config.subscribe(listener);
         shared.tasks.spawn(turn_wheel(Arc::clone(&shared)));
@@ -146,7 +146,7 @@ impl Frontend {
     }
 
     /// From now on, connections of tenants that this node does not serve are passed on. Only the first call counts.
-    pub fn pass_on_to(&self, others: Arc<dyn OtherServers>) {
+    pub fn pass_on_to(&self, others: Arc<dyn Forwarder>) {
         self.shared.other_servers.get_or_init(|| others);
     }
 
@@ -170,7 +170,7 @@ impl Frontend {
             inbox: shared.inbox.clone(),
             retain: shared.retain.clone(),
             events: shared.events.clone(),
-            seams: shared.seams.clone(),
+            environment: shared.environment.clone(),
         }
     }
 
@@ -227,7 +227,7 @@ impl Frontend {
     }
 }
 
-fn assemble(services: Services, seams: Seams) -> Shared {
+fn assemble(services: Services, environment: Environment) -> FrontendState {
     let metrics = Arc::<Metrics>::default();
     let Stores {
         dist,
@@ -245,8 +245,8 @@ fn assemble(services: Services, seams: Seams) -> Shared {
             .unwrap_or_default()
     });
     let clock = Clock::start();
-    Shared {
-        writers: Writers::new(services.config.clone()),
+    FrontendState {
+        writers: PublisherRights::new(services.config.clone()),
         login: Arc::new(Login::new(
             services.config.clone(),
             services.server_key,
@@ -265,17 +265,17 @@ fn assemble(services: Services, seams: Seams) -> Shared {
         decode_limits: DecodeLimits::default(),
         methods: Arc::default(),
         tenants: Tenants::default(),
-        registry: Registry::default(),
-        orders: Orders::default(),
+        registry: ConnectionIndex::default(),
+        orders: Mailboxes::default(),
         expiring: Expiring::default(),
         turns: Turns::new(),
-        slowdown: Slowdown::default(),
+        slowdown: Throttle::default(),
         wheel: Wheel::new(),
         counts: AllCounts::new(Arc::clone(&metrics), services.events.clone(), clock),
         events: services.events,
         metrics,
         clock,
-        seams,
+        environment,
         tasks: TaskTracker::new(),
         shutdown: CancellationToken::new(),
         next_connection: AtomicU64::new(1),
@@ -283,12 +283,12 @@ fn assemble(services: Services, seams: Seams) -> Shared {
     }
 }
 
-async fn watch_delays(shared: Arc<Shared>) {
+async fn watch_delays(shared: Arc<FrontendState>) {
     let watching = shared.slowdown.watch(&shared.metrics.tenants_slowed);
     shared.shutdown.run_until_cancelled(watching).await;
 }
 
-async fn turn_wheel(shared: Arc<Shared>) {
+async fn turn_wheel(shared: Arc<FrontendState>) {
     let mut ticks = tokio::time::interval(TICK);
     // If this task was late, connections could not be read either, so their time must not run faster now.
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -298,7 +298,7 @@ async fn turn_wheel(shared: Arc<Shared>) {
             () = shared.shutdown.cancelled() => return,
             _ = ticks.tick() => {
                 shared.wheel.turn();
-                shared.expiring.end_due(shared.seams.date_seconds());
+                shared.expiring.end_due(shared.environment.date_seconds());
             }
         }
     }
@@ -307,14 +307,14 @@ async fn turn_wheel(shared: Arc<Shared>) {
 /// Applies changes of the configuration to limits and connections. The configuration holds this listener, and the
 /// front end holds the configuration. So the listener has only a weak reference to the front end.
 #[derive(Debug)]
-struct ConfigListener(Weak<Shared>);
+struct ConfigListener(Weak<FrontendState>);
 
 impl Listener for ConfigListener {
     fn applied(&self, change: ConfigChange<'_>) {
         let Some(shared) = self.0.upgrade() else {
             return;
         };
-        let Shared {
+        let FrontendState {
             limits,
             registry,
             counts,

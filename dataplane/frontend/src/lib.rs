@@ -14,8 +14,8 @@
 //! - `answers`: answers questions about clients. `clients`: tells what is known of them; `client_sessions`: ends their
 //!   connections and sessions. `client_subscriptions`: changes subscriptions; `orders` has the connection's task do it.
 //! - `peers`: calls to the other front ends of a cluster. `cluster`: answers to theirs, and node sessions.
-//!   `passing`: connections of tenants that [`OtherServers`] have.
-//! - [`DeviceStream`]: the connection to a device, over TCP or another protocol. [`Seams`]: what a simulation replaces.
+//!   `passing`: connections of tenants that [`Forwarder`] have.
+//! - [`DeviceStream`]: the connection to a device, over TCP or another protocol. [`Environment`]: what a simulation replaces.
 //! - [`Background`]: the work that no client waits for.
 //! - `keep_alive`: one timing wheel for all connections. `expiring`: those with a token end with it. `will`: publishes wills. `system_topics`: `$SYS/#`.
 //! - `shared`: what all of these use together.
@@ -65,13 +65,13 @@ mod tenant;
 mod usage;
 
 pub use background::Background;
-pub use clock::Seams;
+pub use clock::Environment;
 pub use frontend::{Frontend, Services, TenantLive};
 pub use management::requests::AnswerError;
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
-pub use peers::forward::{Duplex, OtherServers, Passage};
+pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::Events;

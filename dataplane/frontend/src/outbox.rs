@@ -49,7 +49,7 @@ use crate::counts::TenantCounts;
 use crate::metrics::DropReason;
 use crate::outbox::keep_alive::{KeepAlive, Watched};
 
-pub(crate) use burst::Unwoken;
+pub(crate) use burst::DeferredWakeups;
 pub(crate) use end_reason::EndReason;
 pub(crate) use held::{HeldMessage, HeldOutcome, STALL_MAX};
 pub(crate) use live_topics::Position;

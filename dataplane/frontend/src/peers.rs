@@ -18,7 +18,7 @@ use std::time::Duration;
 use tessera_shard::Transport;
 use tessera_tenancy::NodeId;
 
-pub(crate) use link::{Link, LinkError, LinkSender};
+pub(crate) use link::{LinkError, LinkSender, PeerStream};
 pub(crate) use nodes::cluster_nodes;
 pub(crate) use received::{BatchState, ReceivedStreams};
 pub(crate) use wire::{

@@ -18,24 +18,24 @@ use tessera_tenancy::TenantId;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::clock::{Clock, Seams};
+use crate::clock::{Clock, Environment};
 use crate::connected::expiring::Expiring;
-use crate::connected::index::Registry;
-use crate::connected::mailboxes::Orders;
+use crate::connected::index::ConnectionIndex;
+use crate::connected::mailboxes::Mailboxes;
 use crate::counts::AllCounts;
-use crate::fairness::throttle::Slowdown;
+use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::Turns;
 use crate::metrics::Metrics;
 use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
-use crate::peers::forward::OtherServers;
-use crate::peers::{Link, LinkSender, Peers};
-use crate::tenant::publisher_rights::Writers;
+use crate::peers::forward::Forwarder;
+use crate::peers::{LinkSender, PeerStream, Peers};
+use crate::tenant::publisher_rights::PublisherRights;
 use crate::tenant::{Tenant, Tenants};
 
 /// See the module.
 #[derive(Debug)]
-pub(crate) struct Shared {
+pub(crate) struct FrontendState {
     pub(crate) config: Config,
     pub(crate) limits: Arc<Directory>,
     pub(crate) dist: Dist,
@@ -44,9 +44,9 @@ pub(crate) struct Shared {
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
     /// Not set: this node serves every tenant.
-    pub(crate) other_servers: OnceLock<Arc<dyn OtherServers>>,
+    pub(crate) other_servers: OnceLock<Arc<dyn Forwarder>>,
     pub(crate) login: Arc<Login>,
-    pub(crate) writers: Writers,
+    pub(crate) writers: PublisherRights,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
     /// Whether all nodes can handle large messages.
@@ -55,17 +55,17 @@ pub(crate) struct Shared {
     pub(crate) received_payloads: MemoryBudgets,
     pub(crate) methods: Arc<AuthMethods>,
     pub(crate) tenants: Tenants,
-    pub(crate) registry: Registry,
-    pub(crate) orders: Orders,
+    pub(crate) registry: ConnectionIndex,
+    pub(crate) orders: Mailboxes,
     pub(crate) expiring: Expiring,
     pub(crate) turns: Turns,
-    pub(crate) slowdown: Slowdown,
+    pub(crate) slowdown: Throttle,
     pub(crate) wheel: Wheel<Outbox>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) counts: AllCounts,
     pub(crate) events: Events,
     pub(crate) clock: Clock,
-    pub(crate) seams: Seams,
+    pub(crate) environment: Environment,
     /// The tasks of connections, and what they still have to do after the connection ended.
     pub(crate) tasks: TaskTracker,
     pub(crate) shutdown: CancellationToken,
@@ -74,7 +74,7 @@ pub(crate) struct Shared {
     pub(crate) next_stream: AtomicU64,
 }
 
-impl Shared {
+impl FrontendState {
     /// What this node keeps in memory for a tenant. Creates it for the tenant's first connection.
     pub(crate) async fn tenant(
         &self,
@@ -104,7 +104,7 @@ impl Shared {
     }
 
     /// Starts the sending of one tenant's messages to another node. `None`: this node is alone.
-    pub(crate) fn begin_link(&self, tenant: TenantId, to: NodeSession) -> Option<Link> {
+    pub(crate) fn begin_link(&self, tenant: TenantId, to: NodeSession) -> Option<PeerStream> {
         let sender = LinkSender {
             peers: self.peers.clone()?,
             limits: Arc::clone(&self.limits),
@@ -116,13 +116,13 @@ impl Shared {
             stream: self.next_stream.fetch_add(1, Ordering::Relaxed),
             sequence: 0,
         };
-        Some(Link::begin(&self.tasks, sender))
+        Some(PeerStream::begin(&self.tasks, sender))
     }
 
     /// A number that no other connection of this process has.
     pub(crate) fn connection_id(&self) -> ConnectionId {
         let count = self.next_connection.fetch_add(1, Ordering::Relaxed);
-        ConnectionId::new(self.seams.now_ms() / 1_000, count)
+        ConnectionId::new(self.environment.now_ms() / 1_000, count)
     }
 
     /// Runs work that continues when the connection ends.

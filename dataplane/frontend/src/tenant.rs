@@ -25,15 +25,15 @@ use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId, WideSub
 
 use crate::counts::{AllCounts, TenantCounts};
 use crate::metrics::Gauge;
-use crate::outbox::Unwoken;
-use crate::peers::{Link, ReceivedStreams};
+use crate::outbox::DeferredWakeups;
+use crate::peers::{PeerStream, ReceivedStreams};
 use crate::tenant::connection_limits::ConnectionLimits;
 use crate::tenant::deduplication::DeliveredPublishes;
 use crate::tenant::local::LocalMembers;
 use crate::tenant::node_routes::NodeRoutes;
-use crate::tenant::retained_in_flight::{RetainedPut, Retaining};
-use crate::tenant::rng::Dice;
-use crate::tenant::store_batch::Unsent;
+use crate::tenant::retained_in_flight::{RetainedInFlight, RetainedPut};
+use crate::tenant::rng::Rng;
+use crate::tenant::store_batch::StoreBatch;
 use crate::tenant::store_future::DurableError;
 
 /// The memory of one tenant. It is freed with the tenant's last connection.
@@ -53,21 +53,21 @@ pub(crate) struct Tenant {
     /// Publishes that may come again, and who has them already.
     pub(crate) delivered_publishes: DeliveredPublishes,
     /// Retained messages that are being stored.
-    pub(crate) retaining: Arc<Retaining>,
+    pub(crate) retaining: Arc<RetainedInFlight>,
     /// Messages for stored queues that the inbox does not have yet.
-    pub(crate) inserts: Unsent<InsertRequest, Result<(), DurableError>>,
+    pub(crate) inserts: StoreBatch<InsertRequest, Result<(), DurableError>>,
     /// Retained messages that their store does not have yet.
-    pub(crate) puts: Unsent<RetainedPut, Result<(), DurableError>>,
+    pub(crate) puts: StoreBatch<RetainedPut, Result<(), DurableError>>,
     /// Receivers that have messages of a burst, and are woken at its end.
-    pub(crate) unwoken: Arc<Unwoken>,
+    pub(crate) unwoken: Arc<DeferredWakeups>,
     /// The batches that other nodes sent.
     pub(crate) received: ReceivedStreams,
     /// Messages that wait for other nodes.
-    links: Mutex<BTreeMap<NodeSession, Arc<Link>>>,
+    links: Mutex<BTreeMap<NodeSession, Arc<PeerStream>>>,
     dist: Dist,
     share_turn: AtomicUsize,
     /// For shared subscriptions whose members are chosen at random.
-    pub(crate) dice: Dice,
+    pub(crate) dice: Rng,
     /// Stored sessions whose client is connected to this node.
     pub(crate) stored_online: Gauge,
 }
@@ -125,8 +125,8 @@ impl Tenant {
     pub(crate) fn link(
         &self,
         to: NodeSession,
-        begin: impl FnOnce() -> Option<Link>,
-    ) -> Option<Arc<Link>> {
+        begin: impl FnOnce() -> Option<PeerStream>,
+    ) -> Option<Arc<PeerStream>> {
         let mut links = self.links.lock();
         if let Some(link) = links.get(&to) {
             return Some(Arc::clone(link));
@@ -185,14 +185,14 @@ impl Tenants {
             node_routes: tokio::sync::Mutex::default(),
             delivered_publishes: DeliveredPublishes::default(),
             retaining: Arc::default(),
-            inserts: Unsent::default(),
-            puts: Unsent::default(),
+            inserts: StoreBatch::default(),
+            puts: StoreBatch::default(),
             unwoken: Arc::default(),
             received: ReceivedStreams::default(),
             links: Mutex::default(),
             dist: dist.clone(),
             share_turn: AtomicUsize::new(0),
-            dice: Dice::new(RandomState::new().hash_one(id)),
+            dice: Rng::new(RandomState::new().hash_one(id)),
             stored_online: Gauge::default(),
         });
         known.insert(id, Arc::downgrade(&tenant));

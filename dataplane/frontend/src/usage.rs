@@ -15,7 +15,7 @@ use tessera_events::Event;
 use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
 use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// The percentages at which a tenant gets an event.
 const LEVELS: [u16; 3] = [80, 95, 100];
@@ -29,7 +29,7 @@ const TENANTS_PER_TURN: usize = 16;
 /// Measures all tenants, round by round.
 #[derive(Debug)]
 pub struct UsageMeter {
-    shared: Arc<Shared>,
+    shared: Arc<FrontendState>,
     seen: HashMap<TenantId, Seen>,
     round: usize,
     measured_at: Duration,
@@ -61,7 +61,7 @@ struct Seen {
 }
 
 impl UsageMeter {
-    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+    pub(crate) fn new(shared: Arc<FrontendState>) -> Self {
         Self {
             shared,
             seen: HashMap::new(),
@@ -180,7 +180,7 @@ impl UsageMeter {
                     percent,
                 };
                 let events = self.shared.events.of_tenant(limits.tenant());
-                events.report(|| self.shared.seams.now_ms(), event);
+                events.report(|| self.shared.environment.now_ms(), event);
             }
             let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
             levels.extend(level.max(kept).map(|level| (code, level)));

@@ -24,7 +24,7 @@ impl KeySource for HttpsClient {
 
 #[cfg(test)]
 mod tests {
-    use tessera_egress::testing::{TestAnswer, TestServer};
+    use tessera_egress::testing::{TestReaction, TestServer};
 
     use super::*;
 
@@ -36,7 +36,7 @@ mod tests {
             } else {
                 404
             };
-            TestAnswer::Answer(status, b"the keys".to_vec())
+            TestReaction::Response(status, b"the keys".to_vec())
         });
         let server = server.await;
         let client = server.client();

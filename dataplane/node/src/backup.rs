@@ -25,8 +25,8 @@ use parking_lot::Mutex;
 use tessera_config::Config;
 use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{Clock, DiskState};
-use tessera_tenancy::backup::{BackupAnswer, BackupNode, BackupOrder, Checksum};
-use tessera_tenancy::{Answer, TenantId};
+use tessera_tenancy::backup::{BackupNode, BackupRequest, BackupResponse, Checksum};
+use tessera_tenancy::{NodeResponse, TenantId};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -73,7 +73,7 @@ pub(crate) struct Backups {
 
 /// The place of a tenant's job.
 struct Place {
-    order: BackupOrder,
+    order: BackupRequest,
     used_at: Instant,
     /// `None`: an order works on it now.
     job: Option<Job>,
@@ -103,17 +103,21 @@ impl Backups {
     }
 
     /// Carries out an order, on a thread that serves no sockets: it computes checksums and waits for files.
-    pub(crate) async fn answer(self: Arc<Self>, tenant: TenantId, order: BackupOrder) -> Answer {
+    pub(crate) async fn answer(
+        self: Arc<Self>,
+        tenant: TenantId,
+        order: BackupRequest,
+    ) -> NodeResponse {
         let dropped = CancellationToken::new();
         let _guard = dropped.clone().drop_guard();
         let answer = tokio::task::spawn_blocking(move || {
             Handle::current().block_on(dropped.run_until_cancelled(self.follow(tenant, order)))
         });
         match answer.await {
-            Ok(Some(answer)) => Answer::Backup {
+            Ok(Some(answer)) => NodeResponse::Backup {
                 answer: answer.unwrap_or_else(|error| error.into_answer(tenant)),
             },
-            Ok(None) | Err(_) => Answer::Unavailable,
+            Ok(None) | Err(_) => NodeResponse::Unavailable,
         }
     }
 
@@ -134,18 +138,18 @@ impl Backups {
     async fn follow(
         &self,
         tenant: TenantId,
-        order: BackupOrder,
-    ) -> Result<BackupAnswer, BackupError> {
+        order: BackupRequest,
+    ) -> Result<BackupResponse, BackupError> {
         match order {
-            BackupOrder::Describe => Ok(BackupAnswer::Node(BackupNode {
+            BackupRequest::Describe => Ok(BackupResponse::Node(BackupNode {
                 has_tenant: self.has(tenant),
                 server_keys: self.parts.server_keys.clone(),
             })),
-            BackupOrder::Read { file, offset } => {
+            BackupRequest::Read { file, offset } => {
                 let base64 = BASE64.encode(self.files.read(tenant, file, offset)?);
-                Ok(BackupAnswer::Chunk { base64 })
+                Ok(BackupResponse::Chunk { base64 })
             }
-            BackupOrder::Write {
+            BackupRequest::Write {
                 file,
                 offset,
                 base64,
@@ -153,15 +157,15 @@ impl Backups {
                 self.expect_room()?;
                 let chunk = BASE64.decode(base64).map_err(|_| BackupError::Damaged)?;
                 let bytes = self.files.receive(tenant, file, offset, &chunk)?;
-                Ok(BackupAnswer::Received { bytes })
+                Ok(BackupResponse::Received { bytes })
             }
-            BackupOrder::Remove { file } => {
+            BackupRequest::Remove { file } => {
                 self.files.remove(tenant, file)?;
-                Ok(BackupAnswer::Done)
+                Ok(BackupResponse::Done)
             }
-            BackupOrder::Export { .. } | BackupOrder::Check { .. } | BackupOrder::Load { .. } => {
-                self.work(tenant, order).await
-            }
+            BackupRequest::Export { .. }
+            | BackupRequest::Check { .. }
+            | BackupRequest::Load { .. } => self.work(tenant, order).await,
         }
     }
 
@@ -169,38 +173,38 @@ impl Backups {
     async fn work(
         &self,
         tenant: TenantId,
-        order: BackupOrder,
-    ) -> Result<BackupAnswer, BackupError> {
+        order: BackupRequest,
+    ) -> Result<BackupResponse, BackupError> {
         let found = self.take(tenant, &order);
         let job = match found {
             Found::Job(job) => Ok(job),
             Found::Nothing => self.begin(tenant, &order).await,
             Found::Taken => {
                 tokio::time::sleep(WAIT_PAUSE).await;
-                return Ok(BackupAnswer::Working);
+                return Ok(BackupResponse::Working);
             }
         };
         let mut job = job.inspect_err(|_| self.put_back(tenant, None))?;
         let answer = self.steps(&mut job).await;
         let goes_on = match &answer {
-            Ok(answer) => *answer == BackupAnswer::Working,
+            Ok(answer) => *answer == BackupResponse::Working,
             Err(error) => error.may_pass(),
         };
         self.put_back(tenant, goes_on.then_some(job));
         answer
     }
 
-    async fn begin(&self, tenant: TenantId, order: &BackupOrder) -> Result<Job, BackupError> {
+    async fn begin(&self, tenant: TenantId, order: &BackupRequest) -> Result<Job, BackupError> {
         if !self.has(tenant) {
             return Err(BackupError::NoTenant);
         }
-        if let BackupOrder::Check { file } = order {
+        if let BackupRequest::Check { file } = order {
             self.expect_level()?;
             return Ok(Job::Check(
                 Check::begin(&self.files, tenant, *file, self.level())?.into(),
             ));
         }
-        if let BackupOrder::Load { file, .. } = order {
+        if let BackupRequest::Load { file, .. } = order {
             self.expect_level()?;
             return Ok(Job::Load(Load::begin(&self.files, tenant, *file)?.into()));
         }
@@ -209,7 +213,7 @@ impl Backups {
         Ok(Job::Export(export.into()))
     }
 
-    async fn steps(&self, job: &mut Job) -> Result<BackupAnswer, BackupError> {
+    async fn steps(&self, job: &mut Job) -> Result<BackupResponse, BackupError> {
         let BackupParts {
             config,
             frontend,
@@ -231,11 +235,11 @@ impl Backups {
                 return Ok(answer);
             }
         }
-        Ok(BackupAnswer::Working)
+        Ok(BackupResponse::Working)
     }
 
     /// Takes the place of a tenant for an order, until [`put_back`](Self::put_back).
-    fn take(&self, tenant: TenantId, order: &BackupOrder) -> Found {
+    fn take(&self, tenant: TenantId, order: &BackupRequest) -> Found {
         let mut jobs = self.jobs.lock();
         if let Some(place) = jobs.get_mut(&tenant).filter(|place| place.order == *order) {
             return place.job.take().map_or(Found::Taken, Found::Job);

@@ -26,8 +26,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use tessera_cluster::{
-    FolderError, Handler, JoinError, Life, Link, LinkOptions, MemberFolder, MembersError,
-    Membership, Order, Service, TlsError,
+    FolderError, Handler, JoinError, Life, Link, LinkOptions, MemberChange, MemberFolder,
+    MembersError, Membership, Service, TlsError,
 };
 use tessera_config::Config;
 use tessera_frontend::{Frontend, Stores};
@@ -39,8 +39,8 @@ use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 pub use self::facts::ClusterLevel;
-use self::facts::{Facts, OwnFacts};
-pub use self::operator::{OperatorError, join_token, order_cluster};
+use self::facts::{Facts, OwnMemberInfo};
+pub use self::operator::{OperatorError, join_token, request_cluster};
 pub(crate) use self::orders::Orders;
 use self::passing::Passing;
 use self::serving::Serving;
@@ -139,7 +139,7 @@ pub(crate) struct ClusterMember {
     pub(crate) link: Link,
     pub(crate) view: ClusterView,
     membership: Membership,
-    facts: OwnFacts,
+    facts: OwnMemberInfo,
     _threads: LinkThreads,
 }
 
@@ -221,7 +221,7 @@ impl ClusterMember {
                 layouts,
                 draining: CancellationToken::new(),
             },
-            facts: OwnFacts::new(facts, membership.clone()),
+            facts: OwnMemberInfo::new(facts, membership.clone()),
             link,
             membership,
             _threads: LinkThreads(Some(threads)),
@@ -303,7 +303,7 @@ impl ClusterMember {
 
     /// Tells the others that this node never comes back, and closes the connections to them.
     pub(crate) async fn leave(&self) {
-        self.membership.order(self.view.node, Order::Remove);
+        self.membership.order(self.view.node, MemberChange::Remove);
         tokio::time::sleep(FAREWELL).await;
         self.link.shutdown().await;
     }

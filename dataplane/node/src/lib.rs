@@ -4,7 +4,7 @@
 //! - [`run`]: starts all parts in order, serves until it is told to stop, and stops them in reverse order.
 //! - [`NodeOptions`]: what a node is started with.
 //! - [`ClusterOptions`]: how a node belongs to a cluster of several nodes.
-//!   [`order_cluster`]: how operators see and change it.
+//!   [`request_cluster`]: how operators see and change it.
 //! - `push_client`: receives the configuration from the control plane. `reports`: sends reports to it.
 //!   `questions`: answers its questions about devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
@@ -50,7 +50,7 @@ mod usage;
 pub use backup::fuzzing;
 pub use cluster::{
     ClusterError, ClusterLevel, ClusterOptions, JoinOptions, OperatorError, join_token,
-    order_cluster,
+    request_cluster,
 };
 pub use control_plane::ControlPlaneError;
 pub use egress::EgressOptions;

@@ -13,8 +13,8 @@ use futures_util::future::join;
 use reqwest::StatusCode;
 use tessera_frontend::Frontend;
 use tessera_tenancy::{
-    Answer, Ask, ClusterOrder, FrameKey, NodeAnswer, NodeId, Question, QuestionBatch, QuestionCall,
-    encode_hex,
+    ClusterRequest, FrameKey, NodeId, NodeRequest, NodeRequestKind, NodeResponse, RequestBatch,
+    RequestPoll, ResponseEnvelope, encode_hex,
 };
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -26,7 +26,7 @@ use crate::cluster::Orders;
 use crate::control_plane::ControlPlane;
 
 /// Questions that are answered at once. While there are so many, no more are fetched.
-const ANSWERING_MAX: usize = QuestionBatch::QUESTIONS_MAX;
+const ANSWERING_MAX: usize = RequestBatch::REQUESTS_MAX;
 /// Longest wait for questions. The control plane answers after 20 s, also if there is none.
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// Longest wait until an answer is delivered. Nobody waits for it any longer.
@@ -123,10 +123,10 @@ impl Questions {
     }
 
     /// Waits for questions. None: there were none for some time.
-    async fn fetch(&self) -> Result<Vec<Question>, CallError> {
+    async fn fetch(&self) -> Result<Vec<NodeRequest>, CallError> {
         let mut random = [0; 16];
         getrandom::fill(&mut random).map_err(CallError::Random)?;
-        let call = QuestionCall {
+        let call = RequestPoll {
             node: self.node,
             nonce: encode_hex(&random),
         };
@@ -140,7 +140,7 @@ impl Questions {
         let mut body = Vec::new();
         while let Some(chunk) = response.chunk().await? {
             body.extend_from_slice(&chunk);
-            if body.len() > QuestionBatch::BYTES_MAX {
+            if body.len() > RequestBatch::BYTES_MAX {
                 return Err(CallError::NotOurs);
             }
         }
@@ -148,30 +148,30 @@ impl Questions {
         if !signature.is_some_and(|text| self.key.verifies(&body, text)) {
             return Err(CallError::NotOurs);
         }
-        let batch: QuestionBatch = serde_json::from_slice(&body)?;
+        let batch: RequestBatch = serde_json::from_slice(&body)?;
         if batch.nonce != call.nonce {
             return Err(CallError::NotOurs);
         }
         Ok(batch.questions)
     }
 
-    async fn answer(&self, question: Question) {
+    async fn answer(&self, question: NodeRequest) {
         let id = question.id;
         let answer = match question.ask {
-            Ask::Cluster { order } => Ok(self.follow(order).await),
-            Ask::Backup { order } => Ok(match question.tenant {
+            NodeRequestKind::Cluster { order } => Ok(self.follow(order).await),
+            NodeRequestKind::Backup { order } => Ok(match question.tenant {
                 Some(tenant) => Arc::clone(&self.backups).answer(tenant, order).await,
-                None => Answer::Unavailable,
+                None => NodeResponse::Unavailable,
             }),
-            Ask::Clients { .. } | Ask::Client { .. } | Ask::Unknown => {
-                self.frontend.answer(question).await
-            }
+            NodeRequestKind::Clients { .. }
+            | NodeRequestKind::Client { .. }
+            | NodeRequestKind::Unknown => self.frontend.answer(question).await,
         };
         let answer = answer.unwrap_or_else(|error| {
             debug!(node = %self.node, %error, "a question is not answered");
-            Answer::Unavailable
+            NodeResponse::Unavailable
         });
-        let answer = NodeAnswer {
+        let answer = ResponseEnvelope {
             node: self.node,
             question: id,
             answer,
@@ -184,13 +184,13 @@ impl Questions {
         }
     }
 
-    async fn follow(&self, order: ClusterOrder) -> Answer {
+    async fn follow(&self, order: ClusterRequest) -> NodeResponse {
         let Some(orders) = &self.orders else {
-            return Answer::Absent;
+            return NodeResponse::Absent;
         };
         match orders.follow(order).await {
-            Ok(status) => Answer::Cluster { status },
-            Err(reason) => Answer::Refused { reason },
+            Ok(status) => NodeResponse::Cluster { status },
+            Err(reason) => NodeResponse::Refused { reason },
         }
     }
 

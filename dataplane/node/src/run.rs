@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_config::Config;
 use tessera_egress::HttpsClient;
-use tessera_frontend::{Frontend, LoginOptions, Seams, Services, Stores};
+use tessera_frontend::{Environment, Frontend, LoginOptions, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
 use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Role, Transport, release_reserve};
 use tokio::net::TcpListener;
@@ -128,7 +128,7 @@ impl Node {
         // Frees some room: on a full disk the identity could not be written.
         release_reserve(&shards).map_err(not_opened)?;
         let identity = identity::open(options).await?;
-        let system: Clock = Arc::new(|| Seams::default().now_ms());
+        let system: Clock = Arc::new(|| Environment::default().now_ms());
         let clock = Arc::new(StoreClock::start(&options.data_dir, system));
         info!(node = %identity.node, cluster = %identity.cluster,
             incarnation = %identity.incarnation, "opening");
@@ -250,12 +250,12 @@ impl Node {
             login: LoginOptions::new(options.device_domain.clone(), egress),
             events: collectors.events(),
         };
-        let seams = Seams {
+        let environment = Environment {
             unix_ms: Some(self.clock.shared()),
-            date_ms: Some(Arc::new(|| Seams::default().now_ms())),
-            ..Seams::default()
+            date_ms: Some(Arc::new(|| Environment::default().now_ms())),
+            ..Environment::default()
         };
-        Frontend::start(services, seams)
+        Frontend::start(services, environment)
     }
 
     fn admin(

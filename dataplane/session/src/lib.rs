@@ -83,7 +83,7 @@ pub use inbound::{
 pub use limits::ServerLimits;
 pub use outbound::{
     AckOutcome, Delivery, Grant, LeftQueue, Loan, LoanTerms, Numbering, Outbound, OutboundBounds,
-    OutboundConfig, Place, Sequence,
+    OutboundConfig, QueuePosition, Sequence,
 };
 pub use refusal::{Detail, Refusal, Violation};
 pub use subscription::{QUEUE_PREFIX, delivered_qos, delivered_retain, sends_retained};

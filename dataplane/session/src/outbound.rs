@@ -47,7 +47,7 @@ pub use acknowledge::AckOutcome;
 pub use config::{Numbering, OutboundBounds, OutboundConfig};
 pub use delivery::{Delivery, Grant, LeftQueue};
 pub use loan::{Loan, LoanTerms};
-pub use queue::{Place, QUEUED_MESSAGE_BYTES};
+pub use queue::{QUEUED_MESSAGE_BYTES, QueuePosition};
 pub use window::{SPAN_MAX, Sequence};
 
 /// The largest possible packet. A client with this limit accepts every packet.
@@ -305,13 +305,13 @@ impl Outbound {
         message: &Message,
         grant: &Grant<'_>,
         terms: Option<&Arc<LoanTerms>>,
-    ) -> Option<Place> {
+    ) -> Option<QueuePosition> {
         let may_hold = !self.closed && self.queue.may_hold(message);
         may_hold.then(|| self.queue.push(queued_of(message, grant, terms)))
     }
 
     /// Publishers of messages below this place do not have to wait any more.
-    pub fn accepted_below(&self) -> Place {
+    pub fn accepted_below(&self) -> QueuePosition {
         self.queue.accepted_below()
     }
 

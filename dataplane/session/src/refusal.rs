@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use tessera_mqtt::{Answer, DecodeError, ReasonCode, UserProperties};
+use tessera_mqtt::{DecodeError, LastPacket, ReasonCode, UserProperties};
 
 /// The client has broken a rule of the protocol, or was refused in a way that needs the end of the
 /// connection. Pass it to [`Inbound::close`](crate::Inbound::close).
@@ -98,7 +98,7 @@ pub struct Refusal {
     pub server_reference: Option<String>,
     /// What the decoder allows as answer, if it has refused the client's bytes before a CONNECT was
     /// read.
-    pub answer: Option<Answer>,
+    pub answer: Option<LastPacket>,
 }
 
 impl Refusal {
@@ -125,7 +125,7 @@ impl From<&Violation> for Refusal {
 impl From<&DecodeError> for Refusal {
     fn from(error: &DecodeError) -> Self {
         let mut violation = Violation::new(error.reason, error.to_string());
-        if let (ReasonCode::PacketTooLarge, Answer::Disconnect, Some(bound)) =
+        if let (ReasonCode::PacketTooLarge, LastPacket::Disconnect, Some(bound)) =
             (error.reason, error.answer, error.bound)
         {
             violation = violation.of_limit("packet_bytes_max", bound);

@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_shard::{Engine, EngineOptions, OpenError, Seams, Shard, Store, StoreKind, Workers};
+use tessera_shard::{
+    Engine, EngineOptions, Environment, OpenError, Shard, Store, StoreKind, Workers,
+};
 use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{sleep, timeout};
@@ -403,7 +405,7 @@ impl Node {
         options.state_cache_bytes = choices.cache_bytes;
         options.log_cache_bytes = choices.cache_bytes;
         let random = Rng::of_part(world.plan.seed, (life << 16) | self.id.0);
-        options.seams = Seams {
+        options.environment = Environment {
             workers: Workers::Tasks,
             disk: Some(self.disk.begin_life()),
             random: Some(random.into_random()),

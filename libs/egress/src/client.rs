@@ -33,14 +33,14 @@ const IDLE_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// What a web service answered. Redirects are answers like all others.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
+pub struct Response {
     /// The status, such as 200.
     pub status: u16,
     /// At most [`ANSWER_BYTES_MAX`].
     pub body: Bytes,
 }
 
-impl Answer {
+impl Response {
     /// Whether the status is one of 200 to 299.
     #[must_use]
     pub fn is_success(&self) -> bool {
@@ -93,7 +93,7 @@ pub enum RequestError {
     AnswerTooLong(String),
     /// What came was not an answer in HTTP, or the connection was lost.
     #[error("the answer of {host} cannot be read: {reason}")]
-    Answer {
+    Response {
         /// The name or address.
         host: String,
         /// What went wrong last.
@@ -214,7 +214,7 @@ impl HttpsClient {
     ///
     /// # Errors
     /// There was no answer, or one that is too long.
-    pub async fn get(&self, to: &Destination) -> Result<Answer, RequestError> {
+    pub async fn get(&self, to: &Destination) -> Result<Response, RequestError> {
         self.send(Method::GET, to, &[], Bytes::new()).await
     }
 
@@ -227,7 +227,7 @@ impl HttpsClient {
         to: &Destination,
         headers: &[(&str, &str)],
         body: Bytes,
-    ) -> Result<Answer, RequestError> {
+    ) -> Result<Response, RequestError> {
         self.send(Method::POST, to, headers, body).await
     }
 
@@ -237,7 +237,7 @@ impl HttpsClient {
         to: &Destination,
         headers: &[(&str, &str)],
         body: Bytes,
-    ) -> Result<Answer, RequestError> {
+    ) -> Result<Response, RequestError> {
         let client = match to.scope() {
             AddressScope::PublicOrAllowed => &self.client,
             AddressScope::AllowedOnly => &self.private_client,
@@ -262,7 +262,7 @@ impl HttpsClient {
             body.extend_from_slice(&part);
         }
         let status = response.status().as_u16();
-        Ok(Answer {
+        Ok(Response {
             status,
             body: body.freeze(),
         })
@@ -289,7 +289,7 @@ impl HttpsClient {
         } else if error.is_connect() {
             RequestError::NoConnection { host, reason }
         } else {
-            RequestError::Answer { host, reason }
+            RequestError::Response { host, reason }
         }
     }
 }

@@ -29,7 +29,7 @@ mod url;
 pub use address::is_public;
 pub use breaker::{CircuitBreaker, FAILURES_MAX, REST_MAX, REST_MIN};
 pub use client::{
-    ANSWER_BYTES_MAX, Answer, AuthoritiesError, HttpsClient, REQUEST_TIME_MAX, RequestError,
+    ANSWER_BYTES_MAX, AuthoritiesError, HttpsClient, REQUEST_TIME_MAX, RequestError, Response,
 };
 pub use ipnet::IpNet;
 pub use lookup::{Answers, Resolver, SystemResolver};

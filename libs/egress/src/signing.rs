@@ -9,7 +9,7 @@ use bytes::Bytes;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
-use crate::client::{Answer, HttpsClient, RequestError};
+use crate::client::{HttpsClient, RequestError, Response};
 use crate::url::Destination;
 
 /// What a secret begins with.
@@ -78,7 +78,7 @@ impl HttpsClient {
         (id, seconds): (&str, u64),
         content_type: &str,
         body: Bytes,
-    ) -> Result<Answer, RequestError> {
+    ) -> Result<Response, RequestError> {
         let signatures = keys.iter().map(|key| key.sign(id, seconds, &body));
         let signatures = signatures.collect::<Vec<_>>().join(" ");
         let timestamp = seconds.to_string();

@@ -44,9 +44,9 @@ pub struct TestRequest {
 
 /// What the server does.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TestAnswer {
+pub enum TestReaction {
     /// Answers with a status and a body.
-    Answer(u16, Vec<u8>),
+    Response(u16, Vec<u8>),
     /// Answers 302, with this address.
     Redirect(String),
     /// Keeps the connection open and says nothing.
@@ -73,7 +73,7 @@ impl TestServer {
     /// A server that is known as `name` and answers as `answer` says.
     pub async fn start(
         name: &str,
-        answer: impl Fn(&TestRequest) -> TestAnswer + Send + Sync + 'static,
+        answer: impl Fn(&TestRequest) -> TestReaction + Send + Sync + 'static,
     ) -> Self {
         let CertifiedKey { cert, signing_key } =
             generate_simple_self_signed([name.to_owned()]).unwrap();
@@ -162,7 +162,7 @@ struct Service<A> {
 
 async fn accept<A>(listener: TcpListener, tls: TlsAcceptor, service: Arc<Service<A>>)
 where
-    A: Fn(&TestRequest) -> TestAnswer + Send + Sync + 'static,
+    A: Fn(&TestRequest) -> TestReaction + Send + Sync + 'static,
 {
     let mut connections = JoinSet::new();
     while let Ok((stream, _)) = listener.accept().await {
@@ -174,16 +174,16 @@ where
 /// One request for each connection. A client that breaks off is no concern of the test.
 async fn serve<A>(stream: TcpStream, tls: TlsAcceptor, service: Arc<Service<A>>) -> io::Result<()>
 where
-    A: Fn(&TestRequest) -> TestAnswer + Send + Sync + 'static,
+    A: Fn(&TestRequest) -> TestReaction + Send + Sync + 'static,
 {
     let mut stream = tls.accept(stream).await?;
     let request = read_request(&mut stream).await?;
     let answer = (service.answer)(&request);
     service.sender.try_send(request).map_err(io::Error::other)?;
     let (status, location, body) = match answer {
-        TestAnswer::Answer(status, body) => (status, String::new(), body),
-        TestAnswer::Redirect(to) => (302, format!("location: {to}\r\n"), Vec::new()),
-        TestAnswer::Silence => std::future::pending().await,
+        TestReaction::Response(status, body) => (status, String::new(), body),
+        TestReaction::Redirect(to) => (302, format!("location: {to}\r\n"), Vec::new()),
+        TestReaction::Silence => std::future::pending().await,
     };
     let length = body.len();
     let head = format!(

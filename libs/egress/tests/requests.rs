@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tessera_egress::testing::{MadeUpNames, TestAnswer, TestServer, client_for};
+use tessera_egress::testing::{MadeUpNames, TestReaction, TestServer, client_for};
 use tessera_egress::{
     ANSWER_BYTES_MAX, AllowedNetworks, Answers, HttpsClient, RequestError, Resolver, check_url,
 };
@@ -14,7 +14,7 @@ use tessera_egress::{
 #[tokio::test]
 async fn a_request_reaches_the_server_and_brings_its_answer() {
     let mut server = TestServer::start("hooks.example.com", |request| {
-        TestAnswer::Answer(201, request.body.to_ascii_uppercase())
+        TestReaction::Response(201, request.body.to_ascii_uppercase())
     })
     .await;
     let to = check_url("https://hooks.example.com/a?b=c").unwrap();
@@ -37,7 +37,7 @@ async fn a_request_reaches_the_server_and_brings_its_answer() {
 #[tokio::test]
 async fn a_redirect_is_not_followed() {
     let server = TestServer::start("hooks.example.com", |_| {
-        TestAnswer::Redirect("https://hooks.example.com/b".into())
+        TestReaction::Redirect("https://hooks.example.com/b".into())
     });
     let server = server.await;
     let to = check_url("https://hooks.example.com/a").unwrap();
@@ -49,9 +49,9 @@ async fn a_redirect_is_not_followed() {
 #[tokio::test]
 async fn an_answer_is_bounded_in_length_and_time() {
     let server = TestServer::start("hooks.example.com", |request| match &*request.line {
-        "GET /long" => TestAnswer::Answer(200, vec![b'a'; ANSWER_BYTES_MAX + 1]),
-        "GET /full" => TestAnswer::Answer(200, vec![b'a'; ANSWER_BYTES_MAX]),
-        _ => TestAnswer::Silence,
+        "GET /long" => TestReaction::Response(200, vec![b'a'; ANSWER_BYTES_MAX + 1]),
+        "GET /full" => TestReaction::Response(200, vec![b'a'; ANSWER_BYTES_MAX]),
+        _ => TestReaction::Silence,
     })
     .await;
     let get = async |path: &str, client: HttpsClient| {
@@ -83,7 +83,7 @@ async fn an_unknown_name_has_no_address() {
 #[tokio::test]
 async fn a_server_in_an_allowed_network_is_reached_if_its_authority_is_trusted() {
     let name = "login.corp.internal";
-    let server = TestServer::start(name, |_| TestAnswer::Answer(200, Vec::new())).await;
+    let server = TestServer::start(name, |_| TestReaction::Response(200, Vec::new())).await;
     let client = |authorities: &[&[u8]]| {
         let answers = [(name.to_owned(), vec![[127, 0, 0, 1].into()])].into();
         let networks = ["127.0.0.0/8", "10.0.0.0/8"].map(|network| network.parse().unwrap());

@@ -8,7 +8,7 @@ use bytes::{Buf as _, Bytes, BytesMut};
 use crate::ack::Ack;
 use crate::cursor::{Context, Role};
 use crate::decoder::publish::take_publish;
-use crate::error::{Answer, DecodeError, Fault};
+use crate::error::{DecodeError, Fault, LastPacket};
 use crate::header::Header;
 use crate::limits::DecodeLimits;
 use crate::packet::Packet;
@@ -232,7 +232,7 @@ impl Decoder {
         let header = match Header::read_connect(first, buf) {
             Ok(Some(header)) => header,
             Ok(None) => return Ok(None),
-            Err(fault) => return Err(self.fail(fault, first, Answer::Close)),
+            Err(fault) => return Err(self.fail(fault, first, LastPacket::Close)),
         };
         let limits = self.limits();
         let bytes_max = limits.connect_bytes_max.min(limits.packet_bytes_max);
@@ -241,7 +241,7 @@ impl Decoder {
             let answer = match connect::sniff_version(&buf[header.len..], fault.reason) {
                 Some(answer) => answer,
                 None if buf.len() < header.packet_len => return Ok(None),
-                None => Answer::Close,
+                None => LastPacket::Close,
             };
             return Err(self.fail(fault, first, answer));
         }
@@ -260,14 +260,14 @@ impl Decoder {
     #[cold]
     fn fail_open(&mut self, version: ProtocolVersion, fault: Fault, first: u8) -> DecodeError {
         let answer = match version {
-            ProtocolVersion::V5 => Answer::Disconnect,
-            ProtocolVersion::V31 | ProtocolVersion::V311 => Answer::Close,
+            ProtocolVersion::V5 => LastPacket::Disconnect,
+            ProtocolVersion::V31 | ProtocolVersion::V311 => LastPacket::Close,
         };
         self.fail(fault, first, answer)
     }
 
     #[cold]
-    fn fail(&mut self, fault: Fault, first: u8, answer: Answer) -> DecodeError {
+    fn fail(&mut self, fault: Fault, first: u8, answer: LastPacket) -> DecodeError {
         let error = DecodeError {
             reason: fault.reason,
             text: fault.text,

@@ -18,12 +18,12 @@ pub struct DecodeError {
     /// The type of the packet, if it is known.
     pub packet: Option<PacketType>,
     /// What may be sent before closing.
-    pub answer: Answer,
+    pub answer: LastPacket,
 }
 
 /// What may be sent before the connection is closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Answer {
+pub enum LastPacket {
     /// Nothing: the bytes are not MQTT, or the standard requires that the connection is just
     /// closed.
     Close,

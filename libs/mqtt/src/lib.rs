@@ -84,7 +84,7 @@ pub use connect::{Connect, Password, Will};
 pub use decoder::Decoder;
 pub use disconnect::Disconnect;
 pub use encode::{Fit, encode, encode_within};
-pub use error::{Answer, DecodeError, EncodeError};
+pub use error::{DecodeError, EncodeError, LastPacket};
 pub use filter::{
     FilterError, FilterLevel, FilterLevels, FilterSpec, Share, ShareName, TopicFilter,
 };

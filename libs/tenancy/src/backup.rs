@@ -21,22 +21,22 @@ pub const CHUNK_BYTES_MAX: usize = 512 * 1024;
 /// An order about the tenant of the question.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "order", rename_all = "snake_case")]
-pub enum BackupOrder {
-    /// Say what the node can do: [`BackupAnswer::Node`].
+pub enum BackupRequest {
+    /// Say what the node can do: [`BackupResponse::Node`].
     Describe,
-    /// Write the tenant's data into a file: [`BackupAnswer::Exported`].
+    /// Write the tenant's data into a file: [`BackupResponse::Exported`].
     Export {
         /// For which backup.
         backup: BackupId,
     },
-    /// Send a part of a file: [`BackupAnswer::Chunk`].
+    /// Send a part of a file: [`BackupResponse::Chunk`].
     Read {
         /// Which file.
         file: Checksum,
         /// From which byte on.
         offset: u64,
     },
-    /// Take a part of a file, if it follows what the node has: [`BackupAnswer::Received`].
+    /// Take a part of a file, if it follows what the node has: [`BackupResponse::Received`].
     Write {
         /// Which file.
         file: Checksum,
@@ -45,29 +45,29 @@ pub enum BackupOrder {
         /// The bytes. None, to ask how much the node has.
         base64: String,
     },
-    /// Check that a file is whole and that this version can load it: [`BackupAnswer::Done`].
+    /// Check that a file is whole and that this version can load it: [`BackupResponse::Done`].
     Check {
         /// Which file.
         file: Checksum,
     },
-    /// Replace the data of the suspended tenant with a file that was checked: [`BackupAnswer::Done`].
+    /// Replace the data of the suspended tenant with a file that was checked: [`BackupResponse::Done`].
     Load {
         /// Which file.
         file: Checksum,
         /// The work of another attempt is not continued: other nodes may have changed the data since.
         attempt: AttemptId,
     },
-    /// Remove a file: [`BackupAnswer::Done`].
+    /// Remove a file: [`BackupResponse::Done`].
     Remove {
         /// Which file.
         file: Checksum,
     },
 }
 
-/// The answer to a [`BackupOrder`].
+/// The answer to a [`BackupRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
-pub enum BackupAnswer {
+pub enum BackupResponse {
     /// What the node can do.
     Node(BackupNode),
     /// The file is ready.

@@ -101,7 +101,7 @@ typed_id! {
 }
 typed_id! {
     /// A question of the control plane to nodes.
-    QuestionId, "que_"
+    NodeRequestId, "que_"
 }
 typed_id! {
     /// A backup.

@@ -27,9 +27,9 @@ pub mod ids;
 pub mod limits;
 pub mod login;
 pub mod names;
+pub mod node_request;
 pub mod object;
 pub mod policy;
-pub mod question;
 pub mod registry;
 pub mod report;
 pub mod secret;
@@ -37,7 +37,7 @@ pub mod settings;
 
 mod base32;
 mod cluster_level;
-mod cluster_order;
+mod cluster_request;
 mod hex;
 mod key_file;
 
@@ -46,24 +46,24 @@ pub use change::{
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
 };
 pub use cluster_level::ClusterLevel;
-pub use cluster_order::ClusterOrder;
+pub use cluster_request::ClusterRequest;
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{
     ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, NodeId,
-    ObjectId, OperationId, OrganizationId, PrincipalId, QuestionId, TenantId,
+    NodeRequestId, ObjectId, OperationId, OrganizationId, PrincipalId, TenantId,
 };
 pub use key_file::KeyFileError;
 pub use limits::LimitValues;
 pub use login::{CertificateFingerprint, PasswordHash, PasswordHashError, ScramKeys};
 pub use names::{DeviceUsername, NameError, ObjectName, PlanSlug, TenantSlug};
+pub use node_request::{
+    CLIENT_ID_LEN_MAX, ClientPage, ClientRequest, ClientState, LISTED_FILTER_LEN_MAX,
+    ListedSubscription, NodeRequest, NodeRequestKind, NodeResponse, Presence, RequestBatch,
+    RequestPoll, ResponseEnvelope, SubscriptionPage, client_order,
+};
 pub use object::{ObjectType, TenantObject};
 pub use policy::{Action, Effect, Policy, PolicyError, Statement, Statements, TopicFault, Verdict};
-pub use question::{
-    Answer, Ask, CLIENT_ID_LEN_MAX, ClientAct, ClientPage, ClientState, LISTED_FILTER_LEN_MAX,
-    ListedSubscription, NodeAnswer, Presence, Question, QuestionBatch, QuestionCall,
-    SubscriptionPage, client_order,
-};
 pub use registry::choices::*;
 pub use registry::{
     LIMIT_COUNT, LIMITS, LimitCode, LimitKind, LimitRow, PlanDefaults, SETTINGS, SettingRow,

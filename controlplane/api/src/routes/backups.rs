@@ -16,8 +16,8 @@ use tessera_domain::Scope;
 use tessera_domain::backup::SavedTenant;
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
 use tessera_store::View;
-use tessera_tenancy::backup::{BackupAnswer, BackupOrder, CHUNK_BYTES_MAX};
-use tessera_tenancy::{Answer, Ask, NodeId, TenantId};
+use tessera_tenancy::backup::{BackupRequest, BackupResponse, CHUNK_BYTES_MAX};
+use tessera_tenancy::{NodeId, NodeRequestKind, NodeResponse, TenantId};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -69,10 +69,10 @@ async fn answer(app: &App, call: BackupCall) -> Result<Response, ApiError> {
 }
 
 async fn nodes(app: &App, tenant: TenantId) -> Result<BackupNodes, ApiError> {
-    let order = BackupOrder::Describe;
+    let order = BackupRequest::Describe;
     let described = |answer| {
-        let Answer::Backup {
-            answer: BackupAnswer::Node(node),
+        let NodeResponse::Backup {
+            answer: BackupResponse::Node(node),
         } = answer
         else {
             return None;
@@ -80,7 +80,7 @@ async fn nodes(app: &App, tenant: TenantId) -> Result<BackupNodes, ApiError> {
         Some(node)
     };
     let mut told = app
-        .ask(Some(tenant), Ask::Backup { order }, described)
+        .ask(Some(tenant), NodeRequestKind::Backup { order }, described)
         .await?;
     told.answers.sort_by_key(|(node, _)| *node);
     Ok(BackupNodes {
@@ -94,13 +94,13 @@ async fn pass_on(
     app: &App,
     tenant: TenantId,
     node: NodeId,
-    order: BackupOrder,
-) -> Result<BackupAnswer, ApiError> {
+    order: BackupRequest,
+) -> Result<BackupResponse, ApiError> {
     check_order(app, tenant, node, &order).await?;
     let answer = app
-        .ask_one(Some(tenant), node, Ask::Backup { order })
+        .ask_one(Some(tenant), node, NodeRequestKind::Backup { order })
         .await?;
-    let Answer::Backup { answer } = answer else {
+    let NodeResponse::Backup { answer } = answer else {
         let detail = format!("node {node} knows no backups: upgrade it");
         return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
     };
@@ -111,20 +111,22 @@ async fn check_order(
     app: &App,
     tenant: TenantId,
     node: NodeId,
-    order: &BackupOrder,
+    order: &BackupRequest,
 ) -> Result<(), ApiError> {
     match order {
-        BackupOrder::Load { attempt, .. } => restore::check_load(app, tenant, node, *attempt).await,
-        BackupOrder::Export { .. } => expect_whole(app, tenant).await,
-        BackupOrder::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {
+        BackupRequest::Load { attempt, .. } => {
+            restore::check_load(app, tenant, node, *attempt).await
+        }
+        BackupRequest::Export { .. } => expect_whole(app, tenant).await,
+        BackupRequest::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {
             let detail = format!("a node takes at most {CHUNK_BYTES_MAX} bytes at once");
             Err(ApiError::new(ErrorCode::BodyTooLarge, detail))
         }
-        BackupOrder::Describe
-        | BackupOrder::Read { .. }
-        | BackupOrder::Write { .. }
-        | BackupOrder::Check { .. }
-        | BackupOrder::Remove { .. } => Ok(()),
+        BackupRequest::Describe
+        | BackupRequest::Read { .. }
+        | BackupRequest::Write { .. }
+        | BackupRequest::Check { .. }
+        | BackupRequest::Remove { .. } => Ok(()),
     }
 }
 

@@ -5,7 +5,8 @@ use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{ClientSubscription, ErrorCode, Page, SubscriptionPut};
 use tessera_domain::{Scope, Violation};
 use tessera_tenancy::{
-    Answer, Ask, ClientAct, LISTED_FILTER_LEN_MAX, ListedSubscription, SubscriptionPage, TenantId,
+    ClientRequest, LISTED_FILTER_LEN_MAX, ListedSubscription, NodeRequestKind, NodeResponse,
+    SubscriptionPage, TenantId,
 };
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -40,7 +41,7 @@ async fn list_subscriptions(
     check_client_id(&client_id)?;
     let list = format!("subscriptions of {client_id} in {tenant}");
     let paging = Paging::new(&read.app, list, params)?;
-    let act = ClientAct::Subscriptions {
+    let act = ClientRequest::Subscriptions {
         after: Some(paging.after.clone()).filter(|after| !after.is_empty()),
         limit: paging.rows(),
     };
@@ -70,7 +71,11 @@ async fn put_subscription(
     if qos > 2 {
         return Err(Violation::new("/qos", "invalid_value", "must be 0, 1 or 2").into());
     }
-    change(&read, names, |filter| ClientAct::Subscribe { filter, qos }).await
+    change(&read, names, |filter| ClientRequest::Subscribe {
+        filter,
+        qos,
+    })
+    .await
 }
 
 /// Ends a subscription of a client, as if the device had asked for it. The client must be connected.
@@ -83,7 +88,7 @@ async fn delete_subscription(
     read: Read,
     At(names): At<(String, String, String)>,
 ) -> Result<StatusCode, ApiError> {
-    change(&read, names, |filter| ClientAct::Unsubscribe { filter }).await
+    change(&read, names, |filter| ClientRequest::Unsubscribe { filter }).await
 }
 
 /// Asks all nodes. The one with the connection knows all subscriptions, and the others the stored ones.
@@ -91,22 +96,22 @@ async fn subscriptions(
     app: &App,
     tenant: TenantId,
     client_id: &str,
-    act: ClientAct,
+    act: ClientRequest,
 ) -> Result<SubscriptionPage, ApiError> {
-    let ask = Ask::Client {
+    let ask = NodeRequestKind::Client {
         client_id: client_id.to_owned(),
         act,
     };
     let read = |answer| match answer {
-        Answer::Subscriptions(page) => Some(Some(page)),
-        Answer::Absent => Some(None),
-        Answer::Clients(_)
-        | Answer::Done
-        | Answer::Refused { .. }
-        | Answer::Cluster { .. }
-        | Answer::Backup { .. }
-        | Answer::Unavailable
-        | Answer::Unknown => None,
+        NodeResponse::Subscriptions(page) => Some(Some(page)),
+        NodeResponse::Absent => Some(None),
+        NodeResponse::Clients(_)
+        | NodeResponse::Done
+        | NodeResponse::Refused { .. }
+        | NodeResponse::Cluster { .. }
+        | NodeResponse::Backup { .. }
+        | NodeResponse::Unavailable
+        | NodeResponse::Unknown => None,
     };
     let told = app.ask(Some(tenant), ask, read).await?;
     let pages = told.answers.into_iter().filter_map(|(_, page)| page);
@@ -118,7 +123,7 @@ async fn subscriptions(
 async fn change(
     read: &Read,
     (tenant, client_id, filter): (String, String, String),
-    act: impl FnOnce(String) -> ClientAct,
+    act: impl FnOnce(String) -> ClientRequest,
 ) -> Result<StatusCode, ApiError> {
     let tenant = find_tenant(read, Scope::CredentialsWrite, &tenant).await?;
     if filter.len() > LISTED_FILTER_LEN_MAX {
@@ -136,17 +141,17 @@ async fn change(
         .order(tenant, node, (client_id, act(filter)))
         .await?
     {
-        Answer::Absent => Err(offline()),
-        Answer::Refused { reason } => {
+        NodeResponse::Absent => Err(offline()),
+        NodeResponse::Refused { reason } => {
             let detail = format!("MQTT refuses it with {reason}");
             Err(ApiError::new(ErrorCode::SubscriptionRefused, detail))
         }
-        Answer::Done
-        | Answer::Clients(_)
-        | Answer::Subscriptions(_)
-        | Answer::Cluster { .. }
-        | Answer::Backup { .. }
-        | Answer::Unavailable
-        | Answer::Unknown => Ok(StatusCode::NO_CONTENT),
+        NodeResponse::Done
+        | NodeResponse::Clients(_)
+        | NodeResponse::Subscriptions(_)
+        | NodeResponse::Cluster { .. }
+        | NodeResponse::Backup { .. }
+        | NodeResponse::Unavailable
+        | NodeResponse::Unknown => Ok(StatusCode::NO_CONTENT),
     }
 }

@@ -4,7 +4,9 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{ClientPage, ClientStatus, ErrorCode};
 use tessera_domain::{KnownClient, KnownClients, Scope};
-use tessera_tenancy::{Answer, Ask, CLIENT_ID_LEN_MAX, ClientAct, Presence, TenantId};
+use tessera_tenancy::{
+    CLIENT_ID_LEN_MAX, ClientRequest, NodeRequestKind, NodeResponse, Presence, TenantId,
+};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -40,7 +42,7 @@ async fn list_clients(
 ) -> Result<Response, ApiError> {
     let tenant = find_tenant(&read, Scope::CredentialsRead, &tenant).await?;
     let paging = Paging::new(&read.app, format!("clients of {tenant}"), params)?;
-    let ask = Ask::Clients {
+    let ask = NodeRequestKind::Clients {
         after: Some(paging.after.clone()).filter(|after| !after.is_empty()),
         limit: paging.rows(),
     };
@@ -81,7 +83,7 @@ async fn delete_client(
     let tenant = find_tenant(&read, Scope::CredentialsWrite, &tenant).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
     let node = client.node.unwrap_or(client.told_by);
-    let order = (client_id, ClientAct::DeleteSession);
+    let order = (client_id, ClientRequest::DeleteSession);
     read.app.order(tenant, node, order).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -100,7 +102,7 @@ async fn disconnect_client(
     let tenant = find_tenant(&read, Scope::CredentialsWrite, &tenant).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
     if let Some(node) = client.node {
-        let order = (client_id, ClientAct::Disconnect);
+        let order = (client_id, ClientRequest::Disconnect);
         read.app.order(tenant, node, order).await?;
     }
     Ok(StatusCode::NO_CONTENT)
@@ -123,9 +125,9 @@ pub(super) async fn find_client(
     client_id: &str,
 ) -> Result<KnownClient, ApiError> {
     check_client_id(client_id)?;
-    let ask = Ask::Client {
+    let ask = NodeRequestKind::Client {
         client_id: client_id.to_owned(),
-        act: ClientAct::Describe,
+        act: ClientRequest::Describe,
     };
     let (known, nodes_missing) = ask_clients(app, tenant, ask).await?;
     match known.clients.into_iter().next() {
@@ -152,18 +154,18 @@ pub(super) fn check_client_id(client_id: &str) -> Result<(), ApiError> {
 async fn ask_clients(
     app: &App,
     tenant: TenantId,
-    ask: Ask,
+    ask: NodeRequestKind,
 ) -> Result<(KnownClients, u32), ApiError> {
     let read = |answer| match answer {
-        Answer::Clients(page) => Some(page),
-        Answer::Subscriptions(_)
-        | Answer::Done
-        | Answer::Refused { .. }
-        | Answer::Absent
-        | Answer::Cluster { .. }
-        | Answer::Backup { .. }
-        | Answer::Unavailable
-        | Answer::Unknown => None,
+        NodeResponse::Clients(page) => Some(page),
+        NodeResponse::Subscriptions(_)
+        | NodeResponse::Done
+        | NodeResponse::Refused { .. }
+        | NodeResponse::Absent
+        | NodeResponse::Cluster { .. }
+        | NodeResponse::Backup { .. }
+        | NodeResponse::Unavailable
+        | NodeResponse::Unknown => None,
     };
     let Told {
         answers,

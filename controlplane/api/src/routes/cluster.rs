@@ -5,7 +5,7 @@ use axum::response::Json;
 use serde_json::Value;
 use tessera_api_types::{Cluster, ClusterLevelPut, ErrorCode, MemberStatePut, RangeLeaderPut};
 use tessera_domain::Scope;
-use tessera_tenancy::{Answer, Ask, ClusterOrder, NodeId};
+use tessera_tenancy::{ClusterRequest, NodeId, NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -34,7 +34,7 @@ pub(crate) fn resource() -> Resource {
     responses((status = 200, body = Cluster, description = "The cluster")))]
 async fn get_cluster(read: Read) -> Result<Json<Cluster>, ApiError> {
     read.caller.require(Scope::PlatformRead)?;
-    let status = ask_member(&read.app, ClusterOrder::Status).await?;
+    let status = ask_member(&read.app, ClusterRequest::Status).await?;
     serde_json::from_value(status).map(Json).map_err(|error| {
         ApiError::new(
             ErrorCode::NodesUnavailable,
@@ -71,7 +71,7 @@ async fn put_range_leader(
     let range =
         u64::from_str_radix(&range, 16).map_err(|_no_id| ApiError::no_such("range", &range));
     let order = range.and_then(|range| {
-        Ok(ClusterOrder::MoveLeader {
+        Ok(ClusterRequest::MoveLeader {
             range,
             node: node_named(&body.value.node)?,
         })
@@ -88,7 +88,7 @@ async fn put_cluster_level(
 ) -> Result<StatusCode, ApiError> {
     carry_out(
         &read,
-        Ok(ClusterOrder::RaiseLevel {
+        Ok(ClusterRequest::RaiseLevel {
             level: body.value.level,
         }),
     )
@@ -101,7 +101,7 @@ async fn put_cluster_level(
 #[utoipa::path(delete, path = "/v1/platform/cluster/key", tag = "cluster",
     responses((status = 204, description = "No member accepts the old key any more")))]
 async fn replace_cluster_key(read: Read) -> Result<StatusCode, ApiError> {
-    carry_out(&read, Ok(ClusterOrder::RotateKey)).await
+    carry_out(&read, Ok(ClusterRequest::RotateKey)).await
 }
 
 fn node_named(id: &str) -> Result<NodeId, ApiError> {
@@ -113,7 +113,7 @@ fn node_named(id: &str) -> Result<NodeId, ApiError> {
 /// A caller that may give no orders does not learn what is wrong with one.
 async fn carry_out(
     read: &Read,
-    order: Result<ClusterOrder, ApiError>,
+    order: Result<ClusterRequest, ApiError>,
 ) -> Result<StatusCode, ApiError> {
     read.caller.require(Scope::TenantsManage)?;
     ask_member(&read.app, order?).await?;
@@ -121,12 +121,12 @@ async fn carry_out(
 }
 
 /// Gives the order to the member that answers first.
-async fn ask_member(app: &App, order: ClusterOrder) -> Result<Value, ApiError> {
-    let greet = Ask::Cluster {
-        order: ClusterOrder::Greet,
+async fn ask_member(app: &App, order: ClusterRequest) -> Result<Value, ApiError> {
+    let greet = NodeRequestKind::Cluster {
+        order: ClusterRequest::Greet,
     };
     let mut greeted = app.ask(None, greet, Some).await?.answers.into_iter();
-    let member = greeted.find(|(_, answer)| matches!(answer, Answer::Cluster { .. }));
+    let member = greeted.find(|(_, answer)| matches!(answer, NodeResponse::Cluster { .. }));
     let alone = || {
         ApiError::new(
             ErrorCode::NotFound,
@@ -134,15 +134,18 @@ async fn ask_member(app: &App, order: ClusterOrder) -> Result<Value, ApiError> {
         )
     };
     let (node, _) = member.ok_or_else(alone)?;
-    match app.ask_one(None, node, Ask::Cluster { order }).await? {
-        Answer::Cluster { status } => Ok(status),
-        Answer::Refused { reason } => Err(ApiError::new(ErrorCode::ClusterRefuses, reason)),
-        Answer::Absent
-        | Answer::Clients(_)
-        | Answer::Subscriptions(_)
-        | Answer::Done
-        | Answer::Backup { .. }
-        | Answer::Unavailable
-        | Answer::Unknown => Err(alone()),
+    match app
+        .ask_one(None, node, NodeRequestKind::Cluster { order })
+        .await?
+    {
+        NodeResponse::Cluster { status } => Ok(status),
+        NodeResponse::Refused { reason } => Err(ApiError::new(ErrorCode::ClusterRefuses, reason)),
+        NodeResponse::Absent
+        | NodeResponse::Clients(_)
+        | NodeResponse::Subscriptions(_)
+        | NodeResponse::Done
+        | NodeResponse::Backup { .. }
+        | NodeResponse::Unavailable
+        | NodeResponse::Unknown => Err(alone()),
     }
 }

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Extension, Router};
 use tessera_api_types::headers::SIGNATURE;
-use tessera_tenancy::{NodeAnswer, QuestionBatch, QuestionCall};
+use tessera_tenancy::{RequestBatch, RequestPoll, ResponseEnvelope};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -39,11 +39,11 @@ async fn give_questions(
     let headers = request.headers().clone();
     let bytes = read_body(request, CALL_LEN_MAX).await?;
     check_signature(&app, &headers, &bytes)?;
-    let call: QuestionCall = read_json(&bytes, |_| Vec::new())?;
+    let call: RequestPoll = read_json(&bytes, |_| Vec::new())?;
     slot.give_up();
     let waiting = app.questions.next(call.node, CALL_LIMIT);
     let questions = app.stopping.run_until_cancelled(waiting).await;
-    let batch = QuestionBatch {
+    let batch = RequestBatch {
         nonce: call.nonce,
         questions: questions.unwrap_or_default(),
     };
@@ -62,9 +62,9 @@ async fn take_answer(
     request: Request,
 ) -> Result<StatusCode, ApiError> {
     let headers = request.headers().clone();
-    let bytes = read_body(request, NodeAnswer::BYTES_MAX).await?;
+    let bytes = read_body(request, ResponseEnvelope::BYTES_MAX).await?;
     check_signature(&app, &headers, &bytes)?;
-    let answer: NodeAnswer = read_json(&bytes, |_| Vec::new())?;
+    let answer: ResponseEnvelope = read_json(&bytes, |_| Vec::new())?;
     app.questions.take_answer(answer);
     Ok(StatusCode::NO_CONTENT)
 }

@@ -2,8 +2,9 @@
 
 use reqwest::{Client, Method};
 use tessera_tenancy::{
-    Answer, Ask, ClientAct, ClientPage, ClientState, ClusterLevel, ConfigReport, Incarnation,
-    NodeAnswer, NodeId, Presence, Question, QuestionBatch, QuestionCall, Revision, client_order,
+    ClientPage, ClientRequest, ClientState, ClusterLevel, ConfigReport, Incarnation, NodeId,
+    NodeRequest, NodeRequestKind, NodeResponse, Presence, RequestBatch, RequestPoll,
+    ResponseEnvelope, Revision, client_order,
 };
 use tokio::task::JoinHandle;
 
@@ -22,7 +23,7 @@ impl AnsweringNode {
     pub(crate) async fn start(
         rig: &Rig,
         node: u64,
-        answer: impl Fn(&Question) -> Answer + Send + 'static,
+        answer: impl Fn(&NodeRequest) -> NodeResponse + Send + 'static,
     ) -> Self {
         be_live(rig, node).await;
         let (client, url) = (rig.client.clone(), rig.url.clone());
@@ -30,7 +31,7 @@ impl AnsweringNode {
         Self(tokio::spawn(async move {
             loop {
                 for question in fetch(&client, &url, node).await {
-                    let answer = NodeAnswer {
+                    let answer = ResponseEnvelope {
                         node: NodeId(node),
                         question: question.id,
                         answer: answer(&question),
@@ -66,8 +67,8 @@ async fn be_live(rig: &Rig, node: u64) {
     assert_eq!(signed(&rig.client, &url, body).await.status().as_u16(), 204);
 }
 
-async fn fetch(client: &Client, url: &str, node: u64) -> Vec<Question> {
-    let call = QuestionCall {
+async fn fetch(client: &Client, url: &str, node: u64) -> Vec<NodeRequest> {
+    let call = RequestPoll {
         node: NodeId(node),
         nonce: "n".to_owned(),
     };
@@ -76,7 +77,7 @@ async fn fetch(client: &Client, url: &str, node: u64) -> Vec<Question> {
     let signature = answer.headers()["x-tessera-signature"].clone();
     let body = answer.bytes().await.unwrap();
     assert!(Rig::push_key().verifies(&body, signature.to_str().unwrap()));
-    let batch: QuestionBatch = serde_json::from_slice(&body).unwrap();
+    let batch: RequestBatch = serde_json::from_slice(&body).unwrap();
     assert_eq!(batch.nonce, call.nonce);
     batch.questions
 }
@@ -119,31 +120,35 @@ fn offline(client_id: &str) -> ClientState {
 }
 
 /// Answers as a node does that has these clients, in the order of lists.
-fn answer_from(clients: Vec<ClientState>) -> impl Fn(&Question) -> Answer + Send + 'static {
+fn answer_from(
+    clients: Vec<ClientState>,
+) -> impl Fn(&NodeRequest) -> NodeResponse + Send + 'static {
     move |question| {
         let (chosen, max): (Vec<_>, _) = match &question.ask {
-            Ask::Client {
+            NodeRequestKind::Client {
                 client_id,
-                act: ClientAct::Describe,
+                act: ClientRequest::Describe,
             } => {
                 let is_it = |client: &&ClientState| client.client_id == *client_id;
                 (clients.iter().filter(is_it).collect(), 1)
             }
-            Ask::Clients { after, limit } => {
+            NodeRequestKind::Clients { after, limit } => {
                 let after = after.as_deref().unwrap_or_default();
                 let is_after =
                     |client: &&ClientState| client_order(&client.client_id) > client_order(after);
                 (clients.iter().filter(is_after).collect(), *limit as usize)
             }
-            Ask::Client {
-                act: ClientAct::Subscriptions { .. },
+            NodeRequestKind::Client {
+                act: ClientRequest::Subscriptions { .. },
                 ..
-            } => return Answer::Absent,
-            Ask::Client { .. } => return Answer::Done,
-            Ask::Cluster { .. } => return Answer::Absent,
-            Ask::Backup { .. } | Ask::Unknown => return Answer::Unavailable,
+            } => return NodeResponse::Absent,
+            NodeRequestKind::Client { .. } => return NodeResponse::Done,
+            NodeRequestKind::Cluster { .. } => return NodeResponse::Absent,
+            NodeRequestKind::Backup { .. } | NodeRequestKind::Unknown => {
+                return NodeResponse::Unavailable;
+            }
         };
-        Answer::Clients(ClientPage {
+        NodeResponse::Clients(ClientPage {
             more: chosen.len() > max,
             clients: chosen.into_iter().take(max).cloned().collect(),
         })
@@ -196,9 +201,9 @@ async fn the_node_with_the_connection_gets_the_order() {
     let (sender, mut orders) = tokio::sync::mpsc::unbounded_channel();
     let noted = |node, clients| {
         let (answer, sender) = (answer_from(clients), sender.clone());
-        move |question: &Question| {
-            if let Ask::Client { client_id, act } = &question.ask
-                && *act != ClientAct::Describe
+        move |question: &NodeRequest| {
+            if let NodeRequestKind::Client { client_id, act } = &question.ask
+                && *act != ClientRequest::Describe
             {
                 let tenant = question.tenant.unwrap().to_string();
                 let order = (node, tenant, client_id.clone(), act.clone());
@@ -212,10 +217,10 @@ async fn the_node_with_the_connection_gets_the_order() {
     let _connected = AnsweringNode::start(&rig, 2, noted(2, vec![connected("a")])).await;
     let path = "/v1/tenants/acme/clients";
     for (below, ordered) in [
-        ("a/connection", Some((2, "a", ClientAct::Disconnect))),
+        ("a/connection", Some((2, "a", ClientRequest::Disconnect))),
         ("b/connection", None),
-        ("a", Some((2, "a", ClientAct::DeleteSession))),
-        ("b", Some((1, "b", ClientAct::DeleteSession))),
+        ("a", Some((2, "a", ClientRequest::DeleteSession))),
+        ("b", Some((1, "b", ClientRequest::DeleteSession))),
     ] {
         rig.delete(&format!("{path}/{below}")).expect(204).await;
         let expected =
@@ -267,9 +272,9 @@ async fn names_that_no_path_can_hold_are_given_in_the_query() {
     rig.tenant("acme").await;
     let (sender, mut orders) = tokio::sync::mpsc::unbounded_channel();
     let answer = answer_from([".", "..", "a/ +%ü"].map(connected).into());
-    let noting = move |question: &Question| {
-        if let Ask::Client { client_id, act } = &question.ask
-            && *act != ClientAct::Describe
+    let noting = move |question: &NodeRequest| {
+        if let NodeRequestKind::Client { client_id, act } = &question.ask
+            && *act != ClientRequest::Describe
         {
             sender.send((client_id.clone(), act.clone())).unwrap();
         }
@@ -287,10 +292,10 @@ async fn names_that_no_path_can_hold_are_given_in_the_query() {
         for (below, act) in [
             (
                 "/subscription?filter=..&",
-                ClientAct::Unsubscribe { filter },
+                ClientRequest::Unsubscribe { filter },
             ),
-            ("/connection?", ClientAct::Disconnect),
-            ("?", ClientAct::DeleteSession),
+            ("/connection?", ClientRequest::Disconnect),
+            ("?", ClientRequest::DeleteSession),
         ] {
             rig.delete(&format!("{path}{below}client_id={encoded}"))
                 .expect(204)

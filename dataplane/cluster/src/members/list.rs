@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
 
-use super::member::{Member, Order, Record, Standing};
+use super::member::{Member, MemberChange, Record, Standing};
 use crate::life::Life;
 
 /// Members in a list, with those that were removed.
@@ -91,7 +91,7 @@ impl MemberList {
     }
 
     /// Changes a member's standing. `None`: there is no such member.
-    pub(crate) fn order(&mut self, node: NodeId, order: Order) -> Option<Member> {
+    pub(crate) fn order(&mut self, node: NodeId, order: MemberChange) -> Option<Member> {
         let member = self.members.get_mut(&node)?;
         member.standing = member.standing.after(order);
         Some(member.clone())
@@ -266,19 +266,19 @@ mod tests {
     fn the_last_order_holds_but_removal_is_for_ever() {
         let mut list = list();
         let standing = |list: &MemberList| list.members()[&OWN].standing;
-        list.order(OWN, Order::Leave).unwrap();
+        list.order(OWN, MemberChange::Leave).unwrap();
         let leaving = list.all();
-        list.order(OWN, Order::Stay).unwrap();
+        list.order(OWN, MemberChange::Stay).unwrap();
         list.merge(leaving);
         let stays = Standing::Member {
             orders: 2,
             is_leaving: false,
         };
         assert_eq!(standing(&list), stays);
-        list.order(OWN, Order::Remove).unwrap();
-        list.order(OWN, Order::Stay).unwrap();
+        list.order(OWN, MemberChange::Remove).unwrap();
+        list.order(OWN, MemberChange::Stay).unwrap();
         assert_eq!(standing(&list), Standing::Removed);
-        assert_eq!(list.order(NodeId(1), Order::Leave), None);
+        assert_eq!(list.order(NodeId(1), MemberChange::Leave), None);
     }
 
     #[test]

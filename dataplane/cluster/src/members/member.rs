@@ -50,7 +50,7 @@ pub enum Standing {
 
 /// A change of a member's [`Standing`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Order {
+pub enum MemberChange {
     /// Hand over what you have.
     Leave,
     /// Do not leave after all.
@@ -65,21 +65,21 @@ impl Standing {
         is_leaving: false,
     };
 
-    pub(crate) const fn after(self, order: Order) -> Self {
+    pub(crate) const fn after(self, order: MemberChange) -> Self {
         let Self::Member { orders, .. } = self else {
             return Self::Removed;
         };
         let orders = orders.saturating_add(1);
         match order {
-            Order::Leave => Self::Member {
+            MemberChange::Leave => Self::Member {
                 orders,
                 is_leaving: true,
             },
-            Order::Stay => Self::Member {
+            MemberChange::Stay => Self::Member {
                 orders,
                 is_leaving: false,
             },
-            Order::Remove => Self::Removed,
+            MemberChange::Remove => Self::Removed,
         }
     }
 }

@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use tempfile::TempDir;
 use tessera_cluster::{
-    ClusterKey, Life, Link, MemberStatus, MembersError, Membership, Order, Standing,
+    ClusterKey, Life, Link, MemberChange, MemberStatus, MembersError, Membership, Standing,
 };
 use tessera_tenancy::{Incarnation, NodeId};
 
@@ -95,7 +95,7 @@ async fn members_find_each_other_notice_a_death_and_take_a_new_address_over() {
     first
         .sees(|members| members[1].member.record.facts == b"new")
         .await;
-    assert!(second.membership.order(NodeId(3), Order::Remove));
+    assert!(second.membership.order(NodeId(3), MemberChange::Remove));
     let is_removed = |members: &[MemberStatus]| members[2].member.standing == Standing::Removed;
     first.sees(is_removed).await;
     third.is_outdated().await;

@@ -54,7 +54,10 @@ impl Background {
     async fn remove_all_left(&self, shutdown: &CancellationToken) {
         let (mut tenants, mut last) = (BTreeSet::new(), None);
         while !shutdown.is_cancelled() {
-            tenants.extend(self.inbox.take_tenants_with_ended(self.seams.now_ms()));
+            tenants.extend(
+                self.inbox
+                    .take_tenants_with_ended(self.environment.now_ms()),
+            );
             let turn = next_turn(&tenants, last);
             if turn.is_empty() {
                 return;
@@ -75,7 +78,7 @@ impl Background {
             Ok(has_more) => has_more,
             Err(error) => {
                 tracing::warn!(%tenant, %error, "routes and rows of ended sessions are removed later");
-                let later_ms = self.seams.now_ms().saturating_add(RETRY_PAUSE_MS);
+                let later_ms = self.environment.now_ms().saturating_add(RETRY_PAUSE_MS);
                 self.inbox.recheck_ended(tenant, later_ms);
                 false
             }

@@ -1,6 +1,6 @@
 //! Tells the other nodes to which filters this node's clients subscribe.
 //!
-//! Members change first. Then [`Shared::update_node_routes`] compares them with what `dist` was told, and queues the
+//! Members change first. Then [`FrontendState::update_node_routes`] compares them with what `dist` was told, and queues the
 //! commands for the difference. It does so for one caller of a tenant after the other. So the last command for a filter
 //! always follows from its latest members.
 
@@ -12,13 +12,13 @@ use tessera_dist::{NodeSession, OwnerEpoch, Receiver, RouteError, RouteOptions};
 use tessera_mqtt::{FilterSpec, Qos};
 use tessera_tenancy::TenantId;
 
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// Pause before removing routes is tried again.
 const REMOVE_PAUSE: Duration = Duration::from_secs(1);
 
-impl Shared {
+impl FrontendState {
     /// After members have joined or left these filters: returns once `dist` has the routes that the other nodes need,
     /// and no others. A route that cannot be removed now is removed later: it leads to no member.
     pub(crate) async fn update_node_routes(

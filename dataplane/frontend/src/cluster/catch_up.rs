@@ -10,7 +10,7 @@ use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::peers::{Peers, Request, Response};
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// How long a subscription waits for the other front ends: longer than the lease of one that crashed.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(8);
@@ -22,7 +22,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(50);
 #[error("not every node showed the change of routes within {CATCH_UP_TIMEOUT:?}")]
 pub(crate) struct RoutesNotShown;
 
-impl Shared {
+impl FrontendState {
     /// Returns once every front end shows the routes that were committed for the tenant before the call. Those
     /// whose node session has ended are left out.
     pub(crate) async fn catch_up_everywhere(

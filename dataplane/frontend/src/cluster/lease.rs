@@ -15,7 +15,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
 use crate::outbox::EndReason;
 use crate::peers::{Peers, Request, Response};
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// How long one round of renewals may take: a leader that does not answer must not delay the others.
 const ROUND_MAX: Duration = Duration::from_millis(700);
@@ -25,7 +25,7 @@ const CLOSE_PAUSE: Duration = Duration::from_millis(20);
 const ENTER_PAUSE: Duration = Duration::from_millis(100);
 
 /// Renews this front end's sessions until shutdown.
-pub(crate) async fn renew(shared: Arc<Shared>, peers: Peers) {
+pub(crate) async fn renew(shared: Arc<FrontendState>, peers: Peers) {
     let mut generation = 0;
     loop {
         tokio::select! {
@@ -49,7 +49,7 @@ pub(crate) async fn renew(shared: Arc<Shared>, peers: Peers) {
 }
 
 /// Disconnects devices that this node cannot serve any more, so that they connect to another one.
-fn end_cut_off(shared: &Shared) {
+fn end_cut_off(shared: &FrontendState) {
     for tenant in shared.tenants.ids() {
         if shared.dist.is_cut_off(tenant) {
             shared.registry.end_tenant(tenant, EndReason::LeaseLost);
@@ -58,7 +58,7 @@ fn end_cut_off(shared: &Shared) {
 }
 
 /// Ends the sessions of crashed nodes in the shards that this node leads, until shutdown.
-pub(crate) async fn end_overdue(shared: Arc<Shared>) {
+pub(crate) async fn end_overdue(shared: Arc<FrontendState>) {
     let mut ticks = interval(RENEW_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -78,7 +78,7 @@ pub(crate) async fn end_overdue(shared: Arc<Shared>) {
 }
 
 /// For a front end that stops. If this fails, the sessions end with their leases.
-pub(crate) async fn end_own_sessions(shared: &Shared) {
+pub(crate) async fn end_own_sessions(shared: &FrontendState) {
     let ended = timeout(ROUND_MAX, shared.dist.end_own_sessions()).await;
     if !matches!(ended, Ok(Ok(()))) {
         tracing::info!("the other nodes wait until the leases of this one are over");
@@ -86,7 +86,7 @@ pub(crate) async fn end_own_sessions(shared: &Shared) {
 }
 
 /// Asks every leader once.
-async fn renew_once(shared: &Shared, peers: &Peers) {
+async fn renew_once(shared: &FrontendState, peers: &Peers) {
     let sent = Instant::now();
     let asked = shared
         .dist
@@ -103,7 +103,7 @@ async fn renew_once(shared: &Shared, peers: &Peers) {
 }
 
 async fn ask(
-    shared: &Shared,
+    shared: &FrontendState,
     peers: &Peers,
     leader: NodeId,
     renewals: &[Renewal],
@@ -124,7 +124,7 @@ async fn ask(
 }
 
 /// Opens a session in each shard that has none of this node, until shutdown. No shard waits for another one.
-pub(crate) async fn enter_shards(shared: Arc<Shared>) {
+pub(crate) async fn enter_shards(shared: Arc<FrontendState>) {
     let (mut begun, mut entering) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
         for shard in shared.dist.shards_to_enter() {
@@ -142,7 +142,7 @@ pub(crate) async fn enter_shards(shared: Arc<Shared>) {
 }
 
 /// Closes the connections of the former session, then tries once to open a new one.
-async fn enter(shared: &Shared, shard: ShardStatus) -> ShardId {
+async fn enter(shared: &FrontendState, shard: ShardStatus) -> ShardId {
     while end_connections(shared, &shard) {
         sleep(CLOSE_PAUSE).await;
     }
@@ -157,7 +157,7 @@ async fn enter(shared: &Shared, shard: ShardStatus) -> ShardId {
 }
 
 /// Ends the connections of the tenants in a shard that have no session. Returns whether there were any.
-fn end_connections(shared: &Shared, shard: &ShardStatus) -> bool {
+fn end_connections(shared: &FrontendState, shard: &ShardStatus) -> bool {
     let mut tenants = shared.tenants.ids();
     // After a split, the new shard may have a session already.
     tenants.retain(|tenant| shard.has(*tenant) && shared.dist.is_cut_off(*tenant));

@@ -9,13 +9,13 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use crate::peers::{Peers, Request, TenantDemand};
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// Tenants in one call, and between two turns of other tasks.
 const TENANTS_AT_ONCE: usize = 128;
 
 /// Works until shutdown.
-pub(crate) async fn share_rates(shared: Arc<Shared>, peers: Peers) {
+pub(crate) async fn share_rates(shared: Arc<FrontendState>, peers: Peers) {
     let mut ticks = interval(SHARE_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let rounds = async {
@@ -34,7 +34,7 @@ pub(crate) async fn share_rates(shared: Arc<Shared>, peers: Peers) {
 }
 
 /// Takes what another node tells.
-pub(super) fn hear(shared: &Shared, node: NodeId, round: u64, tenants: &[TenantDemand]) {
+pub(super) fn hear(shared: &FrontendState, node: NodeId, round: u64, tenants: &[TenantDemand]) {
     let now = shared.clock.instant_at(shared.clock.now());
     for (tenant, demands) in tenants.iter().map(TenantDemand::read) {
         if let Some(limits) = shared.limits.tenant(tenant) {
@@ -46,7 +46,7 @@ pub(super) fn hear(shared: &Shared, node: NodeId, round: u64, tenants: &[TenantD
 /// Renews the shares of tenants that have connections, or were `spending` in the round before. Returns what to tell each
 /// node.
 async fn renew(
-    shared: &Shared,
+    shared: &FrontendState,
     spending: &mut BTreeSet<TenantId>,
 ) -> BTreeMap<NodeId, Vec<TenantDemand>> {
     let mut tenants = std::mem::take(spending);
@@ -73,7 +73,13 @@ async fn renew(
     news
 }
 
-async fn tell(shared: &Shared, peers: &Peers, to: NodeId, round: u64, tenants: &[TenantDemand]) {
+async fn tell(
+    shared: &FrontendState,
+    peers: &Peers,
+    to: NodeId,
+    round: u64,
+    tenants: &[TenantDemand],
+) {
     let node = shared.dist.node().0;
     for some in tenants.chunks(TENANTS_AT_ONCE) {
         let tenants = some.to_vec();

@@ -14,12 +14,12 @@ use crate::peers::{
     Batch, BatchState, Clocks, Copies, Item, Response, WireOrigin, client_id, subscription_ids,
 };
 use crate::publish::targets::Targets;
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::deduplication::Receivers;
 
 /// Delivers a batch once, however often it comes. Waits a while for clients whose queues are full.
-pub(super) async fn deliver_batch(shared: &Arc<Shared>, batch: Batch) -> Response {
+pub(super) async fn deliver_batch(shared: &Arc<FrontendState>, batch: Batch) -> Response {
     let tenant_id = batch.tenant.into();
     if batch.to != shared.dist.node_session(tenant_id).number {
         return Response::Gone;
@@ -33,7 +33,11 @@ pub(super) async fn deliver_batch(shared: &Arc<Shared>, batch: Batch) -> Respons
     response
 }
 
-async fn deliver_in_order(shared: &Arc<Shared>, tenant: &Arc<Tenant>, batch: Batch) -> Response {
+async fn deliver_in_order(
+    shared: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    batch: Batch,
+) -> Response {
     let arrived_at = shared.clock.now();
     let (node, number) = batch.from;
     let last = Arc::clone(tenant.received.lock().entry(NodeId(node)).or_default());
@@ -64,7 +68,7 @@ async fn deliver_in_order(shared: &Arc<Shared>, tenant: &Arc<Tenant>, batch: Bat
 
 /// `held` gets a wait for each client whose queue is full.
 fn deliver(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     item: Item,
     clocks: Clocks,

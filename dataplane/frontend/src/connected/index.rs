@@ -21,7 +21,7 @@ const CONNECTIONS_PER_LOOK: usize = 256;
 
 /// All connections with an accepted CONNECT.
 #[derive(Debug, Default)]
-pub(crate) struct Registry {
+pub(crate) struct ConnectionIndex {
     tenants: RwLock<BTreeMap<TenantId, Arc<Mutex<Connections>>>>,
 }
 
@@ -109,7 +109,7 @@ fn span_of(principal: PrincipalId) -> Span {
     (Bound::Included(key(0)), Bound::Included(key(u64::MAX)))
 }
 
-impl Registry {
+impl ConnectionIndex {
     pub(crate) fn insert(&self, tenant: TenantId, outbox: &Arc<Outbox>) {
         while !self.ensure(tenant).lock().insert(outbox) {}
     }

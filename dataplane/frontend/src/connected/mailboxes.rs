@@ -38,13 +38,13 @@ impl Order {
 
 /// The orders that are not done. Without memory for connections that have none.
 #[derive(Debug, Default)]
-pub(crate) struct Orders {
+pub(crate) struct Mailboxes {
     /// How many there are, so that connections need no lock to see that there is none.
     count: AtomicUsize,
     waiting: Mutex<HashMap<ConnectionId, Vec<Order>>>,
 }
 
-impl Orders {
+impl Mailboxes {
     /// Has a connection's task do something. `None`: it has ended, or is busy for too long.
     pub(crate) async fn give<T>(
         &self,

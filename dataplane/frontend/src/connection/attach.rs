@@ -18,7 +18,7 @@ use crate::outbox::Outbox;
 use crate::outbox::buffers;
 use crate::publish::route::DurableError;
 use crate::publish::will::publish_earlier;
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// How long a client waits until its previous connection handles no more packets.
@@ -104,7 +104,7 @@ impl Connection {
 
 /// Returns when the other nodes may have given this one up. They publish the wills of its clients then, so no connection
 /// may stay open.
-async fn cut_off(shared: &Shared, tenant: TenantId) {
+async fn cut_off(shared: &FrontendState, tenant: TenantId) {
     while !shared.dist.is_cut_off(tenant) {
         tokio::time::sleep(RENEW_EVERY).await;
     }
@@ -113,7 +113,7 @@ async fn cut_off(shared: &Shared, tenant: TenantId) {
 /// The client's messages from its previous connection, and that connection's will, must be published before its new
 /// messages.
 pub(super) async fn finish_previous(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     attached: &Attached,
 ) {

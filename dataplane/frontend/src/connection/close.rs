@@ -15,7 +15,7 @@ use super::{Connection, End, WritePosition};
 use crate::outbox::EndReason;
 use crate::outbox::buffers;
 use crate::publish::route::return_loan;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// How long the connection waits for the client's last publishes to be stored.
 const STORE_WAIT_MAX: Duration = Duration::from_secs(3);
@@ -200,7 +200,7 @@ impl Connection {
 
 impl Session {
     /// Tells the inbox that the client is offline, and removes what ends with the connection.
-    async fn detach(mut self: Box<Self>, shared: &Arc<Shared>, end: &End, loans: Vec<Loan>) {
+    async fn detach(mut self: Box<Self>, shared: &Arc<FrontendState>, end: &End, loans: Vec<Loan>) {
         let expiry = match end {
             End::Client(disconnect) => disconnect.session_expiry_seconds,
             End::Lost | End::Error(_) | End::Server(_) | End::Refused | End::WriteTimeout => None,
@@ -229,7 +229,7 @@ impl Session {
 
     /// Messages of shared subscriptions that this client did not acknowledge go to other members. By now it is no
     /// member itself.
-    fn return_loans(&self, shared: &Arc<Shared>, loans: Vec<Loan>) {
+    fn return_loans(&self, shared: &Arc<FrontendState>, loans: Vec<Loan>) {
         if loans.is_empty() {
             return;
         }
@@ -244,7 +244,7 @@ impl Session {
     }
 
     /// The subscriptions of a transient session end with its connection.
-    async fn remove_node_subscriptions(&mut self, shared: &Arc<Shared>) {
+    async fn remove_node_subscriptions(&mut self, shared: &Arc<FrontendState>) {
         if self.inbox.is_persistent() {
             return;
         }
@@ -255,7 +255,7 @@ impl Session {
     }
 
     /// The client must not get messages again that it has acknowledged.
-    async fn store_last_acknowledgement(&mut self, shared: &Arc<Shared>, below: u64) {
+    async fn store_last_acknowledgement(&mut self, shared: &Arc<FrontendState>, below: u64) {
         if !self.inbox.has_queue() {
             return;
         }

@@ -22,7 +22,7 @@ use super::attach::{finish_previous, unavailable};
 use super::completions::Completions;
 use super::inbox_session::InboxSession;
 use super::pass_on::Served;
-use super::rate::{RateLimit, Unpaid};
+use super::rate::{PendingCharges, RateLimit};
 use super::replay::Replay;
 use super::rights::end_reason;
 use super::scram::Scram;
@@ -35,8 +35,8 @@ use crate::outbox::bounds::OUTBOX_BOUNDS;
 use crate::outbox::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
 use crate::publish::route::DurableError;
-use crate::publish::targets::Memo;
-use crate::state::Shared;
+use crate::publish::targets::TargetCache;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
@@ -135,7 +135,7 @@ impl Connection {
             tessera.reason = Empty,
         );
         let version = request.connect.version;
-        let note_answer = |shared: &Shared, reason: ReasonCode| {
+        let note_answer = |shared: &FrontendState, reason: ReasonCode| {
             shared.metrics.connect_attempts.count(version, reason);
             span.record("tessera.reason", reason.name());
         };
@@ -161,7 +161,7 @@ impl Connection {
         scram: Option<Arc<Scram>>,
         span: &Span,
     ) -> Result<Served, Refusal> {
-        let arrived_ms = self.shared.seams.now_ms();
+        let arrived_ms = self.shared.environment.now_ms();
         let device = match &scram {
             // The session layer returns the CONNECT only after the proof.
             Some(scram) => scram.take_proved().ok_or_else(not_authorized)?,
@@ -232,7 +232,7 @@ impl Connection {
             Some(client) => Ok(client.detached()),
             None => self
                 .shared
-                .seams
+                .environment
                 .random()
                 .map(assign_client_id)
                 .map_err(|error| unavailable(&error)),
@@ -282,9 +282,9 @@ impl Connection {
             subscriptions: Subscriptions::default(),
             shared_memberships: SharedMemberships::default(),
             replay: Replay::default(),
-            memo: Memo::default(),
+            memo: TargetCache::default(),
             publish_decision: None,
-            unpaid: Unpaid::default(),
+            unpaid: PendingCharges::default(),
             rate_limit: RateLimit::default(),
             completions: Completions::default(),
             pending_marks: None,
@@ -341,7 +341,7 @@ impl Connection {
             peer: &peer,
             username: connect.username.as_ref().map(|name| name.as_str()),
             client_id: request.client_id.as_ref().map(ClientId::as_bytes),
-            now_seconds: shared.seams.date_seconds(),
+            now_seconds: shared.environment.date_seconds(),
             password: connect
                 .password
                 .as_ref()

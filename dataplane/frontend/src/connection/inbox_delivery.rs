@@ -16,7 +16,7 @@ use crate::metrics::DropReason;
 use crate::outbox::EndReason;
 use crate::outbox::bounds::MEMORY_STEP_BYTES;
 use crate::publish::system_topics::send_current_values;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// Bytes of one fetch from the inbox.
 const FETCH_BYTES_MAX: usize = 256 * 1024;
@@ -36,7 +36,7 @@ impl Session {
 
     /// Moves messages into the outbox while the client takes them: current `$SYS` values, retained messages, and those
     /// in the inbox. `true`: some were moved.
-    pub(crate) fn fill_outbox(&mut self, shared: &Arc<Shared>) -> bool {
+    pub(crate) fn fill_outbox(&mut self, shared: &Arc<FrontendState>) -> bool {
         let new = self.replay.take_system();
         if !new.is_empty() {
             send_current_values(shared, &self.tenant, &self.outbox, &new);
@@ -85,7 +85,7 @@ impl Session {
         moved
     }
 
-    fn fetch(&self, shared: &Shared, room: usize) -> Result<Fetched, SessionError> {
+    fn fetch(&self, shared: &FrontendState, room: usize) -> Result<Fetched, SessionError> {
         let bytes_max = match self.tenant.limits.is_memory_full() {
             true => MEMORY_STEP_BYTES,
             false => FETCH_BYTES_MAX,
@@ -95,12 +95,12 @@ impl Session {
             self.inbox.next_fetch,
             room.min(FETCH_MESSAGES_MAX),
             bytes_max,
-            shared.seams.now_ms(),
+            shared.environment.now_ms(),
         )
     }
 
     /// `false`: the outbox has no room for all of them. The rest is fetched again later.
-    fn deliver_fetched(&mut self, shared: &Arc<Shared>, fetched: &Fetched) -> bool {
+    fn deliver_fetched(&mut self, shared: &Arc<FrontendState>, fetched: &Fetched) -> bool {
         let now = shared.clock.now();
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
@@ -154,7 +154,10 @@ impl Session {
         if let Some(first) = fetched.messages.first().filter(|_| delivered > 0)
             && std::mem::take(&mut self.inbox.is_caught_up)
         {
-            let waited_ms = shared.seams.now_ms().saturating_sub(first.stored_at_ms);
+            let waited_ms = shared
+                .environment
+                .now_ms()
+                .saturating_sub(first.stored_at_ms);
             let times = &shared.metrics.stored_delivery_times;
             times.add(Duration::from_millis(waited_ms), delivered);
         }
@@ -168,7 +171,7 @@ impl Session {
     /// retained messages are marked at every QoS, because the next owner would send them.
     fn mark_unsent(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         fetched: &Fetched,
         denied: &[u64],
         superseded: Vec<u64>,
@@ -215,7 +218,7 @@ impl Session {
     /// The sequence numbers of messages that the client may not receive, or whose writers may not publish them any more,
     /// in order. A QoS 2 message that an earlier connection may have sent is not among them: its handshake must be
     /// finished.
-    fn denied(&self, shared: &Shared, fetched: &Fetched) -> Vec<u64> {
+    fn denied(&self, shared: &FrontendState, fetched: &Fetched) -> Vec<u64> {
         let tenant = self.tenant.id;
         let is_denied = |queued: &&Queued| {
             let may_be_sent =
@@ -231,7 +234,7 @@ impl Session {
     }
 
     /// Follows up an acknowledgement of the client.
-    pub(crate) fn note_ack(&mut self, shared: &Arc<Shared>, outcome: AckOutcome) {
+    pub(crate) fn note_ack(&mut self, shared: &Arc<FrontendState>, outcome: AckOutcome) {
         match outcome {
             AckOutcome::Nothing | AckOutcome::Progress { .. } => {}
             AckOutcome::Received(sequence) if self.inbox.is_persistent() => {
@@ -263,7 +266,7 @@ impl Session {
     }
 
     /// Tells the inbox how far the client has acknowledged. The next call waits until the inbox has answered.
-    pub(crate) fn store_acknowledged(&mut self, shared: &Arc<Shared>) {
+    pub(crate) fn store_acknowledged(&mut self, shared: &Arc<FrontendState>) {
         if !self.inbox.has_queue() || self.inbox.acknowledging {
             return;
         }

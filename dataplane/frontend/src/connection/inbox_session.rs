@@ -7,7 +7,7 @@ use std::time::Duration;
 use tessera_inbox::{Attached, Inbox, SessionError, SessionKind, SessionRef};
 use tessera_mqtt::PacketId;
 
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// How long a connection waits before it repeats a request that the inbox did not take. A shard without a leader
 /// answers at once, so without this pause the connection would ask all the time.
@@ -100,7 +100,7 @@ impl InboxSession {
     /// Stores that all receivers have a QoS 2 message of the client. PUBREC leaves after this.
     pub(crate) fn received_once(
         &self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         id: PacketId,
     ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
         let (inbox, session) = (shared.inbox.clone(), self.session.clone());
@@ -110,7 +110,7 @@ impl InboxSession {
     /// Frees the packet identifier of a QoS 2 message of the client for another message.
     pub(crate) fn released(
         &self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         id: PacketId,
     ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
         let (inbox, session) = (shared.inbox.clone(), self.session.clone());

@@ -18,7 +18,7 @@ use super::session::Session;
 use super::steps::Step;
 use super::{Connection, End};
 use crate::outbox::buffers::READ_BYTES_MIN;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// How long a packet waits for memory. The client's acknowledgements are not read meanwhile, and they may be what frees
 /// the memory.
@@ -102,7 +102,7 @@ impl Connection {
 
 impl Session {
     /// Has the payload of the next message in the queue read on another thread.
-    pub(super) fn load_payload(&mut self, shared: &Shared, payload: PayloadRef) {
+    pub(super) fn load_payload(&mut self, shared: &FrontendState, payload: PayloadRef) {
         let (inbox, tenant) = (shared.inbox.clone(), self.tenant.id);
         self.inbox.is_loading = true;
         self.completions.push(async move {
@@ -119,7 +119,7 @@ impl Session {
     }
 
     /// Fetches the message while its payload is in memory.
-    pub(super) fn note_loaded(&mut self, shared: &Arc<Shared>, payload: Option<Bytes>) {
+    pub(super) fn note_loaded(&mut self, shared: &Arc<FrontendState>, payload: Option<Bytes>) {
         self.inbox.is_loading = false;
         self.fill_outbox(shared);
         drop(payload);

@@ -10,7 +10,7 @@ use tessera_session::Refusal;
 use tessera_tenancy::TenantId;
 
 use super::{Connection, End};
-use crate::peers::forward::OtherServers;
+use crate::peers::forward::Forwarder;
 
 /// Which node serves a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub(super) enum Served {
 
 impl Connection {
     /// `None`: this connection cannot be passed on. None is passed on twice.
-    pub(super) fn other_servers(&self) -> Option<&Arc<dyn OtherServers>> {
+    pub(super) fn other_servers(&self) -> Option<&Arc<dyn Forwarder>> {
         self.shared
             .other_servers
             .get()

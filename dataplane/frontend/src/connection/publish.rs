@@ -16,9 +16,9 @@ use super::rate::RateDecision;
 use super::session::Session;
 use super::steps::{LargeFanOut, Once, ReceivedPublish, Step};
 use super::{Connection, End};
-use crate::publish::route::{Durable, DurableError, FanOut, Publication, Routed};
+use crate::publish::route::{DurableError, FanOut, Publication, Routed, StoreFuture};
 use crate::publish::targets::Origin;
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
@@ -36,8 +36,8 @@ enum OnRefusal {
 }
 
 /// What the acknowledgement of a publish waits for.
-struct Unstored {
-    durable: Vec<Durable>,
+struct PendingAck {
+    durable: Vec<StoreFuture>,
     /// See [`Session::waiting_bytes`].
     waiting_bytes: usize,
     /// When the message was handled.
@@ -227,7 +227,7 @@ impl Connection {
             .add_copies(bytes, receivers, routed.stored_copies);
         self.turn.note_stored(routed.stored_copies);
         let is_waiting = !routed.durable.is_empty() || once.is_some();
-        let unstored = Unstored {
+        let unstored = PendingAck {
             waiting_bytes: match is_waiting && ticket.is_some() {
                 true => bytes,
                 false => 0,
@@ -276,7 +276,7 @@ impl Connection {
 
 impl Session {
     /// A QoS 0 message has no acknowledgement. But if the client subscribes after it, it must find the message.
-    fn store_qos0(&mut self, durable: Vec<Durable>) {
+    fn store_qos0(&mut self, durable: Vec<StoreFuture>) {
         self.unstored_qos0 += 1;
         self.completions.push(async move {
             for pending in durable {
@@ -290,12 +290,12 @@ impl Session {
 
     fn store(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         ticket: Ticket,
-        unstored: Unstored,
+        unstored: PendingAck,
         can_refuse: bool,
     ) {
-        let Unstored {
+        let PendingAck {
             durable,
             waiting_bytes,
             since,
@@ -323,13 +323,13 @@ impl Session {
     /// the connection ends. If the client sends the message again, receivers that have it skip it.
     fn store_once(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         ticket: Ticket,
         id: PacketId,
-        unstored: Unstored,
+        unstored: PendingAck,
         on_refusal: OnRefusal,
     ) {
-        let Unstored {
+        let PendingAck {
             durable,
             waiting_bytes,
             since,
@@ -380,7 +380,7 @@ impl Session {
 /// client stays connected and waits for its answer until there is room.
 fn stored_or_refused<F: Future<Output = Result<(), DurableError>>>(
     stored: F,
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     can_refuse: bool,
 ) -> impl Future<Output = Result<(), DurableError>> + use<F> {
     let disk = (!can_refuse).then(|| shared.inbox.disk_state());
@@ -401,7 +401,7 @@ fn stored_or_refused<F: Future<Output = Result<(), DurableError>>>(
 ///
 /// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
 /// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
-async fn all(durable: Vec<Durable>, can_refuse: bool) -> Result<(), DurableError> {
+async fn all(durable: Vec<StoreFuture>, can_refuse: bool) -> Result<(), DurableError> {
     let mut outcome = Ok(());
     for pending in durable {
         if let Err(error) = pending.await
@@ -419,7 +419,7 @@ fn refusal_of(error: &DurableError) -> PublishOutcome {
         DurableError::QueueFull(full) | DurableError::RetainedFull(full) => {
             return PublishOutcome::full(error.to_string(), full.of.name(), full.max);
         }
-        DurableError::DiskFull | DurableError::Link(_) => ReasonCode::QuotaExceeded,
+        DurableError::DiskFull | DurableError::Peer(_) => ReasonCode::QuotaExceeded,
         DurableError::Store(_)
         | DurableError::Unavailable
         | DurableError::Timeout

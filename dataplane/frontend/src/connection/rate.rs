@@ -32,7 +32,7 @@ struct State {
 /// What the publishes of one turn have cost. The tenant is charged once for all of them, because all its connections
 /// share the counters.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Unpaid {
+pub(crate) struct PendingCharges {
     pub(super) publishes: u32,
     inbound_bytes: u32,
     deliveries: u32,
@@ -64,7 +64,7 @@ impl RateLimit {
         &mut self,
         limits: &TenantLimits,
         (clock, now): (Clock, Duration),
-        (bytes, unpaid): (usize, &Unpaid),
+        (bytes, unpaid): (usize, &PendingCharges),
         can_refuse: bool,
     ) -> RateDecision {
         let mut new = State::default();
@@ -116,7 +116,7 @@ impl State {
     }
 }
 
-impl Unpaid {
+impl PendingCharges {
     pub(super) fn add_publish(&mut self, bytes: usize) {
         add(&mut self.publishes, 1);
         add(&mut self.inbound_bytes, bytes as u64);

@@ -10,7 +10,7 @@ use tessera_tenancy::{Action, Policy, WideSubscriptions};
 
 use super::session::Session;
 use crate::outbox::EndReason;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 impl Session {
     /// Whether the client may have this subscription. `wide` comes from [`Self::wide_subscriptions`].
@@ -33,7 +33,7 @@ impl Session {
     }
 
     /// Checks all subscriptions against the current policy and setting. An error: the connection must end.
-    pub(super) fn check_subscriptions(&self, shared: &Shared) -> Result<(), EndReason> {
+    pub(super) fn check_subscriptions(&self, shared: &FrontendState) -> Result<(), EndReason> {
         let wide = self.wide_subscriptions();
         let is_allowed = |filter| self.may_subscribe(&filter, wide);
         if !self.device.may_do_all() && !self.subscriptions.filters().all(is_allowed) {
@@ -47,7 +47,7 @@ impl Session {
     }
 
     /// Has the outbox filter messages if the tenant's setting says so.
-    pub(super) fn filter_if_set(&self, shared: &Shared) {
+    pub(super) fn filter_if_set(&self, shared: &FrontendState) {
         if self.tenant.filters_messages() {
             self.outbox.start_filtering(&shared.login);
             self.note_subscriptions();

@@ -25,7 +25,7 @@ use crate::clock::waited;
 use crate::metrics::DropReason;
 use crate::outbox::bounds::queue_bounds;
 use crate::outbox::{HeldMessage, Position};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::retained_in_flight::Mark;
 
 /// Rows that are searched before the SUBACK leaves.
@@ -51,7 +51,10 @@ struct Sending {
 
 impl Session {
     /// Has the outbox record the topics of live messages, before new subscriptions take effect.
-    pub(super) fn start_recording(&mut self, shared: &Shared) -> Result<Position, ReadError> {
+    pub(super) fn start_recording(
+        &mut self,
+        shared: &FrontendState,
+    ) -> Result<Position, ReadError> {
         let queue_end = match self.inbox.is_persistent() {
             true => shared.inbox.queue_end(&self.inbox.session)?,
             false => 0,
@@ -61,7 +64,7 @@ impl Session {
     }
 
     /// Sends retained messages while the client takes them, and requests the next page. `true`: some were sent.
-    pub(super) fn send_retained_messages(&mut self, shared: &Arc<Shared>) -> bool {
+    pub(super) fn send_retained_messages(&mut self, shared: &Arc<FrontendState>) -> bool {
         if self.replay.open().is_none() {
             return false;
         }
@@ -107,7 +110,7 @@ impl Session {
         }
     }
 
-    fn send_pages(&mut self, shared: &Arc<Shared>) -> bool {
+    fn send_pages(&mut self, shared: &Arc<FrontendState>) -> bool {
         let mut moved = false;
         while self.has_room_for_retained() {
             let replays = self.replay.open_mut();
@@ -160,7 +163,7 @@ impl Session {
     }
 
     /// Reads the first page of a subscription in this task. `false`: that would take too long.
-    fn read_at_once(&mut self, shared: &Arc<Shared>) -> bool {
+    fn read_at_once(&mut self, shared: &Arc<FrontendState>) -> bool {
         let Some(replays) = self.replay.open_mut() else {
             return false;
         };
@@ -172,7 +175,7 @@ impl Session {
         if replay.after.is_some() || !mark.is_settled() {
             return false;
         }
-        let (read_at, now_ms) = (shared.clock.now(), shared.seams.now_ms());
+        let (read_at, now_ms) = (shared.clock.now(), shared.environment.now_ms());
         let (retain, filter) = (&shared.retain, &replay.filter);
         let found =
             retain.matching_at_once(self.tenant.id, filter, PAGE_MESSAGES_MAX, now_ms, budget);
@@ -190,7 +193,7 @@ impl Session {
     }
 
     /// Has the next page of the first subscription read elsewhere.
-    fn request_page(&mut self, shared: &Arc<Shared>) {
+    fn request_page(&mut self, shared: &Arc<FrontendState>) {
         let Some(replays) = self.replay.open_mut() else {
             return;
         };
@@ -204,7 +207,7 @@ impl Session {
         replays.is_reading = true;
         self.completions.push(async move {
             mark.settled().await;
-            let (read_at, now_ms) = (shared.clock.now(), shared.seams.now_ms());
+            let (read_at, now_ms) = (shared.clock.now(), shared.environment.now_ms());
             let retain = &shared.retain;
             let found = retain.matching(tenant, &filter, after, PAGE_MESSAGES_MAX, now_ms);
             let found = found.await;
@@ -219,7 +222,7 @@ impl Session {
 
     fn send_retained(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         retained: RetainedMessage,
         sending: &Sending,
         mark: &Mark,
@@ -243,7 +246,7 @@ impl Session {
 
     fn deliver_retained(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         retained: RetainedMessage,
         sending: &Sending,
     ) {
@@ -290,7 +293,12 @@ impl Session {
     }
 
     /// Puts the message into the session's queue, which gives it its packet identifier.
-    fn queue_retained(&self, shared: &Arc<Shared>, retained: RetainedMessage, sending: &Sending) {
+    fn queue_retained(
+        &self,
+        shared: &Arc<FrontendState>,
+        retained: RetainedMessage,
+        sending: &Sending,
+    ) {
         // See `is_replayed`.
         let message = Message {
             retain: false,
@@ -298,7 +306,7 @@ impl Session {
         };
         let request = InsertRequest {
             waited: waited(&message, sending.expires_at, shared.clock.now()),
-            now_ms: shared.seams.now_ms(),
+            now_ms: shared.environment.now_ms(),
             message: Arc::new(message),
             writer: retained.writer,
             bounds: QueueBounds {

@@ -9,12 +9,12 @@ use tessera_mqtt::Connect;
 use tessera_session::{AuthExchange, AuthMethod, AuthMethods, AuthStep, Identity};
 use tessera_tenancy::TenantId;
 
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// What one client's CONNECT says, and who it has proved to be.
 #[derive(Debug)]
 pub(crate) struct Scram {
-    shared: Arc<Shared>,
+    shared: Arc<FrontendState>,
     peer: Peer,
     username: Option<String>,
     client_id: Option<Box<[u8]>>,
@@ -37,7 +37,7 @@ struct Exchange {
 
 impl Scram {
     /// For a CONNECT that names an authentication method.
-    pub(super) fn new(shared: Arc<Shared>, peer: Peer, connect: &Connect) -> Arc<Self> {
+    pub(super) fn new(shared: Arc<FrontendState>, peer: Peer, connect: &Connect) -> Arc<Self> {
         let username = connect.username.as_ref();
         let client_id = connect.client_id.as_ref();
         Arc::new(Self {
@@ -67,10 +67,10 @@ impl Scram {
     }
 
     fn begin(&self, message: &[u8]) -> Option<(String, ScramLogin)> {
-        let seams = &self.shared.seams;
+        let environment = &self.shared.environment;
         let mut random = [0; 18];
-        random[..16].copy_from_slice(&seams.random().ok()?);
-        random[16..].copy_from_slice(&seams.random().ok()?[..2]);
+        random[..16].copy_from_slice(&environment.random().ok()?);
+        random[16..].copy_from_slice(&environment.random().ok()?[..2]);
         let begun = self
             .shared
             .login
@@ -106,7 +106,7 @@ impl Scram {
             username: self.username.as_deref(),
             password: None,
             client_id: self.client_id.as_deref(),
-            now_seconds: self.shared.seams.date_seconds(),
+            now_seconds: self.shared.environment.date_seconds(),
         }
     }
 }

@@ -12,15 +12,15 @@ use tokio::task::JoinSet;
 
 use super::completions::Completions;
 use super::inbox_session::InboxSession;
-use super::rate::{RateLimit, Unpaid};
+use super::rate::{PendingCharges, RateLimit};
 use super::replay::Replay;
 use super::scram::Scram;
 use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
 use crate::outbox::keep_alive::Watched as _;
 use crate::outbox::{EndReason, Outbox};
-use crate::publish::targets::Memo;
-use crate::state::Shared;
+use crate::publish::targets::TargetCache;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// Bytes of a publisher's messages that may wait for the stores, or for receivers without room. Above this, nothing more
@@ -41,9 +41,9 @@ pub(crate) struct Session {
     pub(crate) shared_memberships: SharedMemberships,
     pub(crate) replay: Replay,
     /// Who receives the topic that the client published to last.
-    pub(crate) memo: Memo,
+    pub(crate) memo: TargetCache,
     pub(crate) publish_decision: Option<Box<CachedDecision>>,
-    pub(crate) unpaid: Unpaid,
+    pub(crate) unpaid: PendingCharges,
     pub(crate) rate_limit: RateLimit,
     pub(crate) completions: Completions,
     /// Marks that the inbox has to store before the session may have another owner.
@@ -67,7 +67,7 @@ pub(crate) struct CachedDecision {
 
 impl Session {
     /// Says whether the client is read from. While it is not, its keep alive time does not run.
-    pub(crate) fn run_keep_alive(&self, shared: &Shared, runs: bool) {
+    pub(crate) fn run_keep_alive(&self, shared: &FrontendState, runs: bool) {
         let (keep_alive, now) = (self.outbox.keep_alive(), shared.wheel.tick());
         if runs {
             keep_alive.resume(now);
@@ -82,20 +82,24 @@ impl Session {
     }
 
     /// Bytes were read from the client.
-    pub(super) fn note_read(&self, shared: &Shared, bytes: usize) {
+    pub(super) fn note_read(&self, shared: &FrontendState, bytes: usize) {
         self.tenant.counts.add_bytes_received(bytes as u64);
         self.outbox.keep_alive().note_read(shared.wheel.tick());
     }
 
     /// Counts the publishes of a turn, and charges the tenant's rates.
-    pub(super) fn pay(&mut self, shared: &Shared, now: Duration) {
+    pub(super) fn pay(&mut self, shared: &FrontendState, now: Duration) {
         let unpaid = std::mem::take(&mut self.unpaid);
         self.tenant.counts.add_received(unpaid.publishes.into());
         unpaid.pay(&self.tenant.limits, (shared.clock, now));
     }
 
     /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end.
-    pub(crate) fn take(&mut self, shared: &Shared, into: &mut BytesMut) -> Option<EndReason> {
+    pub(crate) fn take(
+        &mut self,
+        shared: &FrontendState,
+        into: &mut BytesMut,
+    ) -> Option<EndReason> {
         let before = into.len();
         let signals = self.outbox.take(into);
         if signals.available {

@@ -13,11 +13,11 @@ use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answ
 use super::subscriptions::Storing;
 use super::{Connection, End};
 use crate::outbox::Outbox;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 impl Session {
     /// Has the inbox notify this connection when messages wait for a member. QoS 0 messages never wait.
-    pub(super) fn join_shared(&mut self, shared: &Shared, filter: &FilterSpec, qos: Qos) {
+    pub(super) fn join_shared(&mut self, shared: &FrontendState, filter: &FilterSpec, qos: Qos) {
         self.shared_memberships.leave(filter);
         if !filter.is_shared() || qos == Qos::AtMostOnce {
             return;
@@ -29,7 +29,7 @@ impl Session {
 
     /// Takes half of the waiting messages, as far as the client has room. The other half is for other members, who may
     /// have been notified too.
-    pub(super) fn take_shared_messages(&mut self, shared: &Arc<Shared>) {
+    pub(super) fn take_shared_messages(&mut self, shared: &Arc<FrontendState>) {
         if !self.shared_memberships.should_take() {
             return;
         }
@@ -70,7 +70,10 @@ impl Session {
     }
 
     /// Stores the memberships of this transient session in shared subscriptions that have a stored member.
-    async fn store_memberships(&mut self, shared: &Arc<Shared>) -> Result<(), SubscribeError> {
+    async fn store_memberships(
+        &mut self,
+        shared: &Arc<FrontendState>,
+    ) -> Result<(), SubscribeError> {
         let own = self.subscriptions.of_node();
         let own: Vec<FilterSpec> = own.filter(FilterSpec::is_shared).collect();
         let mut stored = Vec::new();

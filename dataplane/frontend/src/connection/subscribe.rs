@@ -21,7 +21,7 @@ use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::publish::system_topics::is_unknown_system_filter;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// The answers to the filters of one SUBSCRIBE.
 #[derive(Debug, Default)]
@@ -134,7 +134,7 @@ impl Connection {
     }
 }
 
-impl Shared {
+impl FrontendState {
     /// Before a SUBACK among several nodes: waits until all nodes show the new routes, and this one shows the latest
     /// retained messages.
     async fn show_everywhere(self: &Arc<Self>, tenant: TenantId) -> Result<(), UnknownOutcome> {
@@ -164,7 +164,7 @@ impl Session {
     /// Returns the answer to each subscription. All of them are stored with one command.
     async fn subscribe_all(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         request: &SubscribeRequest,
     ) -> Result<Answers, UnknownOutcome> {
         self.filter_if_set(shared);
@@ -198,7 +198,7 @@ impl Session {
     /// Whether the client may have a subscription. If so, adds it to `accepted`.
     fn check(
         &self,
-        shared: &Shared,
+        shared: &FrontendState,
         (at, entry): (usize, &SubscribeEntry),
         subscription_id: Option<SubscriptionId>,
         accepted: &mut Accepted,
@@ -245,7 +245,7 @@ impl Session {
     /// Returns the answer to each filter.
     async fn unsubscribe_all(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         request: &UnsubscribeRequest,
     ) -> Result<Vec<ReasonCode>, UnknownOutcome> {
         let mut codes = Vec::with_capacity(request.entries.len());
@@ -279,7 +279,7 @@ impl Session {
 
     /// All members of a shared subscription are in the same place. If one is stored, or another node may have one, then
     /// transient sessions are stored members too, so that their messages are not lost with this process.
-    fn place_of(&self, shared: &Shared, filter: &FilterSpec) -> Result<Place, ReadError> {
+    fn place_of(&self, shared: &FrontendState, filter: &FilterSpec) -> Result<Place, ReadError> {
         if self.inbox.is_persistent() || (filter.is_shared() && shared.peers.is_some()) {
             return Ok(Place::Inbox);
         }

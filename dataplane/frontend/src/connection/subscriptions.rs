@@ -23,7 +23,7 @@ use super::subscription_state::Place;
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::outbox::EndReason;
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::local::Member;
 
 /// Members that are added or removed while other connections of the tenant wait.
@@ -45,7 +45,7 @@ impl Session {
     /// Adds subscriptions in the memory of this node.
     pub(super) async fn add_transient(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         subscriptions: &[NewSubscription],
     ) -> Result<Refusals, SubscribeError> {
         let tenant = Arc::clone(&self.tenant);
@@ -83,7 +83,7 @@ impl Session {
     /// Removes subscriptions from the memory of this node.
     pub(super) async fn remove_transient(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         filters: Vec<FilterSpec>,
     ) -> Result<(), RouteError> {
         for (index, some) in filters.chunks(MEMBERS_AT_ONCE).enumerate() {
@@ -100,7 +100,7 @@ impl Session {
     /// Adds subscriptions in the inbox, and removes them from the memory of this node.
     pub(super) async fn add_stored(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         subscriptions: &[NewSubscription],
         storing: Storing,
     ) -> Result<Refusals, SubscribeError> {
@@ -135,7 +135,7 @@ impl Session {
     /// Adds the routes of stored subscriptions, then confirms these.
     async fn add_routes(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         subscriptions: &[&NewSubscription],
     ) -> Result<(), SubscribeError> {
         if subscriptions.is_empty() {
@@ -164,7 +164,7 @@ impl Session {
     /// Removes subscriptions from the inbox, with their routes.
     pub(super) async fn remove_stored(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         filters: Vec<FilterSpec>,
     ) -> Result<(), UnknownOutcome> {
         if filters.is_empty() {
@@ -179,7 +179,7 @@ impl Session {
     /// Removes the routes of stored subscriptions that are being removed, then confirms that.
     async fn remove_routes(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         filters: Vec<FilterSpec>,
     ) -> Result<(), RouteError> {
         if filters.is_empty() {
@@ -195,7 +195,7 @@ impl Session {
     }
 
     /// Tells the inbox that the routes are as it has stored. The command is queued when this returns.
-    fn confirm(&self, shared: &Arc<Shared>, filters: Vec<FilterSpec>) {
+    fn confirm(&self, shared: &Arc<FrontendState>, filters: Vec<FilterSpec>) {
         let confirmed = shared.inbox.confirm(&self.inbox.session, &filters);
         let (task_shared, session) = (Arc::clone(shared), self.inbox.session.clone());
         let receiver = self.receiver();
@@ -217,7 +217,10 @@ impl Session {
     }
 
     /// Loads the stored subscriptions page by page.
-    async fn load_subscriptions(&mut self, shared: &Arc<Shared>) -> Result<(), SessionError> {
+    async fn load_subscriptions(
+        &mut self,
+        shared: &Arc<FrontendState>,
+    ) -> Result<(), SessionError> {
         let mut after = None;
         loop {
             let (inbox, session) = (&shared.inbox, &self.inbox.session);
@@ -231,7 +234,7 @@ impl Session {
     }
 
     /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began.
-    async fn take_over_page(&mut self, shared: &Arc<Shared>, page: Vec<StoredSubscription>) {
+    async fn take_over_page(&mut self, shared: &Arc<FrontendState>, page: Vec<StoredSubscription>) {
         let (mut denied, mut leaving, mut intended) = (Vec::new(), Vec::new(), Vec::new());
         let wide = self.wide_subscriptions();
         for stored in page {

@@ -12,13 +12,13 @@ use super::session::Session;
 use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition};
 use crate::outbox::buffers;
 use crate::outbox::{EndReason, Outbox};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::stream::DeviceStream;
 
 /// A device's stream and the bytes to be written to it.
 #[derive(Debug)]
 pub(super) struct Writer<'a> {
-    shared: &'a Shared,
+    shared: &'a FrontendState,
     stream: &'a mut dyn DeviceStream,
     unwritten: &'a mut BytesMut,
     position: &'a mut WritePosition,
@@ -36,7 +36,7 @@ pub(super) struct WritePermit<'a> {
 
 impl WritePermit<'_> {
     /// Whether this node holds its lease. Without it, another node may have the session.
-    pub(super) fn holds_lease(self, shared: &Shared) -> bool {
+    pub(super) fn holds_lease(self, shared: &FrontendState) -> bool {
         shared.dist.holds_lease(self.tenant)
     }
 }

@@ -36,7 +36,7 @@ const REST_MAX: Duration = Duration::from_millis(250);
 
 /// The tenants of one front end that have done something since the last check.
 #[derive(Debug, Default)]
-pub(crate) struct Slowdown {
+pub(crate) struct Throttle {
     active: Mutex<Vec<Arc<TenantWork>>>,
     has_active: Notify,
 }
@@ -55,7 +55,7 @@ pub(crate) struct TenantWork {
     line: Semaphore,
 }
 
-impl Slowdown {
+impl Throttle {
     /// Counts work of a tenant. `true`: the tenant is slowed, and the caller has to [rest](TenantWork::rest).
     pub(crate) fn add(&self, work: &Arc<TenantWork>, units: u16) -> bool {
         if units > 0 && work.units.fetch_add(units.into(), Ordering::Relaxed) == 0 {
@@ -176,7 +176,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn all_connections_of_a_slowed_tenant_share_its_rate() {
-        let (slowdown, work) = (Slowdown::default(), tenant(1));
+        let (slowdown, work) = (Throttle::default(), tenant(1));
         work.set_rate_max(Some(100_000));
         let end = Instant::now() + Duration::from_secs(1);
         let connection = async || {
@@ -193,7 +193,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_busy_tenant_is_slowed_while_the_runtime_is_late_for_a_quiet_one() {
-        let (slowdown, count) = (Slowdown::default(), Gauge::default());
+        let (slowdown, count) = (Throttle::default(), Gauge::default());
         let (busy, quiet) = (tenant(1), tenant(2));
         let work_in_steps_of = async |step: Duration| {
             for _ in 0..50 {

@@ -3,7 +3,9 @@
 use tessera_inbox::{AttachError, SessionError};
 use tessera_mqtt::{ClientId, ClientIdError};
 use tessera_shard::ReadError;
-use tessera_tenancy::{Answer, Ask, ClientAct, ClientPage, Question, TenantId};
+use tessera_tenancy::{
+    ClientPage, ClientRequest, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
+};
 
 use crate::frontend::Frontend;
 
@@ -32,24 +34,26 @@ pub enum AnswerError {
 
 impl Frontend {
     /// Answers a question of the control plane.
-    pub async fn answer(&self, question: Question) -> Result<Answer, AnswerError> {
+    pub async fn answer(&self, question: NodeRequest) -> Result<NodeResponse, AnswerError> {
         let Some(tenant) = question.tenant else {
-            return Ok(Answer::Unavailable);
+            return Ok(NodeResponse::Unavailable);
         };
         if !self.shared.has_replicas(tenant) {
             return Ok(without_data(&question.ask));
         }
         match question.ask {
-            Ask::Clients { after, limit } => {
+            NodeRequestKind::Clients { after, limit } => {
                 let after = after.as_deref().map(ClientId::try_from).transpose()?;
                 let page = self.clients(tenant, after, items(limit)).await?;
-                Ok(Answer::Clients(page))
+                Ok(NodeResponse::Clients(page))
             }
-            Ask::Client { client_id, act } => {
+            NodeRequestKind::Client { client_id, act } => {
                 let client = ClientId::try_from(client_id.as_str())?;
                 self.act(tenant, client, act).await
             }
-            Ask::Cluster { .. } | Ask::Backup { .. } | Ask::Unknown => Ok(Answer::Unavailable),
+            NodeRequestKind::Cluster { .. }
+            | NodeRequestKind::Backup { .. }
+            | NodeRequestKind::Unknown => Ok(NodeResponse::Unavailable),
         }
     }
 
@@ -57,46 +61,49 @@ impl Frontend {
         &self,
         tenant: TenantId,
         client: ClientId,
-        act: ClientAct,
-    ) -> Result<Answer, AnswerError> {
+        act: ClientRequest,
+    ) -> Result<NodeResponse, AnswerError> {
         match act {
-            ClientAct::Describe => {
+            ClientRequest::Describe => {
                 let page = self.client(tenant, client).await?;
-                return Ok(Answer::Clients(page));
+                return Ok(NodeResponse::Clients(page));
             }
-            ClientAct::Disconnect => self.disconnect(tenant, &client).await,
-            ClientAct::DeleteSession => self.delete_session(tenant, &client).await?,
-            ClientAct::Subscriptions { after, limit } => {
+            ClientRequest::Disconnect => self.disconnect(tenant, &client).await,
+            ClientRequest::DeleteSession => self.delete_session(tenant, &client).await?,
+            ClientRequest::Subscriptions { after, limit } => {
                 let page = self.subscriptions(tenant, client, after, items(limit));
-                return Ok(page.await?.map_or(Answer::Absent, Answer::Subscriptions));
+                return Ok(page
+                    .await?
+                    .map_or(NodeResponse::Absent, NodeResponse::Subscriptions));
             }
-            ClientAct::Subscribe { filter, qos } => {
+            ClientRequest::Subscribe { filter, qos } => {
                 return Ok(self.subscribe(tenant, client, &filter, qos).await);
             }
-            ClientAct::Unsubscribe { filter } => {
+            ClientRequest::Unsubscribe { filter } => {
                 return Ok(self.unsubscribe(tenant, client, &filter).await);
             }
-            ClientAct::Unknown => return Ok(Answer::Unavailable),
+            ClientRequest::Unknown => return Ok(NodeResponse::Unavailable),
         }
-        Ok(Answer::Done)
+        Ok(NodeResponse::Done)
     }
 }
 
 /// The answer of a node that does not have the tenant.
-fn without_data(ask: &Ask) -> Answer {
+fn without_data(ask: &NodeRequestKind) -> NodeResponse {
     match ask {
-        Ask::Clients { .. }
-        | Ask::Client {
-            act: ClientAct::Describe,
+        NodeRequestKind::Clients { .. }
+        | NodeRequestKind::Client {
+            act: ClientRequest::Describe,
             ..
-        } => Answer::Clients(ClientPage::default()),
-        Ask::Client {
-            act: ClientAct::Subscriptions { .. },
+        } => NodeResponse::Clients(ClientPage::default()),
+        NodeRequestKind::Client {
+            act: ClientRequest::Subscriptions { .. },
             ..
-        } => Answer::Absent,
-        Ask::Client { .. } | Ask::Cluster { .. } | Ask::Backup { .. } | Ask::Unknown => {
-            Answer::Unavailable
-        }
+        } => NodeResponse::Absent,
+        NodeRequestKind::Client { .. }
+        | NodeRequestKind::Cluster { .. }
+        | NodeRequestKind::Backup { .. }
+        | NodeRequestKind::Unknown => NodeResponse::Unavailable,
     }
 }
 

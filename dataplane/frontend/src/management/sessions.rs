@@ -67,7 +67,7 @@ impl Frontend {
             tenant,
             client: Arc::new(stored.client.clone()),
             principal: stored.principal,
-            arrived_ms: self.shared.seams.now_ms(),
+            arrived_ms: self.shared.environment.now_ms(),
             clean_start: true,
             kind: SessionKind::Transient,
             owner: Arc::new(NoConnection),
@@ -84,7 +84,7 @@ impl Frontend {
             Err(error) => return Err(error.into()),
         }
         if attached.ended.is_some() {
-            let now_ms = self.shared.seams.now_ms();
+            let now_ms = self.shared.environment.now_ms();
             let event = deleted_session(&stored.client);
             self.shared.events.report(tenant, now_ms, event);
         }

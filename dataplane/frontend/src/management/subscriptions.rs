@@ -10,7 +10,7 @@ use tessera_mqtt::{
 };
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::{
-    Answer, LISTED_FILTER_LEN_MAX, ListedSubscription, SubscriptionPage, TenantId,
+    LISTED_FILTER_LEN_MAX, ListedSubscription, NodeResponse, SubscriptionPage, TenantId,
 };
 
 use crate::connected::mailboxes::Order;
@@ -78,12 +78,12 @@ impl Frontend {
         client: ClientId,
         filter: &str,
         qos: u8,
-    ) -> Answer {
+    ) -> NodeResponse {
         let (Ok(text), Ok(qos)) = (MqttString::try_from(filter), Qos::try_from(qos)) else {
             return refused(ReasonCode::TopicFilterInvalid);
         };
         let Some(outbox) = self.connection(tenant, client) else {
-            return Answer::Absent;
+            return NodeResponse::Absent;
         };
         let options = SubscriptionOptions {
             qos,
@@ -92,8 +92,8 @@ impl Frontend {
         let filter = SubscribeFilter::new(text, options);
         let order = |told| Order::Subscribe(filter, told);
         match self.shared.orders.give(&outbox, order).await {
-            None => Answer::Unavailable,
-            Some(Ok(_granted)) => Answer::Done,
+            None => NodeResponse::Unavailable,
+            Some(Ok(_granted)) => NodeResponse::Done,
             Some(Err(reason)) => refused(reason),
         }
     }
@@ -104,17 +104,17 @@ impl Frontend {
         tenant: TenantId,
         client: ClientId,
         filter: &str,
-    ) -> Answer {
+    ) -> NodeResponse {
         let Ok(filter) = FilterSpec::try_from(filter) else {
             return refused(ReasonCode::TopicFilterInvalid);
         };
         let Some(outbox) = self.connection(tenant, client) else {
-            return Answer::Absent;
+            return NodeResponse::Absent;
         };
         let order = |told| Order::Unsubscribe(filter, told);
         match self.shared.orders.give(&outbox, order).await {
-            None => Answer::Unavailable,
-            Some(ReasonCode::Success) => Answer::Done,
+            None => NodeResponse::Unavailable,
+            Some(ReasonCode::Success) => NodeResponse::Done,
             Some(reason) => refused(reason),
         }
     }
@@ -167,8 +167,8 @@ impl Frontend {
     }
 }
 
-fn refused(reason: ReasonCode) -> Answer {
-    Answer::Refused {
+fn refused(reason: ReasonCode) -> NodeResponse {
+    NodeResponse::Refused {
         reason: reason.to_string(),
     }
 }

@@ -23,14 +23,14 @@ const WAKES_PER_TURN: usize = 128;
 
 /// The receivers of one tenant that have messages and were not woken.
 #[derive(Debug, Default)]
-pub(crate) struct Unwoken {
+pub(crate) struct DeferredWakeups {
     outboxes: Mutex<Vec<Arc<Outbox>>>,
     burst_ended: Notify,
 }
 
 impl Outbox {
     /// As [`deliver`](Self::deliver), if more messages follow at once. The caller must give `unwoken` to
-    /// [`Unwoken::add`].
+    /// [`DeferredWakeups::add`].
     pub(crate) fn deliver_in_burst(
         self: &Arc<Self>,
         (message, grant): (&Message, &Grant<'_>),
@@ -59,7 +59,7 @@ impl Outbox {
     }
 }
 
-impl Unwoken {
+impl DeferredWakeups {
     /// These are woken after [`end_burst`](Self::end_burst), or after [`WAIT_MAX`].
     pub(crate) fn add(self: &Arc<Self>, mut more: Vec<Arc<Outbox>>, tasks: &TaskTracker) {
         let mut outboxes = self.outboxes.lock();

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tessera_inbox::OverflowPolicy;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::Message;
-use tessera_session::{Grant, LoanTerms, Outbound, Place};
+use tessera_session::{Grant, LoanTerms, Outbound, QueuePosition};
 use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
@@ -53,7 +53,7 @@ pub(super) struct HeldPublishers(Option<Box<Held>>);
 #[derive(Debug, Default)]
 struct Held {
     /// In the order of their messages.
-    publishers: VecDeque<(Place, oneshot::Sender<HeldOutcome>)>,
+    publishers: VecDeque<(QueuePosition, oneshot::Sender<HeldOutcome>)>,
     /// A task checks the client until no message is held.
     is_watched: bool,
     progress: Progress,
@@ -103,7 +103,7 @@ impl HeldPublishers {
     }
 
     /// The place of the message whose publisher has waited longest.
-    fn first(&self) -> Option<Place> {
+    fn first(&self) -> Option<QueuePosition> {
         let (place, _) = self.0.as_ref()?.publishers.front()?;
         Some(*place)
     }
@@ -179,7 +179,7 @@ impl Outbox {
         state: &mut State,
         copy: &HeldMessage<'_>,
         overflow: OverflowPolicy,
-    ) -> Option<Place> {
+    ) -> Option<QueuePosition> {
         loop {
             let place = state.outbound.hold(copy.message, &copy.grant, copy.loan);
             let drops_first = overflow == OverflowPolicy::DropOldest;

@@ -18,7 +18,7 @@ const DEVICE_WRITE_MAX: Duration = Duration::from_mins(1);
 const CLOSE_MAX: Duration = Duration::from_secs(5);
 
 /// The nodes of the cluster that serve the tenants which this one does not.
-pub trait OtherServers: fmt::Debug + Send + Sync {
+pub trait Forwarder: fmt::Debug + Send + Sync {
     /// Whether this node takes new connections of a tenant itself.
     fn is_served_here(&self, tenant: TenantId) -> bool;
 
@@ -27,7 +27,7 @@ pub trait OtherServers: fmt::Debug + Send + Sync {
         self: Arc<Self>,
         tenant: TenantId,
         peer: Peer,
-    ) -> BoxFuture<'static, io::Result<Passage>>;
+    ) -> BoxFuture<'static, io::Result<ForwardedConnection>>;
 }
 
 /// Carries bytes in both directions.
@@ -36,20 +36,20 @@ pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 
 /// The connection to the node that serves a device.
-pub struct Passage {
+pub struct ForwardedConnection {
     /// Carries the bytes of MQTT.
     pub stream: Box<dyn Duplex>,
     /// Ready when the device must connect anew: the other node is gone, or this one leaves.
     pub over: BoxFuture<'static, ()>,
 }
 
-impl fmt::Debug for Passage {
+impl fmt::Debug for ForwardedConnection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Passage")
+        f.write_str("ForwardedConnection")
     }
 }
 
-impl Passage {
+impl ForwardedConnection {
     /// Passes bytes on until one side closes. `received` is what the device has sent so far.
     pub(crate) async fn run(self, device: impl Duplex, received: &[u8]) {
         let ((from_device, to_device), (from_node, to_node)) = (split(device), split(self.stream));
@@ -97,7 +97,7 @@ mod tests {
     /// Returns the ends of the device and of the other node.
     fn start() -> (DuplexStream, DuplexStream, JoinHandle<()>) {
         let ((device, here), (stream, node)) = (duplex(16), duplex(16));
-        let passage = Passage {
+        let passage = ForwardedConnection {
             stream: Box::new(stream),
             over: std::future::pending().boxed(),
         };

@@ -41,7 +41,7 @@ pub(crate) enum LinkError {
 
 /// The queue of messages for one tenant's connections on one other node.
 #[derive(Debug)]
-pub(crate) struct Link {
+pub(crate) struct PeerStream {
     queue: mpsc::Sender<Outgoing>,
     room: Arc<Semaphore>,
 }
@@ -57,7 +57,7 @@ struct Outgoing {
 /// An item, and the large payload that was taken out of it.
 type SplitItem = (Item, Option<Bytes>);
 
-impl Link {
+impl PeerStream {
     /// Starts the task that sends.
     pub(crate) fn begin(tasks: &TaskTracker, sender: LinkSender) -> Self {
         let (queue, outgoing) = mpsc::channel(LINK_MESSAGES_MAX);
@@ -91,7 +91,7 @@ impl Link {
     }
 }
 
-/// Sends the messages of one [`Link`].
+/// Sends the messages of one [`PeerStream`].
 #[derive(Debug)]
 pub(crate) struct LinkSender {
     pub(crate) peers: Peers,

@@ -12,7 +12,7 @@ mod stored;
 pub(crate) use share::return_loan;
 pub(crate) use stored::submit_unsent;
 
-pub(crate) use crate::tenant::store_future::{Durable, DurableError};
+pub(crate) use crate::tenant::store_future::{DurableError, StoreFuture};
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +27,7 @@ use tokio::sync::oneshot;
 use crate::outbox::{HeldMessage, HeldOutcome, Outbox};
 use crate::peers::WireMessage;
 use crate::publish::targets::{Group, InboxTarget, LocalTarget, Targets};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::deduplication::Receivers;
 use crate::tenant::retained_in_flight::RetainedPublish;
@@ -41,7 +41,7 @@ const QUEUES_PER_INSERT: usize = 240;
 #[derive(Default)]
 pub(crate) struct Routed {
     /// The publisher is acknowledged when all of these have finished.
-    pub(crate) durable: Vec<Durable>,
+    pub(crate) durable: Vec<StoreFuture>,
     /// How many stored queues get the message, and 1 more if it is retained.
     pub(crate) stored_copies: usize,
 }
@@ -63,7 +63,7 @@ pub(crate) struct Publication {
 /// Hands a message to all `targets` at once. `retained`: the message is retained too; this must have been created
 /// before the targets were searched.
 pub(crate) fn route(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     publication: &Publication,
     targets: &Targets,
@@ -89,7 +89,7 @@ pub(crate) struct FanOut {
     /// Whether stored queues had the publish before this fan-out. `None`: nobody has asked yet.
     is_known: Option<bool>,
     /// More messages follow at once, so sessions of this node are woken later. The publisher must call
-    /// [`Unwoken::end_burst`](crate::outbox::Unwoken::end_burst).
+    /// [`DeferredWakeups::end_burst`](crate::outbox::Unwoken::end_burst).
     pub(crate) is_in_burst: bool,
 }
 
@@ -107,7 +107,7 @@ impl FanOut {
     /// waiting for anything.
     pub(crate) fn turn(
         &mut self,
-        shared: &Arc<Shared>,
+        shared: &Arc<FrontendState>,
         tenant: &Arc<Tenant>,
         publication: &Publication,
         targets: &Targets,
@@ -145,7 +145,7 @@ fn without_lease(qos: Qos) -> Routed {
 }
 
 struct Walk<'a> {
-    shared: &'a Arc<Shared>,
+    shared: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
     now: Duration,
@@ -313,7 +313,7 @@ impl Walk<'_> {
             return false;
         }
         let (tenant, topic) = (self.tenant.id, &self.publication.message.topic);
-        let Shared { inbox, writers, .. } = &**self.shared;
+        let FrontendState { inbox, writers, .. } = &**self.shared;
         let principal = inbox.principal_of(tenant, &target.client, target.incarnation);
         let is_denied = |reader| writers.is_denied_reading(tenant, reader, &target.client, topic);
         principal.ok().flatten().is_some_and(is_denied)
@@ -375,7 +375,7 @@ impl LocalTarget {
     /// Holds the message until the session's queue has room. The publisher may have to wait for the result.
     pub(crate) fn hold(
         &self,
-        shared: &Shared,
+        shared: &FrontendState,
         limits: &Arc<TenantLimits>,
         message: &Message,
         expires_at: Option<Duration>,

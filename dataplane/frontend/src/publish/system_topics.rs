@@ -14,7 +14,7 @@ use crate::metrics::DropReason;
 use crate::outbox::Outbox;
 use crate::publish::route::{Publication, route};
 use crate::publish::targets::{Origin, Targets};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// Pause between two messages of a topic.
@@ -88,7 +88,7 @@ struct Figures {
 }
 
 impl Figures {
-    fn read(shared: &Shared, tenant: &Tenant) -> Self {
+    fn read(shared: &FrontendState, tenant: &Tenant) -> Self {
         // If a store does not answer, its figures are 0.
         let inbox = shared.inbox.figures(tenant.id).unwrap_or_default();
         let retain = shared.retain.figures(tenant.id).unwrap_or_default();
@@ -139,7 +139,7 @@ impl SystemSubscription {
         })
     }
 
-    fn send(&self, figures: &Figures, shared: &Shared, to: &Outbox) {
+    fn send(&self, figures: &Figures, shared: &FrontendState, to: &Outbox) {
         let ids: Vec<SubscriptionId> = self.subscription_id.into_iter().collect();
         let grant = Grant {
             qos: Qos::AtMostOnce,
@@ -160,7 +160,7 @@ impl SystemSubscription {
 
 /// Sends the current values to new subscriptions, as retained messages.
 pub(crate) fn send_current_values(
-    shared: &Shared,
+    shared: &FrontendState,
     tenant: &Tenant,
     to: &Outbox,
     new: &[SystemSubscription],
@@ -172,7 +172,7 @@ pub(crate) fn send_current_values(
 }
 
 /// Sends new values to the subscribers of all tenants every [`INTERVAL`], until the front end shuts down.
-pub(crate) async fn publish(shared: Arc<Shared>) {
+pub(crate) async fn publish(shared: Arc<FrontendState>) {
     let Ok(client) = ClientId::try_from(CLIENT) else {
         return;
     };
@@ -194,7 +194,7 @@ pub(crate) async fn publish(shared: Arc<Shared>) {
     }
 }
 
-fn publish_to(shared: &Arc<Shared>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
+fn publish_to(shared: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
     let mut figures = None;
     for (topic, value) in TOPICS.iter() {
         let mut targets = Targets::resolve(tenant, topic, origin);

@@ -361,7 +361,7 @@ fn terms_of(member: &Member) -> Terms {
 
 /// The targets of the topic that a connection published to last.
 #[derive(Debug, Default)]
-pub(crate) struct Memo {
+pub(crate) struct TargetCache {
     /// Boxed: many connections never publish.
     entry: Option<Box<Entry>>,
 }
@@ -393,7 +393,7 @@ impl Generations {
     }
 }
 
-impl Memo {
+impl TargetCache {
     /// The targets of `topic`, matched anew only if the topic or a generation changed. `None`: they are many,
     /// and to be [searched](Self::search) for.
     pub(crate) fn targets(

@@ -16,7 +16,7 @@ use tessera_tenancy::{TenantId, TenantStatus};
 use crate::clock::expiry_of;
 use crate::publish::route::{DurableError, Publication, Routed, route};
 use crate::publish::targets::{Origin, Targets};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
@@ -28,10 +28,10 @@ const RETRY_PAUSE_MS: u64 = 1_000;
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// Publishes due wills until the front end shuts down.
-pub(crate) async fn publish_due(shared: Arc<Shared>) {
+pub(crate) async fn publish_due(shared: Arc<FrontendState>) {
     loop {
         let wait = shared.inbox.next_will_due().map_or(WAIT_MAX, |due_ms| {
-            Duration::from_millis(due_ms.saturating_sub(shared.seams.now_ms())).min(WAIT_MAX)
+            Duration::from_millis(due_ms.saturating_sub(shared.environment.now_ms())).min(WAIT_MAX)
         });
         tokio::select! {
             biased;
@@ -39,8 +39,11 @@ pub(crate) async fn publish_due(shared: Arc<Shared>) {
             () = tokio::time::sleep(wait) => {}
             () = shared.inbox.next_will_due_changed() => continue,
         }
-        let mut tenants =
-            VecDeque::from(shared.inbox.take_tenants_with_wills(shared.seams.now_ms()));
+        let mut tenants = VecDeque::from(
+            shared
+                .inbox
+                .take_tenants_with_wills(shared.environment.now_ms()),
+        );
         while let Some(tenant) = tenants.pop_front() {
             if shared.shutdown.is_cancelled() {
                 return;
@@ -59,8 +62,8 @@ enum Turn {
     Done,
 }
 
-async fn turn(shared: &Arc<Shared>, tenant: TenantId) -> Turn {
-    let now_ms = shared.seams.now_ms();
+async fn turn(shared: &Arc<FrontendState>, tenant: TenantId) -> Turn {
+    let now_ms = shared.environment.now_ms();
     let wills = shared.inbox.due_wills(tenant, now_ms, WILLS_PER_TURN).await;
     let wills = match wills {
         Ok(wills) => wills,
@@ -89,14 +92,14 @@ async fn turn(shared: &Arc<Shared>, tenant: TenantId) -> Turn {
     Turn::Done
 }
 
-fn check_again(shared: &Shared, tenant: TenantId, earliest_ms: u64) {
+fn check_again(shared: &FrontendState, tenant: TenantId, earliest_ms: u64) {
     if let Err(error) = shared.inbox.note_next_will(tenant, earliest_ms) {
         tracing::warn!(%tenant, %error, "due wills are published after the next start");
     }
 }
 
 /// Publishes one will, then has the inbox forget it. An error: it must be published again.
-async fn publish(shared: &Arc<Shared>, will: DueWill) -> Result<(), ()> {
+async fn publish(shared: &Arc<FrontendState>, will: DueWill) -> Result<(), ()> {
     let tenant = will.tenant;
     if is_allowed(shared, &will)
         && let Err(error) = deliver(shared, &will).await
@@ -110,7 +113,7 @@ async fn publish(shared: &Arc<Shared>, will: DueWill) -> Result<(), ()> {
 }
 
 /// Whether the tenant is active and the credential may publish the will now.
-fn is_allowed(shared: &Shared, will: &DueWill) -> bool {
+fn is_allowed(shared: &FrontendState, will: &DueWill) -> bool {
     let serves = shared
         .config
         .tenant(will.tenant)
@@ -125,7 +128,7 @@ fn is_allowed(shared: &Shared, will: &DueWill) -> bool {
             .may_publish_will(will.tenant, will.writer, &will.client, topic)
 }
 
-async fn deliver(shared: &Arc<Shared>, will: &DueWill) -> Result<(), DurableError> {
+async fn deliver(shared: &Arc<FrontendState>, will: &DueWill) -> Result<(), DurableError> {
     let unavailable = |error: &dyn std::fmt::Display| DurableError::Store(error.to_string());
     // The tenant was deleted: its wills have no receivers.
     let Some(limits) = shared.limits.tenant(will.tenant) else {
@@ -151,7 +154,11 @@ async fn deliver(shared: &Arc<Shared>, will: &DueWill) -> Result<(), DurableErro
 
 /// Publishes the wills of a client's earlier connections before its new messages. Each is published again when it
 /// is due, and forgotten then. Receivers take it only once.
-pub(crate) fn publish_earlier(shared: &Arc<Shared>, tenant: &Arc<Tenant>, session: &SessionRef) {
+pub(crate) fn publish_earlier(
+    shared: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    session: &SessionRef,
+) {
     let wills = match shared.inbox.earlier_wills(session) {
         Ok(wills) => wills,
         Err(error) => {
@@ -172,7 +179,11 @@ pub(crate) fn publish_earlier(shared: &Arc<Shared>, tenant: &Arc<Tenant>, sessio
 }
 
 /// Hands the will to its receivers. Stores get it in the order of the calls.
-fn publish_to_receivers(shared: &Arc<Shared>, tenant: &Arc<Tenant>, will: &DueWill) -> Routed {
+fn publish_to_receivers(
+    shared: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    will: &DueWill,
+) -> Routed {
     let origin = Origin {
         client: &will.client,
         principal: will.writer,

@@ -14,7 +14,7 @@ use tessera_tenancy::{
 
 /// See the module.
 #[derive(Debug)]
-pub(crate) struct Writers {
+pub(crate) struct PublisherRights {
     config: Config,
     /// Recently used writers, each with the generation in which it was read.
     cache: Cache<(TenantId, PrincipalId), (u64, Writer)>,
@@ -63,7 +63,7 @@ impl Named {
     }
 }
 
-impl Writers {
+impl PublisherRights {
     pub(crate) fn new(config: Config) -> Self {
         Self {
             config,

@@ -24,7 +24,7 @@ const TOPICS_MAX: usize = 8_192;
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(crate) struct Retaining {
+pub(crate) struct RetainedInFlight {
     begun: Mutex<Begun>,
     ended: Notify,
 }
@@ -41,7 +41,7 @@ struct Begun {
     marks: usize,
 }
 
-impl Retaining {
+impl RetainedInFlight {
     fn begin(&self, topic: &TopicName) -> u64 {
         let mut begun = self.begun.lock();
         let number = begun.next;
@@ -120,12 +120,12 @@ impl Begun {
 /// A point between two retained publishes of a tenant.
 #[derive(Debug)]
 pub(crate) struct Mark {
-    retaining: Arc<Retaining>,
+    retaining: Arc<RetainedInFlight>,
     number: u64,
 }
 
 impl Mark {
-    pub(crate) fn now(retaining: &Arc<Retaining>) -> Self {
+    pub(crate) fn now(retaining: &Arc<RetainedInFlight>) -> Self {
         Self {
             number: retaining.add_mark(),
             retaining: Arc::clone(retaining),
@@ -158,14 +158,14 @@ impl Drop for Mark {
 /// One retained publish, from before its receivers are searched until it is stored.
 #[derive(Debug)]
 pub(crate) struct RetainedPublish {
-    retaining: Arc<Retaining>,
+    retaining: Arc<RetainedInFlight>,
     topic: TopicName,
     number: u64,
 }
 
 impl RetainedPublish {
     /// Must be called before the receivers are searched. `None`: the message is not to be retained.
-    pub(crate) fn begin(retaining: &Arc<Retaining>, message: &Message) -> Option<Self> {
+    pub(crate) fn begin(retaining: &Arc<RetainedInFlight>, message: &Message) -> Option<Self> {
         message.retain.then(|| Self {
             number: retaining.begin(&message.topic),
             retaining: Arc::clone(retaining),
@@ -197,13 +197,13 @@ mod tests {
         TopicName::try_from(text).unwrap()
     }
 
-    fn is_latest(retaining: &Retaining, mark: u64, of: &str) -> bool {
+    fn is_latest(retaining: &RetainedInFlight, mark: u64, of: &str) -> bool {
         retaining.deliver_latest(mark, &topic(of), || {})
     }
 
     #[tokio::test]
     async fn a_reader_waits_for_what_began_before_it_and_for_nothing_else() {
-        let retaining = Retaining::default();
+        let retaining = RetainedInFlight::default();
         let first = retaining.begin(&topic("a"));
         let mark = retaining.add_mark();
         let mut settled = Box::pin(retaining.settled(mark));
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn a_message_is_the_latest_until_another_one_of_its_topic_begins() {
-        let retaining = Retaining::default();
+        let retaining = RetainedInFlight::default();
         let before = retaining.begin(&topic("a"));
         let mark = retaining.add_mark();
         retaining.end(before, &topic("a"));
@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn of_more_topics_than_are_remembered_none_is_taken_for_the_latest_by_mistake() {
-        let retaining = Retaining::default();
+        let retaining = RetainedInFlight::default();
         let mark = retaining.add_mark();
         for at in 0..=TOPICS_MAX {
             let topic = topic(&at.to_string());

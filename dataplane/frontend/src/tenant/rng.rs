@@ -10,9 +10,9 @@ const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
 /// A random number generator that many threads can use at once, without a lock. The same seed gives the same
 /// numbers. Not for secrets.
 #[derive(Debug)]
-pub(crate) struct Dice(AtomicU64);
+pub(crate) struct Rng(AtomicU64);
 
-impl Dice {
+impl Rng {
     /// With this seed.
     pub(crate) const fn new(seed: u64) -> Self {
         Self(AtomicU64::new(seed))
@@ -40,7 +40,7 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_numbers_that_its_authors_published() {
-        let dice = Dice::new(1_234_567);
+        let dice = Rng::new(1_234_567);
         let first = [(); 3].map(|()| dice.next());
         let published = [
             6_457_827_717_110_365_317,
@@ -54,7 +54,7 @@ mod tests {
     fn every_number_below_the_bound_is_as_likely() {
         const BOUND: usize = 7;
         const CASTS: u32 = 70_000;
-        let dice = Dice::new(42);
+        let dice = Rng::new(42);
         let mut counts = [0_u32; BOUND];
         for _ in 0..CASTS {
             counts[dice.below(BOUND)] += 1;

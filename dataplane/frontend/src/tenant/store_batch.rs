@@ -1,7 +1,7 @@
 //! Messages for a store, collected while the packets of one read are handled. They go to the store with one command,
 //! which costs much less than one for each.
 //!
-//! Whoever adds messages must call [`Unsent::submit`] before it waits for anything.
+//! Whoever adds messages must call [`StoreBatch::submit`] before it waits for anything.
 
 use std::fmt;
 use std::pin::Pin;
@@ -18,7 +18,7 @@ const BYTES_MAX: usize = 16 * 1024;
 
 /// The messages of one tenant that a store does not have yet. `R`: a message, as the store takes it. `O`: what happened
 /// to it.
-pub(crate) struct Unsent<R, O> {
+pub(crate) struct StoreBatch<R, O> {
     open: Mutex<Option<Burst<R, O>>>,
     /// Whether `open` has messages. Only changed while it is locked.
     has_some: AtomicBool,
@@ -59,7 +59,7 @@ struct Burst<R, O> {
     outcomes: Shared<Pending<O>>,
 }
 
-impl<R, O: Clone + Send + Sync + 'static> Unsent<R, O> {
+impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
     /// Adds a message. `send` gives messages to the store, which must not wait: it is called if this one finds no room
     /// with the others.
     pub(crate) fn add(
@@ -136,7 +136,7 @@ impl<R, O: Clone + Send + Sync + 'static> Burst<R, O> {
     }
 }
 
-impl<R, O> Default for Unsent<R, O> {
+impl<R, O> Default for StoreBatch<R, O> {
     fn default() -> Self {
         Self {
             open: Mutex::new(None),
@@ -145,9 +145,9 @@ impl<R, O> Default for Unsent<R, O> {
     }
 }
 
-impl<R, O> fmt::Debug for Unsent<R, O> {
+impl<R, O> fmt::Debug for StoreBatch<R, O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Unsent")
+        f.write_str("StoreBatch")
     }
 }
 
@@ -165,7 +165,7 @@ mod tests {
 
     #[tokio::test]
     async fn messages_share_a_command_as_far_as_there_is_room_and_keep_their_order() {
-        let (unsent, sent) = (Unsent::default(), Mutex::new(Vec::new()));
+        let (unsent, sent) = (StoreBatch::default(), Mutex::new(Vec::new()));
         let send = |messages: Vec<u32>| -> Pending<u32> {
             sent.lock().push(messages.clone());
             let outcomes = messages.into_iter().map(|message| message * 10).collect();
@@ -185,7 +185,7 @@ mod tests {
 
     #[tokio::test]
     async fn whoever_waits_for_a_message_that_was_never_submitted_learns_it() {
-        let unsent = Unsent::<u32, u32>::default();
+        let unsent = StoreBatch::<u32, u32>::default();
         let added = unsent.add(1, size(1), |_| unreachable!("there is room"));
         drop(unsent);
         assert_eq!(added.outcome().await, None);

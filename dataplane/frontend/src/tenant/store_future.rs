@@ -40,7 +40,7 @@ pub(crate) enum DurableError {
     NoLease,
     /// The message could not be sent to another node.
     #[error(transparent)]
-    Link(#[from] LinkError),
+    Peer(#[from] LinkError),
 }
 
 impl DurableError {
@@ -48,7 +48,7 @@ impl DurableError {
     pub(crate) const fn is_refusal(&self) -> bool {
         match self {
             Self::RetainedFull(_) | Self::QueueFull(_) | Self::DiskFull => true,
-            Self::Store(_) | Self::Unavailable | Self::Timeout | Self::NoLease | Self::Link(_) => {
+            Self::Store(_) | Self::Unavailable | Self::Timeout | Self::NoLease | Self::Peer(_) => {
                 false
             }
         }
@@ -85,7 +85,7 @@ impl From<PutError> for DurableError {
 }
 
 /// Resolves when one store has the message on disk, or when a receiver that was full has it in its queue.
-pub(crate) type Durable = Pin<Box<dyn Future<Output = Result<(), DurableError>> + Send>>;
+pub(crate) type StoreFuture = Pin<Box<dyn Future<Output = Result<(), DurableError>> + Send>>;
 
 pub(crate) async fn within_deadline<T, E: Into<DurableError>>(
     pending: impl Future<Output = Result<T, E>>,

@@ -9,7 +9,7 @@ use tessera_tenancy::TenantId;
 
 use crate::counts::TenantCounts;
 use crate::metrics::DropReason;
-use crate::state::Shared;
+use crate::state::FrontendState;
 
 /// How often it is told.
 const TOLD_EVERY: Duration = Duration::from_secs(10);
@@ -24,7 +24,7 @@ struct Totals {
 }
 
 /// Works until shutdown.
-pub(crate) async fn report(shared: Arc<Shared>) {
+pub(crate) async fn report(shared: Arc<FrontendState>) {
     let mut told = HashMap::new();
     loop {
         tokio::select! {
@@ -36,14 +36,19 @@ pub(crate) async fn report(shared: Arc<Shared>) {
 }
 
 /// Returns the totals of now.
-fn report_once(shared: &Shared, told: &HashMap<TenantId, Totals>) -> HashMap<TenantId, Totals> {
+fn report_once(
+    shared: &FrontendState,
+    told: &HashMap<TenantId, Totals>,
+) -> HashMap<TenantId, Totals> {
     let all = shared.counts.all().into_iter();
     let now = all.map(|(tenant, counts)| {
         let totals = Totals::of(&counts);
         if counts.events.are_wanted() {
             let before = told.get(&tenant).copied().unwrap_or_default();
             for event in totals.since(&before) {
-                counts.events.report(|| shared.seams.now_ms(), || event);
+                counts
+                    .events
+                    .report(|| shared.environment.now_ms(), || event);
             }
         }
         (tenant, totals)

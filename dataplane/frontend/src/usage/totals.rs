@@ -4,9 +4,9 @@ use tessera_limits::TenantLimits;
 use tessera_shard::ReadError;
 use tessera_tenancy::LimitCode;
 
-use crate::state::Shared;
+use crate::state::FrontendState;
 
-impl Shared {
+impl FrontendState {
     /// The usage of each limit on a total, as far as this node has applied the logs.
     pub(crate) fn totals(&self, limits: &TenantLimits) -> Result<[(LimitCode, u64); 6], ReadError> {
         let inbox = self.inbox.figures(limits.tenant())?;

@@ -8,7 +8,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use tempfile::TempDir;
 use tessera_config::{Config, Disk, MemoryDisk, PushStream};
 use tessera_dist::Dist;
-use tessera_frontend::{Background, Events, Frontend, LoginOptions, Seams, Services, Stores};
+use tessera_frontend::{Background, Environment, Events, Frontend, LoginOptions, Services, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_retain::Retain;
@@ -186,7 +186,7 @@ impl Harness {
             Incarnation(incarnation),
             Arc::new(unix_ms),
         );
-        options.seams.disk = stores;
+        options.environment.disk = stores;
         let engine = Engine::open(options).unwrap();
         let stores = Stores::open(&engine, 2).await.unwrap();
         let held = Arc::new(disk.clone());
@@ -200,7 +200,7 @@ impl Harness {
             login: LoginOptions::default(),
             events: Events::new(vec![Arc::<Told>::clone(&told)]),
         };
-        let frontend = Frontend::start(services, Seams::default());
+        let frontend = Frontend::start(services, Environment::default());
         let push = parking_lot::Mutex::new(Push::begin(&config));
         let Stores {
             dist,

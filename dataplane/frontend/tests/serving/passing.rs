@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use tessera_frontend::{OtherServers, Passage, Peer};
+use tessera_frontend::{ForwardedConnection, Forwarder, Peer};
 use tessera_mqtt::{Packet, Qos, ReasonCode};
 use tessera_tenancy::TenantId;
 use tokio::net::TcpStream;
@@ -19,7 +19,7 @@ use crate::scram::{log_in, secret, set_secrets};
 #[derive(Debug)]
 struct AcmeAt(Option<SocketAddr>);
 
-impl OtherServers for AcmeAt {
+impl Forwarder for AcmeAt {
     fn is_served_here(&self, tenant: TenantId) -> bool {
         tenant != tenant_id(ACME)
     }
@@ -28,10 +28,10 @@ impl OtherServers for AcmeAt {
         self: Arc<Self>,
         _tenant: TenantId,
         _peer: Peer,
-    ) -> BoxFuture<'static, io::Result<Passage>> {
+    ) -> BoxFuture<'static, io::Result<ForwardedConnection>> {
         Box::pin(async move {
             let stream = TcpStream::connect(self.0.ok_or(io::ErrorKind::NotFound)?).await?;
-            Ok(Passage {
+            Ok(ForwardedConnection {
                 stream: Box::new(stream),
                 over: std::future::pending().boxed(),
             })

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use tessera_frontend::Frontend;
 use tessera_mqtt::{Ack, Message, Packet, Qos, SubscriptionOptions};
-use tessera_tenancy::{Answer, Ask, ClientAct, LimitCode, Question, QuestionId};
+use tessera_tenancy::{
+    ClientRequest, LimitCode, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse,
+};
 
 use crate::client::{Device, Hello, id, message};
 use crate::harness::{ACME, Harness, free_but, set_tenant, tenant_id};
@@ -16,16 +18,16 @@ pub(crate) async fn subscribe_over_rest(
     client: &str,
     filter: &str,
     qos: Qos,
-) -> Answer {
-    let act = ClientAct::Subscribe {
+) -> NodeResponse {
+    let act = ClientRequest::Subscribe {
         filter: filter.to_owned(),
         qos: qos.as_u8(),
     };
     let client_id = client.to_owned();
-    let question = Question {
-        id: QuestionId::from_bytes([1; 16]),
+    let question = NodeRequest {
+        id: NodeRequestId::from_bytes([1; 16]),
         tenant: Some(tenant_id(ACME)),
-        ask: Ask::Client { client_id, act },
+        ask: NodeRequestKind::Client { client_id, act },
     };
     frontend.answer(question).await.unwrap()
 }
@@ -76,7 +78,7 @@ pub(crate) async fn check_live_supersedes_retained(
         None => drop(slow.subscribe(&filter, qos).await),
         Some(frontend) => {
             let answer = subscribe_over_rest(frontend, client, &filter, qos).await;
-            assert_eq!(answer, Answer::Done);
+            assert_eq!(answer, NodeResponse::Done);
         }
     }
     // A stored session reads the retained messages when it has room for a moment, and then queues them behind the live one.

@@ -2,7 +2,7 @@
 
 use tessera_mqtt::{Packet, Qos, ReasonCode};
 use tessera_tenancy::{
-    Action, Answer, Effect, LimitCode, LimitValues, TenantSettings, WideSubscriptions,
+    Action, Effect, LimitCode, LimitValues, NodeResponse, TenantSettings, WideSubscriptions,
 };
 
 use crate::client::{Device, Hello, message};
@@ -108,10 +108,10 @@ async fn a_subscription_that_is_shared_or_would_get_nothing_is_still_refused() {
         let codes = reader.subscribe(filter, QOS1).await;
         assert_eq!(codes, [ReasonCode::NotAuthorized], "{filter}");
         let answer = subscribe_over_rest(&harness.frontend, "reader", filter, QOS1).await;
-        assert!(matches!(answer, Answer::Refused { .. }), "{filter}");
+        assert!(matches!(answer, NodeResponse::Refused { .. }), "{filter}");
     }
     let answer = subscribe_over_rest(&harness.frontend, "reader", "+/yes", QOS1).await;
-    assert_eq!(answer, Answer::Done);
+    assert_eq!(answer, NodeResponse::Done);
     reader.subscribe("$share/g/a/#", QOS1).await;
     for qos in [Qos::AtMostOnce, QOS1] {
         publish_all(&mut publisher, qos).await;

@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use tempfile::TempDir;
 use tessera_config::{Config, MemoryDisk, PushStream};
-use tessera_frontend::{Events, Frontend, LoginOptions, Seams, Services, Stores};
+use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, Stores};
 use tessera_listeners::{Carrier, Listener, ListenerOptions, TlsFailures};
 use tessera_mqtt::{ClientId, Connect, MqttString, Password, ProtocolVersion};
 use tessera_shard::{Engine, EngineOptions, Workers};
@@ -83,7 +83,7 @@ impl Broker {
             Arc::new(unix_ms),
         );
         // Without threads of its own, it goes on correctly when a test stops the clock.
-        options.seams.workers = Workers::Tasks;
+        options.environment.workers = Workers::Tasks;
         let engine = Engine::open(options).unwrap();
         let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
         let services = Services {
@@ -93,7 +93,7 @@ impl Broker {
             login: LoginOptions::default(),
             events: Events::new(Vec::new()),
         };
-        let frontend = Frontend::start(services, Seams::default());
+        let frontend = Frontend::start(services, Environment::default());
         configure(&config, limits);
         let (authority, stop) = (Authority::new("servers"), CancellationToken::new());
         // The long name makes the certificate larger than the smallest record of TLS.

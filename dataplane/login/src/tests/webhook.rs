@@ -1,6 +1,6 @@
 //! Devices that a web service of the tenant decides about.
 
-use tessera_egress::testing::{TestAnswer, TestServer};
+use tessera_egress::testing::{TestReaction, TestServer};
 use tessera_tenancy::object::{LoginWebhook, WebhookSecret};
 use tessera_tenancy::{ChangeBody, ObjectId, Policy, TenantObject};
 
@@ -14,11 +14,11 @@ async fn start() -> (TestServer, Node) {
     let server = TestServer::start("login.example.com", |request| {
         let question: serde_json::Value = serde_json::from_slice(&request.body).unwrap();
         if question["password"] == "broken" {
-            return TestAnswer::Answer(500, Vec::new());
+            return TestReaction::Response(500, Vec::new());
         }
         let allow = question["password"] == "right" && question["username"] == "sensor";
         let answer = serde_json::json!({ "allow": allow });
-        TestAnswer::Answer(200, answer.to_string().into())
+        TestReaction::Response(200, answer.to_string().into())
     })
     .await;
     let options = LoginOptions {

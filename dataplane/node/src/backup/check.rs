@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use tessera_inbox::SessionsCheck;
 use tessera_retain::RetainedPage;
 use tessera_tenancy::TenantId;
-use tessera_tenancy::backup::{BackupAnswer, Checksum};
+use tessera_tenancy::backup::{BackupResponse, Checksum};
 
 use super::error::BackupError;
 use super::files::Files;
@@ -44,7 +44,10 @@ impl Check {
     }
 
     /// Checks one page.
-    pub(super) fn step(&mut self, files: &Files) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+    pub(super) fn step(
+        &mut self,
+        files: &Files,
+    ) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let step = self.check_next();
         match &step {
             Ok(ControlFlow::Continue(())) => {}
@@ -54,7 +57,7 @@ impl Check {
         step
     }
 
-    fn check_next(&mut self) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+    fn check_next(&mut self) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let has_large_message = match self.records.read()? {
             Some(Record::Sessions(page)) => {
                 self.sessions.add(&page)?;
@@ -69,7 +72,7 @@ impl Check {
             None if self.records.checksum() != self.file => return Err(BackupError::Damaged),
             None => {
                 self.sessions.finish()?;
-                return Ok(ControlFlow::Break(BackupAnswer::Done));
+                return Ok(ControlFlow::Break(BackupResponse::Done));
             }
         };
         if has_large_message && self.level < ClusterLevel::LARGE_MESSAGES {

@@ -5,7 +5,7 @@ use std::io;
 use tessera_inbox::BadSessions;
 use tessera_shard::ReadError;
 use tessera_tenancy::TenantId;
-use tessera_tenancy::backup::BackupAnswer;
+use tessera_tenancy::backup::BackupResponse;
 use tracing::warn;
 
 use crate::cluster::ClusterLevel;
@@ -49,16 +49,16 @@ impl BackupError {
         matches!(self, Self::NotSuspended | Self::Store(_))
     }
 
-    pub(super) fn into_answer(self, tenant: TenantId) -> BackupAnswer {
+    pub(super) fn into_answer(self, tenant: TenantId) -> BackupResponse {
         let reason = self.to_string();
         if matches!(self, Self::NoFile) {
-            return BackupAnswer::NoFile;
+            return BackupResponse::NoFile;
         }
         if self.may_pass() {
-            return BackupAnswer::Delayed { reason };
+            return BackupResponse::Delayed { reason };
         }
         warn!(%tenant, reason, "a backup or a restore has failed");
-        BackupAnswer::Failed { reason }
+        BackupResponse::Failed { reason }
     }
 }
 

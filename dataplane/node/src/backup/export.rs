@@ -7,7 +7,7 @@ use tessera_frontend::Stores;
 use tessera_retain::RetainedPages;
 use tessera_store_base::Pages;
 use tessera_tenancy::TenantId;
-use tessera_tenancy::backup::{BackupAnswer, ExportedFile};
+use tessera_tenancy::backup::{BackupResponse, ExportedFile};
 use tracing::info;
 
 use super::error::BackupError;
@@ -63,7 +63,7 @@ impl Export {
     pub(super) async fn step(
         &mut self,
         files: &Files,
-    ) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+    ) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let record = if let Some(page) = self.sessions.next_page().await? {
             Record::Sessions(page.into())
         } else if let Some(page) = self.retained.next_page().await? {
@@ -79,12 +79,12 @@ impl Export {
         Ok(ControlFlow::Continue(()))
     }
 
-    fn finish(&self, files: &Files) -> Result<BackupAnswer, BackupError> {
+    fn finish(&self, files: &Files) -> Result<BackupResponse, BackupError> {
         let (checksum, bytes) = (self.records.checksum(), self.records.bytes);
         self.records.file.sync_data()?;
         files.keep(&self.name, self.tenant, checksum)?;
         info!(tenant = %self.tenant, bytes, "the data of a tenant is ready for a backup");
-        Ok(BackupAnswer::Exported(ExportedFile {
+        Ok(BackupResponse::Exported(ExportedFile {
             checksum,
             bytes,
             ..self.summary

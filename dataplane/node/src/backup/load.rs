@@ -11,7 +11,7 @@ use tessera_dist::{Dist, OwnerEpoch, Receiver, RouteError, RouteOptions};
 use tessera_frontend::{Frontend, Stores};
 use tessera_inbox::{RoutesCursor, SessionError, SessionRoutes, StoredSubscription};
 use tessera_retain::RetainedPage;
-use tessera_tenancy::backup::{BackupAnswer, Checksum};
+use tessera_tenancy::backup::{BackupResponse, Checksum};
 use tessera_tenancy::{TenantId, TenantStatus};
 use tokio::time::{Instant, sleep};
 use tracing::info;
@@ -68,7 +68,7 @@ impl Load {
         frontend: &Frontend,
         stores: &Stores,
         now_ms: u64,
-    ) -> Result<ControlFlow<BackupAnswer>, BackupError> {
+    ) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let (tenant, started) = (self.tenant, Instant::now());
         if config.tenant(tenant).map(|known| known.status) != Some(TenantStatus::Suspended) {
             return Err(BackupError::NotSuspended);
@@ -87,7 +87,7 @@ impl Load {
                 let finished = stores.inbox.finish_load(tenant).await;
                 finished.map_err(BackupError::of_store)?;
                 info!(%tenant, "the data of a tenant is restored");
-                return Ok(ControlFlow::Break(BackupAnswer::Done));
+                return Ok(ControlFlow::Break(BackupResponse::Done));
             }
         };
         rest_after(started).await;

@@ -44,9 +44,9 @@ pub(super) struct Facts {
     pub(super) level_max: ClusterLevel,
     pub(super) roles: Vec<Role>,
     pub(super) disk: Disk,
-    /// See [`Place::ready`](tessera_shard::Place::ready).
+    /// See [`NodePlacement::ready`](tessera_shard::Place::ready).
     pub(super) ready: Slots,
-    /// See [`Place::in_use`](tessera_shard::Place::in_use).
+    /// See [`NodePlacement::in_use`](tessera_shard::Place::in_use).
     pub(super) in_use: Slots,
 }
 
@@ -64,12 +64,12 @@ impl Facts {
 
 /// The facts of this node. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(super) struct OwnFacts {
+pub(super) struct OwnMemberInfo {
     facts: Arc<Mutex<Facts>>,
     membership: Membership,
 }
 
-impl OwnFacts {
+impl OwnMemberInfo {
     pub(super) fn new(facts: Facts, membership: Membership) -> Self {
         Self {
             facts: Arc::new(Mutex::new(facts)),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_cluster::{Membership, Order};
+use tessera_cluster::{MemberChange, Membership};
 use tessera_shard::Slots;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -39,7 +39,7 @@ pub(super) async fn until_left(
     while has_work(serving) {
         if !view.is_leaving() {
             info!("this node cannot stay any more: its ports are closed");
-            membership.order(view.node, Order::Leave);
+            membership.order(view.node, MemberChange::Leave);
         }
         sleep(LOOK_EVERY).await;
     }

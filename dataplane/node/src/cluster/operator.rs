@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder, MembersError, OperateError};
-use tessera_tenancy::ClusterOrder;
+use tessera_tenancy::ClusterRequest;
 
 use super::orders::{Answer, Request};
 
@@ -46,10 +46,13 @@ pub fn join_token(data_dir: &Path, valid_for: Duration) -> Result<JoinToken, Ope
 }
 
 /// Gives an order to the first member that answers. Returns the status if that was asked for, otherwise null.
-pub async fn order_cluster(data_dir: &Path, order: ClusterOrder) -> Result<Value, OperatorError> {
+pub async fn request_cluster(
+    data_dir: &Path,
+    order: ClusterRequest,
+) -> Result<Value, OperatorError> {
     let token = join_token(data_dir, TOKEN_LASTS)?;
     let addresses = MemberFolder::new(data_dir).addresses()?;
-    let request = serde_json::to_vec(&Request::Order(order))?;
+    let request = serde_json::to_vec(&Request::Operator(order))?;
     let answer = tessera_cluster::operate(&addresses, &token, &request).await?;
     serde_json::from_slice::<Answer>(&answer)?.map_err(OperatorError::Refused)
 }

@@ -10,10 +10,10 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tessera_cluster::{
-    ClusterKey, KeyStep, Link, MemberFolder, MemberStatus, Membership, Order, Service,
+    ClusterKey, KeyStep, Link, MemberChange, MemberFolder, MemberStatus, Membership, Service,
 };
 use tessera_shard::{Lane, ShardId};
-use tessera_tenancy::{ClusterOrder, NodeId};
+use tessera_tenancy::{ClusterRequest, NodeId};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -30,7 +30,8 @@ const REPORT_MAX: Duration = Duration::from_millis(1_500);
 #[serde(rename_all = "snake_case")]
 pub(super) enum Request {
     /// From an operator.
-    Order(ClusterOrder),
+    #[serde(rename = "order")]
+    Operator(ClusterRequest),
     /// The answer is a [`MemberReport`].
     Report,
     ChooseLeader {
@@ -66,8 +67,8 @@ impl Orders {
     }
 
     /// Returns the status if that was asked for, otherwise null.
-    pub(crate) async fn follow(self: &Arc<Self>, order: ClusterOrder) -> Answer {
-        self.handle(Request::Order(order))
+    pub(crate) async fn follow(self: &Arc<Self>, order: ClusterRequest) -> Answer {
+        self.handle(Request::Operator(order))
             .await
             .map_err(|refused| refused.to_string())
     }
@@ -88,7 +89,7 @@ impl Orders {
     fn handle<'a>(self: &'a Arc<Self>, request: Request) -> BoxFuture<'a, Result<Value, Refused>> {
         async move {
             match request {
-                Request::Order(order) => return self.carry_out(order).await,
+                Request::Operator(order) => return self.carry_out(order).await,
                 Request::Report => return Ok(json!(self.report())),
                 Request::ChooseLeader { shard, leader } => {
                     let chosen = self
@@ -108,25 +109,25 @@ impl Orders {
         .boxed()
     }
 
-    async fn carry_out(self: &Arc<Self>, order: ClusterOrder) -> Result<Value, Refused> {
+    async fn carry_out(self: &Arc<Self>, order: ClusterRequest) -> Result<Value, Refused> {
         match order {
-            ClusterOrder::Greet => return Ok(Value::Null),
-            ClusterOrder::Status => return Ok(json!(self.status().await)),
-            ClusterOrder::Leave { node } => self.change_member(node, Order::Leave)?,
-            ClusterOrder::Stay { node } => self.change_member(node, Order::Stay)?,
-            ClusterOrder::Remove { node } => match self.report_of(node).await {
+            ClusterRequest::Greet => return Ok(Value::Null),
+            ClusterRequest::Status => return Ok(json!(self.status().await)),
+            ClusterRequest::Leave { node } => self.change_member(node, MemberChange::Leave)?,
+            ClusterRequest::Stay { node } => self.change_member(node, MemberChange::Stay)?,
+            ClusterRequest::Remove { node } => match self.report_of(node).await {
                 Some(_report) => return Err(Refused::Answers),
-                None => self.change_member(node, Order::Remove)?,
+                None => self.change_member(node, MemberChange::Remove)?,
             },
-            ClusterOrder::MoveLeader { range, node } => self.move_leader(range, node).await?,
-            ClusterOrder::RaiseLevel { level } => {
+            ClusterRequest::MoveLeader { range, node } => self.move_leader(range, node).await?,
+            ClusterRequest::RaiseLevel { level } => {
                 check_level(&self.members(), ClusterLevel(level))?;
                 self.serving
                     .facts
                     .change(|facts| facts.level = facts.level.max(ClusterLevel(level)));
             }
-            ClusterOrder::RotateKey => self.rotate_key().await?,
-            ClusterOrder::Unknown => {
+            ClusterRequest::RotateKey => self.rotate_key().await?,
+            ClusterRequest::Unknown => {
                 return Err(Refused::failed("the member does not know this order"));
             }
         }
@@ -162,7 +163,7 @@ impl Orders {
         }
     }
 
-    fn change_member(&self, node: NodeId, order: Order) -> Result<(), Refused> {
+    fn change_member(&self, node: NodeId, order: MemberChange) -> Result<(), Refused> {
         check_order(&self.members(), node, order)?;
         self.membership.order(node, order);
         Ok(())
@@ -203,7 +204,7 @@ impl Orders {
             .filter(|first| **first != self.link.node())
         {
             return self
-                .ask(*first, Request::Order(ClusterOrder::RotateKey))
+                .ask(*first, Request::Operator(ClusterRequest::RotateKey))
                 .await
                 .map(drop);
         }

@@ -15,7 +15,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::{ArrivedStream, Link};
-use tessera_frontend::{Duplex, Frontend, Metrics, OtherServers, Passage, Peer};
+use tessera_frontend::{Duplex, ForwardedConnection, Forwarder, Frontend, Metrics, Peer};
 use tessera_listeners::TlsDevice;
 use tessera_shard::Slot;
 use tessera_tenancy::{NodeId, TenantId};
@@ -102,7 +102,11 @@ impl Passing {
         Ok(())
     }
 
-    async fn pass_on(self: Arc<Self>, tenant: TenantId, peer: Peer) -> io::Result<Passage> {
+    async fn pass_on(
+        self: Arc<Self>,
+        tenant: TenantId,
+        peer: Peer,
+    ) -> io::Result<ForwardedConnection> {
         let port = peer.address.port();
         let introduction = serde_json::to_vec(&Introduction { tenant, peer })?;
         let mut nodes = self.view.layout().servers(Slot::of(tenant));
@@ -113,7 +117,7 @@ impl Passing {
         for node in nodes {
             match in_time(self.open(node, &introduction)).await {
                 Ok(stream) => {
-                    return Ok(Passage {
+                    return Ok(ForwardedConnection {
                         stream,
                         over: self.until_over(node, port).boxed(),
                     });
@@ -137,7 +141,7 @@ impl Passing {
         }
     }
 
-    /// See [`Passage::over`]. A machine that has lost its power closes no connection. `port` is that of the device: it
+    /// See [`ForwardedConnection::over`]. A machine that has lost its power closes no connection. `port` is that of the device: it
     /// spreads the ends over time.
     async fn until_over(self: Arc<Self>, node: NodeId, port: u16) {
         let gone = self
@@ -155,7 +159,7 @@ impl Passing {
     }
 }
 
-impl OtherServers for Passing {
+impl Forwarder for Passing {
     fn is_served_here(&self, tenant: TenantId) -> bool {
         self.view.serves(Slot::of(tenant))
     }
@@ -164,7 +168,7 @@ impl OtherServers for Passing {
         self: Arc<Self>,
         tenant: TenantId,
         peer: Peer,
-    ) -> BoxFuture<'static, io::Result<Passage>> {
+    ) -> BoxFuture<'static, io::Result<ForwardedConnection>> {
         self.pass_on(tenant, peer).boxed()
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
-use tessera_shard::{Layout, Place, PlaceState, Slots};
+use tessera_shard::{Layout, NodePlacement, PlaceState, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
@@ -34,7 +34,7 @@ struct DownTimes(HashMap<NodeId, Instant>);
 
 impl DownTimes {
     /// Where replicas may be.
-    fn places(&mut self, members: &[MemberStatus], now: Instant) -> Vec<Place> {
+    fn places(&mut self, members: &[MemberStatus], now: Instant) -> Vec<NodePlacement> {
         let is_down = |member: &&MemberStatus| {
             member.member.standing != Standing::Removed && !member.is_reachable
         };
@@ -53,7 +53,7 @@ impl DownTimes {
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
             let (facts, state) = (Facts::of(&member.member), place_state(member));
             let is_gone = state == PlaceState::Removed || (is_down_for_long && are_replaced);
-            Place {
+            NodePlacement {
                 node: member.node,
                 state,
                 is_reachable: member.is_reachable,
@@ -97,7 +97,7 @@ mod tests {
     use super::super::facts::tests::members;
     use super::*;
 
-    fn without_vote(places: &[Place]) -> Vec<u64> {
+    fn without_vote(places: &[NodePlacement]) -> Vec<u64> {
         let places = places.iter().filter(|place| place.roles.is_empty());
         places.map(|place| place.node.0).collect()
     }

@@ -1,6 +1,6 @@
 //! Which orders of operators a cluster refuses. No I/O.
 
-use tessera_cluster::{MemberStatus, Order};
+use tessera_cluster::{MemberChange, MemberStatus};
 use tessera_shard::{NODES_PER_SLICE, PlaceState, Role};
 use tessera_tenancy::NodeId;
 
@@ -53,15 +53,17 @@ pub(super) fn present(members: &[MemberStatus]) -> impl Iterator<Item = &MemberS
 pub(super) fn check_order(
     members: &[MemberStatus],
     node: NodeId,
-    order: Order,
+    order: MemberChange,
 ) -> Result<(), Refused> {
     let member = members.iter().find(|member| member.node == node);
     let member = member.ok_or(Refused::NoMember(node))?;
     match (order, place_state(member)) {
-        (Order::Remove, PlaceState::Removed) => Ok(()),
-        (Order::Leave | Order::Stay, PlaceState::Removed) => Err(Refused::Removed(node)),
-        (Order::Remove | Order::Stay, _) => Ok(()),
-        (Order::Leave, _) => {
+        (MemberChange::Remove, PlaceState::Removed) => Ok(()),
+        (MemberChange::Leave | MemberChange::Stay, PlaceState::Removed) => {
+            Err(Refused::Removed(node))
+        }
+        (MemberChange::Remove | MemberChange::Stay, _) => Ok(()),
+        (MemberChange::Leave, _) => {
             let mut roles = Facts::of(&member.member).roles.into_iter();
             roles.try_for_each(|role| check_others_take(members, node, role))
         }
@@ -108,7 +110,7 @@ mod tests {
 
     #[test]
     fn a_node_may_leave_only_if_others_can_take_each_of_its_roles() {
-        let leave = |members: &[MemberStatus]| check_order(members, NodeId(1), Order::Leave);
+        let leave = |members: &[MemberStatus]| check_order(members, NodeId(1), MemberChange::Leave);
         let may_leave = [1, 2, 3, 4].map(|count| leave(&members(&vec![true; count])).is_ok());
         assert_eq!(may_leave, [false, true, false, true]);
         assert!(leave(&members(&[true, true, false])).is_err());

@@ -14,7 +14,7 @@ use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{DiskState, Engine, Slot, Slots};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::facts::{ClusterLevel, Disk, OwnFacts};
+use super::facts::{ClusterLevel, Disk, OwnMemberInfo};
 use super::view::ClusterView;
 
 /// Pause between two rounds.
@@ -36,7 +36,7 @@ const SETTLE_MAX: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone)]
 pub(super) struct Serving {
     pub(super) view: ClusterView,
-    pub(super) facts: OwnFacts,
+    pub(super) facts: OwnMemberInfo,
     pub(super) engine: Engine,
     pub(super) stores: Stores,
     pub(super) config: Config,

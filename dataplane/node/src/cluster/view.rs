@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_shard::{Layout, Place, PlaceState, Slot, Slots};
+use tessera_shard::{Layout, NodePlacement, PlaceState, Slot, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -50,12 +50,13 @@ impl ClusterView {
     /// Whether this node takes new connections of the tenants in a slot.
     pub(super) fn serves(&self, slot: Slot) -> bool {
         // A node that leaves keeps its devices while its ports are open. They might only come back to it.
-        let keeps = |own: &Place| own.state == PlaceState::Leaving && own.ready.contains(slot);
+        let keeps =
+            |own: &NodePlacement| own.state == PlaceState::Leaving && own.ready.contains(slot);
         !self.draining.is_cancelled()
             && (self.layout().servers(slot).contains(&self.node) || self.own_place_is(keeps))
     }
 
-    fn own_place_is(&self, is: impl FnOnce(&Place) -> bool) -> bool {
+    fn own_place_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {
         self.layout().place(self.node).is_some_and(is)
     }
 }

@@ -2,8 +2,8 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    Ack, Answer, ConnAck, Disconnect, MqttString, Packet, PacketId, ProtocolVersion, ReasonCode,
-    UserProperties,
+    Ack, ConnAck, Disconnect, LastPacket, MqttString, Packet, PacketId, ProtocolVersion,
+    ReasonCode, UserProperties,
 };
 
 use super::{Inbound, State};
@@ -87,9 +87,9 @@ impl Inbound {
 /// The first bytes could not be decoded as CONNECT. The decoder has decided what may be answered.
 fn answer_undecoded(refusal: &Refusal, out: &mut BytesMut) {
     let (reason, version) = match refusal.answer {
-        Some(Answer::ConnAckV3(code)) => (code.reason(), ProtocolVersion::V311),
-        Some(Answer::ConnAckV5) => (wire::connack_reason(refusal.reason), ProtocolVersion::V5),
-        Some(Answer::Close | Answer::Disconnect) | None => return,
+        Some(LastPacket::ConnAckV3(code)) => (code.reason(), ProtocolVersion::V311),
+        Some(LastPacket::ConnAckV5) => (wire::connack_reason(refusal.reason), ProtocolVersion::V5),
+        Some(LastPacket::Close | LastPacket::Disconnect) | None => return,
     };
     wire::write(&connack(reason, refusal), version, u32::MAX, out);
 }

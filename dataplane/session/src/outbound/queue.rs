@@ -25,7 +25,7 @@ const SHARING_MAX: usize = 64;
 
 /// The position of a message among all that have ever waited for one connection, from 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub struct Place(pub u64);
+pub struct QueuePosition(pub u64);
 
 /// A waiting delivery. It shares the bytes of the message.
 #[derive(Debug)]
@@ -99,12 +99,12 @@ impl Queue {
     }
 
     /// Adds a message: within the limits, or held behind them.
-    pub(super) fn push(&mut self, mut queued: Queued) -> Place {
+    pub(super) fn push(&mut self, mut queued: Queued) -> QueuePosition {
         let line = self.line.get_or_insert_default();
         if line.waiting.len() >= SHARING_MAX {
             queued.message = queued.message.detached();
         }
-        let place = Place(line.left + line.waiting.len() as u64);
+        let place = QueuePosition(line.left + line.waiting.len() as u64);
         line.held_bytes += queued.bytes();
         line.waiting.push_back(queued);
         line.accept(self.bounds);
@@ -127,8 +127,8 @@ impl Queue {
     }
 
     /// Publishers of messages below this place do not have to wait any more.
-    pub(super) fn accepted_below(&self) -> Place {
-        let place = |line: &Line| Place(line.left + line.accepted as u64);
+    pub(super) fn accepted_below(&self) -> QueuePosition {
+        let place = |line: &Line| QueuePosition(line.left + line.accepted as u64);
         self.line.as_deref().map(place).unwrap_or_default()
     }
 
@@ -337,24 +337,24 @@ mod tests {
             queue.push(queued(payload_bytes));
         }
         assert!(!queue.has_room(&queued(0).message));
-        assert_eq!(queue.accepted_below(), Place(1));
+        assert_eq!(queue.accepted_below(), QueuePosition(1));
         queue.pop();
-        assert_eq!(queue.accepted_below(), Place(2), "any one is taken");
+        assert_eq!(queue.accepted_below(), QueuePosition(2), "any one is taken");
     }
 
     #[test]
     fn what_is_held_is_bounded_and_accepted_in_order() {
         let mut queue = queue(2, usize::MAX);
-        let places: Vec<Place> = (0..4).map(|_| queue.push(queued(1))).collect();
-        assert_eq!(places, [0, 1, 2, 3].map(Place));
+        let places: Vec<QueuePosition> = (0..4).map(|_| queue.push(queued(1))).collect();
+        assert_eq!(places, [0, 1, 2, 3].map(QueuePosition));
         assert!(!queue.may_hold(&queued(1).message), "two are held");
-        assert_eq!(queue.accepted_below(), Place(2));
+        assert_eq!(queue.accepted_below(), QueuePosition(2));
         queue.pop();
-        assert_eq!(queue.accepted_below(), Place(3));
+        assert_eq!(queue.accepted_below(), QueuePosition(3));
         assert!(queue.may_hold(&queued(1).message));
         assert!(!queue.may_hold(&queued(1_000).message));
         assert_eq!((queue.drop_held(), queue.len()), (1, 2));
-        assert_eq!(queue.accepted_below(), Place(3));
+        assert_eq!(queue.accepted_below(), QueuePosition(3));
     }
 
     #[test]

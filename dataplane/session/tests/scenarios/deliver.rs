@@ -8,7 +8,8 @@ use tessera_mqtt::{
     SubscriptionId,
 };
 use tessera_session::{
-    Accepted, AckOutcome, Delivery, Grant, Outbound, OutboundBounds, Place, Sequence, ServerLimits,
+    Accepted, AckOutcome, Delivery, Grant, Outbound, OutboundBounds, QueuePosition, Sequence,
+    ServerLimits,
 };
 
 use crate::pair::{
@@ -222,7 +223,7 @@ fn full_queue() -> Pair {
     pair
 }
 
-fn hold(pair: &mut Pair, text: &str) -> Option<Place> {
+fn hold(pair: &mut Pair, text: &str) -> Option<QueuePosition> {
     let message = message("t", text);
     pair.with_outbound(|outbound, _, _| outbound.hold(&message, &grant(QOS1), None))
 }

@@ -12,9 +12,9 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tessera_config::{Config, MemoryDisk};
-use tessera_frontend::{Events, Frontend, LoginOptions, Seams as FrontendSeams, Services, Stores};
+use tessera_frontend::{Events, Frontend, LoginOptions, Services, Stores};
 use tessera_shard::{
-    Clock, Engine, EngineOptions, Lane, LogPosition, Seams, ShardStatus, StoreKind, Transport,
+    Clock, Engine, EngineOptions, Lane, LogPosition, ShardStatus, StoreKind, Transport,
     TransportError, Workers,
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
@@ -282,7 +282,7 @@ impl Node {
             stores = self.open_stores(env, &engine, life) => stores?,
         };
         let config = tenants::config(&self.config_disk)?;
-        let seams = FrontendSeams {
+        let frontend_environment = tessera_frontend::Environment {
             date_ms: Some(self.date(Arc::clone(&clock))),
             unix_ms: Some(clock),
             random: Some(self.rng(env, life, 1).into_random()),
@@ -294,7 +294,7 @@ impl Node {
             login: LoginOptions::default(),
             events: Events::default(),
         };
-        let frontend = Frontend::start(services, seams);
+        let frontend = Frontend::start(services, frontend_environment);
         frontend.share_limits(NonZeroU32::try_from(u32::try_from(env.plan.nodes)?)?);
         env.peers
             .connect(self.id, life, Arc::new(Peer(frontend.clone())));
@@ -361,7 +361,7 @@ impl Node {
         options.stripes = choices.stripes;
         options.state_cache_bytes = choices.cache_bytes;
         options.log_cache_bytes = choices.cache_bytes;
-        options.seams = Seams {
+        options.environment = tessera_shard::Environment {
             workers: Workers::Tasks,
             disk: Some(self.disk.begin_life()),
             random: Some(self.rng(env, life, 0).into_random()),

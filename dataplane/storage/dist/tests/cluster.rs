@@ -86,7 +86,7 @@ async fn start(folder: &Path, board: &LocalNetwork, late: &Arc<AtomicU64>) -> Ve
             Arc::new(|| 1),
         );
         options.transport = Some(Arc::new(line));
-        options.seams.workers = Workers::Tasks;
+        options.environment.workers = Workers::Tasks;
         let engine = Engine::open(options).unwrap();
         board.connect(node, engine.downgrade());
         if node == NODES[0] {

@@ -51,7 +51,7 @@ impl Engine {
     /// Opens the folder, and creates it if necessary. Blocks for file I/O. Must be called within a
     /// runtime.
     pub fn open(mut options: EngineOptions) -> Result<Self, OpenError> {
-        let mut storage = options.seams.storage();
+        let mut storage = options.environment.storage();
         let folder = match &storage {
             Storage::Files(_) => Some(open_folder(&options.folder)?),
             Storage::Other(_) => None,
@@ -68,7 +68,7 @@ impl Engine {
         }
         let fence = Fence::new();
         let path = options.folder.join(LOG_FILE);
-        let (cache, workers) = (options.log_cache_bytes, options.seams.workers);
+        let (cache, workers) = (options.log_cache_bytes, options.environment.workers);
         let log = NodeLog::open(&storage, &path, cache, workers, fence.clone())?;
         let link = Arc::new(NodeLink {
             cluster: options.cluster,

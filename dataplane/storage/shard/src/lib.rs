@@ -32,7 +32,7 @@
 //!   same for the rows of one moment.
 //! - `space`, `digest`, `status`: how full the disk is; whether replicas are equal; the state of a
 //!   replica. [`StoreFigures`], [`Times`]: what is counted for metrics.
-//! - [`Seams`], [`Disk`], [`Workers`], `runtime`, `watched`: what a simulation replaces to make
+//! - [`Environment`], [`Disk`], [`Workers`], `runtime`, `watched`: what a simulation replaces to make
 //!   every run repeatable from a seed.
 //! - [`LocalStore`], [`NodeIdentity`]: other files of a node.
 //!
@@ -181,9 +181,10 @@ pub use log::{LogChecksum, LogPosition};
 pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit};
 pub use members::Members;
 pub use options::{
-    COMMAND_BYTES_MAX, Clock, EngineOptions, KEY_BYTES_MAX, RaftTiming, Seams, VALUE_BYTES_MAX,
+    COMMAND_BYTES_MAX, Clock, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming,
+    VALUE_BYTES_MAX,
 };
-pub use placement::{Layout, NODES_PER_SLICE, Place, PlaceState, Replication, Role};
+pub use placement::{Layout, NODES_PER_SLICE, NodePlacement, PlaceState, Replication, Role};
 pub use proposal::Proposal;
 pub use range::{ShardId, StoreKind};
 pub use recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};

@@ -77,7 +77,7 @@ pub struct EngineOptions {
     /// Size of the cache of the log file. Default: 32 mebibytes.
     pub log_cache_bytes: usize,
     /// What a simulation replaces. Default: the real machine.
-    pub seams: Seams,
+    pub environment: Environment,
 }
 
 impl EngineOptions {
@@ -112,7 +112,7 @@ impl EngineOptions {
             has_reserve: false,
             state_cache_bytes: 64 * MIB,
             log_cache_bytes: 32 * MIB,
-            seams: Seams::default(),
+            environment: Environment::default(),
         }
     }
 }
@@ -172,7 +172,7 @@ impl RaftTiming {
 /// clock that follows tokio's, and uses a runtime with one thread and paused time. Then the seed
 /// determines everything that an engine does.
 #[derive(Clone, Default)]
-pub struct Seams {
+pub struct Environment {
     /// How the engine's writers run.
     pub workers: Workers,
     /// The disk. Default: real files in the engine's folder.
@@ -181,7 +181,7 @@ pub struct Seams {
     pub random: Option<Random>,
 }
 
-impl Seams {
+impl Environment {
     pub(crate) fn storage(&self) -> Storage {
         self.disk
             .clone()
@@ -189,9 +189,9 @@ impl Seams {
     }
 }
 
-impl fmt::Debug for Seams {
+impl fmt::Debug for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Seams")
+        f.debug_struct("Environment")
             .field("workers", &self.workers)
             .field("disk", &self.disk)
             .finish_non_exhaustive()

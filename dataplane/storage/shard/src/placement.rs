@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use tessera_tenancy::NodeId;
 
 pub(crate) use self::keep::keep_placed;
-pub use self::layout::{Layout, NODES_PER_SLICE, Place, PlaceState, Replication, Role};
+pub use self::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlaceState, Replication, Role};
 pub(crate) use self::leave::hand_over_all;
 use crate::range::StoreKind;
 use crate::slots::{Slot, Slots};
@@ -120,20 +120,20 @@ impl<'a> Range<'a> {
     }
 
     fn unused_learner(&self, leader: NodeId) -> Option<Step> {
-        let is_unused = |place: &&Place| {
+        let is_unused = |place: &&NodePlacement| {
             place.node != leader && place.in_use & self.shard.slots() == Slots::NONE
         };
         let unused = self.unwanted_learners().find(is_unused);
         unused.map(|place| Step::Remove(place.node))
     }
 
-    fn unwanted_learners(&self) -> impl Iterator<Item = &Place> {
+    fn unwanted_learners(&self) -> impl Iterator<Item = &NodePlacement> {
         let learners = self.shard.members.learners.iter();
         let learners = learners.filter_map(|node| self.layout.place(*node));
         learners.filter(|place| !self.wants(place))
     }
 
-    fn wants(&self, place: &Place) -> bool {
+    fn wants(&self, place: &NodePlacement) -> bool {
         self.layout.should_have(place, self.first_slot) || self.wanted_voters.contains(&place.node)
     }
 
@@ -168,7 +168,7 @@ impl<'a> Range<'a> {
         others.min_by_key(|node| self.leads(*node))
     }
 
-    fn should_lead(&self, place: &Place) -> bool {
+    fn should_lead(&self, place: &NodePlacement) -> bool {
         place.takes(self.shard.kind.into()) && place.may_lead
     }
 

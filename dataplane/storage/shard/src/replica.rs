@@ -53,7 +53,7 @@ pub(crate) struct ReplicaSetup {
 
 impl ReplicaSetup {
     pub(crate) const fn workers(&self) -> Workers {
-        self.options.seams.workers
+        self.options.environment.workers
     }
 
     /// A new proposer id. It is unique, because each run of the process has its own incarnation,
@@ -113,7 +113,7 @@ impl Replica {
         let config = raft_config(shard, &options.timing, link.removed_at.is_none())?;
         let log = LogHandle(Arc::clone(&state.log));
         let starting = Inner::new(options.node.0, config, link.clone(), log, state.clone());
-        let raft = with_random(options.seams.random.as_ref(), starting)
+        let raft = with_random(options.environment.random.as_ref(), starting)
             .await
             .map_err(|error| raft_error(shard, &error))?;
         let limits = ProposerLimits {

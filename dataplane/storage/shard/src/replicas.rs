@@ -369,7 +369,7 @@ impl OpenStore {
                 &path,
                 setup.options.state_cache_bytes,
                 policy,
-                setup.options.seams.workers,
+                setup.options.environment.workers,
                 setup.fence.clone(),
                 checkpointed,
             )

@@ -3,7 +3,7 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    Answer, DecodeError, DecodeLimits, Decoder, Packet, PacketType, ProtocolVersion, ReasonCode,
+    DecodeError, DecodeLimits, Decoder, LastPacket, Packet, PacketType, ProtocolVersion, ReasonCode,
 };
 
 use super::input::{Input, Start};
@@ -134,10 +134,10 @@ fn check_error(error: &DecodeError, version: Option<ProtocolVersion>, start: Sta
     let reason = error.reason;
     assert!(reason.is_failure() && !error.text.is_empty(), "{error:?}");
     let can_be_said = match (error.answer, version) {
-        (Answer::Close, None | Some(ProtocolVersion::V31 | ProtocolVersion::V311)) => true,
-        (Answer::ConnAckV3(code), None) => code.as_u8() != 0,
-        (Answer::ConnAckV5, None) => reason.is_listed_for(PacketType::ConnAck),
-        (Answer::Disconnect, Some(ProtocolVersion::V5)) => match start {
+        (LastPacket::Close, None | Some(ProtocolVersion::V31 | ProtocolVersion::V311)) => true,
+        (LastPacket::ConnAckV3(code), None) => code.as_u8() != 0,
+        (LastPacket::ConnAckV5, None) => reason.is_listed_for(PacketType::ConnAck),
+        (LastPacket::Disconnect, Some(ProtocolVersion::V5)) => match start {
             Start::Client => reason.client_may_disconnect_with(),
             Start::Server | Start::Fresh => reason.server_may_disconnect_with(),
         },

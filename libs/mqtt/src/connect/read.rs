@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::{Connect, Password, Will};
 use crate::cursor::Cursor;
-use crate::error::{Answer, Fault};
+use crate::error::{Fault, LastPacket};
 use crate::forwarded::ForwardedProperties;
 use crate::limits::DecodeLimits;
 use crate::message::Message;
@@ -20,7 +20,7 @@ use crate::values::{ProtocolVersion, Qos};
 #[derive(Debug)]
 pub(crate) struct ConnectFault {
     pub(crate) fault: Fault,
-    pub(crate) answer: Answer,
+    pub(crate) answer: LastPacket,
 }
 
 /// Decodes a body.
@@ -34,27 +34,27 @@ pub(crate) fn decode(frame: Bytes, limits: &DecodeLimits) -> Result<Box<Connect>
 }
 
 /// What may be answered to a CONNECT of this version.
-pub(crate) const fn answer_for(version: ProtocolVersion, reason: ReasonCode) -> Answer {
+pub(crate) const fn answer_for(version: ProtocolVersion, reason: ReasonCode) -> LastPacket {
     match (version, reason) {
-        (ProtocolVersion::V5, _) => Answer::ConnAckV5,
+        (ProtocolVersion::V5, _) => LastPacket::ConnAckV5,
         (_, ReasonCode::ClientIdentifierNotValid) => {
-            Answer::ConnAckV3(ConnectReturnCode::IdentifierRejected)
+            LastPacket::ConnAckV3(ConnectReturnCode::IdentifierRejected)
         }
-        (ProtocolVersion::V31 | ProtocolVersion::V311, _) => Answer::Close,
+        (ProtocolVersion::V31 | ProtocolVersion::V311, _) => LastPacket::Close,
     }
 }
 
 /// The answer to a CONNECT that is too large, according to the first bytes of its body. `None` if
 /// more bytes are needed.
-pub(crate) fn sniff_version(body: &[u8], reason: ReasonCode) -> Option<Answer> {
+pub(crate) fn sniff_version(body: &[u8], reason: ReasonCode) -> Option<LastPacket> {
     let (len, rest) = body.split_first_chunk()?;
     let name = usize::from(u16::from_be_bytes(*len));
     if !matches!(name, 4 | 6) {
-        return Some(Answer::Close);
+        return Some(LastPacket::Close);
     }
     match (rest.get(..name)?, *rest.get(name)?) {
         (b"MQTT", 5) => Some(answer_for(ProtocolVersion::V5, reason)),
-        _ => Some(Answer::Close),
+        _ => Some(LastPacket::Close),
     }
 }
 
@@ -67,14 +67,14 @@ const UNSUPPORTED: Fault = Fault::new(
 fn read_version(body: &mut Cursor) -> Result<ProtocolVersion, ConnectFault> {
     let close = |fault| ConnectFault {
         fault,
-        answer: Answer::Close,
+        answer: LastPacket::Close,
     };
     let name = known_name(body.field_bytes().map_err(close)?);
     let unsupported = |answer| ConnectFault {
         fault: UNSUPPORTED,
         answer,
     };
-    let v3 = Answer::ConnAckV3(ConnectReturnCode::UnacceptableProtocolVersion);
+    let v3 = LastPacket::ConnAckV3(ConnectReturnCode::UnacceptableProtocolVersion);
     match name {
         Some(Name::Mqtt) => match body.u8().map_err(close)? {
             4 => Ok(ProtocolVersion::V311),
@@ -82,13 +82,13 @@ fn read_version(body: &mut Cursor) -> Result<ProtocolVersion, ConnectFault> {
             // Some bridges first set the top bit, and connect like other clients after they get
             // 0x01.
             0..=3 | 0x80.. => Err(unsupported(v3)),
-            6..0x80 => Err(unsupported(Answer::ConnAckV5)),
+            6..0x80 => Err(unsupported(LastPacket::ConnAckV5)),
         },
         Some(Name::MqIsdp) => match body.u8().map_err(close)? {
             3 => Ok(ProtocolVersion::V31),
             _ => Err(unsupported(v3)),
         },
-        None => Err(unsupported(Answer::Close)),
+        None => Err(unsupported(LastPacket::Close)),
     }
 }
 

@@ -3,8 +3,8 @@
 use bytes::BytesMut;
 use proptest::prelude::*;
 use tessera_mqtt::{
-    Answer, DecodeError, DecodeLimits, Decoder, FilterError, Packet, PacketType, ProtocolVersion,
-    ReasonCode,
+    DecodeError, DecodeLimits, Decoder, FilterError, LastPacket, Packet, PacketType,
+    ProtocolVersion, ReasonCode,
 };
 
 use crate::harness::{LIMITS, Outcome, connect_bytes, feed, hex, open_server, rows};
@@ -87,11 +87,11 @@ fn check(what: &str, reaction: &str, (packets, error): &Outcome) {
             assert_eq!((packets.len(), error), (1, &None), "{what}");
             assert!(filter_errors(&packets[0]).is_empty(), "{what}");
         }
-        "close" => assert_eq!(got.map(|got| got.0), Some(Answer::Close), "{what}"),
-        "disconnect" => assert_eq!(got, Some((Answer::Disconnect, code())), "{what}"),
-        "connack" => assert_eq!(got, Some((Answer::ConnAckV5, code())), "{what}"),
+        "close" => assert_eq!(got.map(|got| got.0), Some(LastPacket::Close), "{what}"),
+        "disconnect" => assert_eq!(got, Some((LastPacket::Disconnect, code())), "{what}"),
+        "connack" => assert_eq!(got, Some((LastPacket::ConnAckV5, code())), "{what}"),
         "connack3" => {
-            let Some(Answer::ConnAckV3(sent)) = got.map(|got| got.0) else {
+            let Some(LastPacket::ConnAckV3(sent)) = got.map(|got| got.0) else {
                 panic!("{what}: {error:?}")
             };
             assert_eq!(sent.as_u8(), value.parse::<u8>().unwrap(), "{what}");

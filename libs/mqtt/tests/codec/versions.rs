@@ -2,10 +2,10 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    Ack, Answer, Auth, ConnAck, Connect, ConnectReturnCode, Decoder, Disconnect, EncodeError, Fit,
-    Message, MqttString, Packet, PacketId, PacketType, ProtocolVersion, Publish, PublishHeader,
-    Qos, ReasonCode, SubAck, Subscribe, TopicAlias, TopicAliasUse, TopicName, UserProperties,
-    encode, encode_publish, encode_within, encoded_publish_len,
+    Ack, Auth, ConnAck, Connect, ConnectReturnCode, Decoder, Disconnect, EncodeError, Fit,
+    LastPacket, Message, MqttString, Packet, PacketId, PacketType, ProtocolVersion, Publish,
+    PublishHeader, Qos, ReasonCode, SubAck, Subscribe, TopicAlias, TopicAliasUse, TopicName,
+    UserProperties, encode, encode_publish, encode_within, encoded_publish_len,
 };
 
 use crate::harness::{LIMITS, feed, hex, open_server};
@@ -35,7 +35,7 @@ fn mqtt_3_1_marks_with_dup_what_is_sent_again() {
         let bytes = hex(bytes);
         assert_eq!(feed(&open_server(V31), &bytes).1, None);
         let error = feed(&open_server(V311), &bytes).1.unwrap();
-        assert_eq!(error.answer, Answer::Close);
+        assert_eq!(error.answer, LastPacket::Close);
     }
 }
 
@@ -59,7 +59,7 @@ fn mqtt_3_1_needs_a_client_identifier() {
     let bytes = hex("10 0e 0006 4d5149736470 03 02 003c 0000");
     let error = feed(&Decoder::server(LIMITS), &bytes).1.unwrap();
     let rejected = ConnectReturnCode::IdentifierRejected;
-    assert_eq!(error.answer, Answer::ConnAckV3(rejected));
+    assert_eq!(error.answer, LastPacket::ConnAckV3(rejected));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use anyhow::{Context as _, bail};
 use serde::de::DeserializeOwned;
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
 use tessera_sdk::rest::{Client, Error};
-use tessera_tenancy::backup::{BackupAnswer, BackupOrder};
+use tessera_tenancy::backup::{BackupRequest, BackupResponse};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::{Instant, sleep};
 
@@ -58,22 +58,22 @@ impl Calls {
     pub(super) async fn order(
         &self,
         (tenant, node): (TenantId, NodeId),
-        order: BackupOrder,
-    ) -> anyhow::Result<BackupAnswer> {
+        order: BackupRequest,
+    ) -> anyhow::Result<BackupResponse> {
         let mut delayed_since = None;
         loop {
             let answer = self
                 .call(BackupCall::Order(tenant, node, order.clone()))
                 .await;
-            let answer: BackupAnswer = answer.with_context(|| format!("asking node {node}"))?;
-            if let BackupAnswer::Failed { reason } = answer {
+            let answer: BackupResponse = answer.with_context(|| format!("asking node {node}"))?;
+            if let BackupResponse::Failed { reason } = answer {
                 bail!("node {node}: {reason}");
-            } else if let BackupAnswer::Delayed { reason } = answer {
+            } else if let BackupResponse::Delayed { reason } = answer {
                 if delayed_since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
                     bail!("node {node}: {reason}");
                 }
                 sleep(PAUSE).await;
-            } else if answer == BackupAnswer::Working {
+            } else if answer == BackupResponse::Working {
                 delayed_since = None;
             } else {
                 return Ok(answer);
@@ -85,9 +85,9 @@ impl Calls {
     pub(super) async fn carry_out(
         &self,
         through: (TenantId, NodeId),
-        order: BackupOrder,
+        order: BackupRequest,
     ) -> anyhow::Result<()> {
-        let is_done = self.order(through, order).await? == BackupAnswer::Done;
+        let is_done = self.order(through, order).await? == BackupResponse::Done;
         is_done.then_some(()).with_context(|| lost_file(through.1))
     }
 }

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use tessera_domain::backup_call::{
     Attempt, BackupCall, BackupNodes, Restore, RestoreScope, RestoreTarget,
 };
-use tessera_tenancy::backup::{BackupAnswer, BackupOrder, CHUNK_BYTES_MAX, Checksum};
+use tessera_tenancy::backup::{BackupRequest, BackupResponse, CHUNK_BYTES_MAX, Checksum};
 use tessera_tenancy::{NodeId, TenantId};
 
 use super::calls::{Calls, holder, lost_file};
@@ -77,13 +77,13 @@ impl Restoring {
         let (through, file) = ((tenant, node), files.data.checksum);
         self.upload(through, &files).await?;
         self.calls
-            .carry_out(through, BackupOrder::Check { file })
+            .carry_out(through, BackupRequest::Check { file })
             .await?;
         let attempt = self.calls.call(BackupCall::Begin(wanted, node)).await?;
         let replaced = self.replace(attempt, node, files).await;
         replaced.context("it stays suspended until the same command has finished")?;
         self.calls
-            .carry_out(through, BackupOrder::Remove { file })
+            .carry_out(through, BackupRequest::Remove { file })
             .await?;
         Ok(Some(tenant))
     }
@@ -119,12 +119,12 @@ impl Restoring {
         chunk: &[u8],
     ) -> anyhow::Result<u64> {
         let base64 = BASE64.encode(chunk);
-        let write = BackupOrder::Write {
+        let write = BackupRequest::Write {
             file,
             offset,
             base64,
         };
-        let BackupAnswer::Received { bytes } = self.calls.order(through, write).await? else {
+        let BackupResponse::Received { bytes } = self.calls.order(through, write).await? else {
             bail!(lost_file(through.1));
         };
         Ok(bytes)
@@ -151,7 +151,7 @@ impl Restoring {
                     .await?;
             }
         }
-        let load = BackupOrder::Load {
+        let load = BackupRequest::Load {
             file: files.data.checksum,
             attempt: attempt.id,
         };

@@ -10,7 +10,7 @@ use tessera_domain::backup::{
     BadConfig, ConfigCheck, CredentialPage, CredentialsAfter, SavedTenant,
 };
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
-use tessera_tenancy::backup::{BackupAnswer, BackupOrder, Checksum, Checksummer, ExportedFile};
+use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum, Checksummer, ExportedFile};
 use tessera_tenancy::{BackupId, NodeId, TenantId};
 
 use super::calls::{Calls, holder, lost_file};
@@ -210,7 +210,7 @@ impl Taking<'_> {
             return Ok(None);
         };
         let data = self.copy_data(node, progress).await?;
-        let remove = BackupOrder::Remove {
+        let remove = BackupRequest::Remove {
             file: data.file.checksum,
         };
         let written = match self.copy_config().await? {
@@ -269,10 +269,10 @@ impl Taking<'_> {
         {
             return Ok(progress);
         }
-        let export = BackupOrder::Export {
+        let export = BackupRequest::Export {
             backup: self.backup,
         };
-        let BackupAnswer::Exported(file) = self.calls.order((self.tenant, node), export).await?
+        let BackupResponse::Exported(file) = self.calls.order((self.tenant, node), export).await?
         else {
             bail!(lost_file(node));
         };
@@ -324,9 +324,9 @@ impl Taking<'_> {
             if part.len() >= PART_BYTES || offset >= progress.file.bytes {
                 return Ok(Some(part));
             }
-            let read = BackupOrder::Read { file, offset };
+            let read = BackupRequest::Read { file, offset };
             let answer = self.calls.order((self.tenant, progress.node), read).await?;
-            let BackupAnswer::Chunk { base64 } = answer else {
+            let BackupResponse::Chunk { base64 } = answer else {
                 return Ok(None);
             };
             if base64.is_empty() {

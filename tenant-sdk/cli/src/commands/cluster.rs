@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::ensure;
 use tessera_api_types::{Cluster, MemberState};
 use tessera_sdk::rest::{Client, Error};
-use tessera_tenancy::{ClusterOrder, NodeId};
+use tessera_tenancy::{ClusterRequest, NodeId};
 
 use crate::access::ApiArgs;
 use crate::output::{Format, note, print};
@@ -113,7 +113,7 @@ impl ClusterArgs {
                 self.set_state(NodeId(node), MemberState::Removed).await
             }
             Action::MoveLeader { range, node } => {
-                let order = ClusterOrder::MoveLeader {
+                let order = ClusterRequest::MoveLeader {
                     range,
                     node: NodeId(node),
                 };
@@ -122,13 +122,13 @@ impl ClusterArgs {
                     .await
             }
             Action::RaiseLevel { level, yes: _ } => {
-                self.ask(ClusterOrder::RaiseLevel { level }, async |api| {
+                self.ask(ClusterRequest::RaiseLevel { level }, async |api| {
                     api.raise_cluster_level(level).await
                 })
                 .await
             }
             Action::RotateKey => {
-                self.ask(ClusterOrder::RotateKey, Client::replace_cluster_key)
+                self.ask(ClusterRequest::RotateKey, Client::replace_cluster_key)
                     .await
             }
             #[cfg(feature = "server")]
@@ -162,7 +162,7 @@ impl ClusterArgs {
     }
 
     async fn status(&self) -> anyhow::Result<Cluster> {
-        self.ask(ClusterOrder::Status, Client::cluster).await
+        self.ask(ClusterRequest::Status, Client::cluster).await
     }
 
     async fn set_state(&self, node: NodeId, state: MemberState) -> anyhow::Result<()> {
@@ -177,13 +177,13 @@ impl ClusterArgs {
             not(feature = "server"),
             expect(unused_variables, reason = "only the API can be asked")
         )]
-        order: ClusterOrder,
+        order: ClusterRequest,
         by_api: impl AsyncFnOnce(&Client) -> Result<T, Error>,
     ) -> anyhow::Result<T> {
         #[cfg(feature = "server")]
         if let Some(data_dir) = &self.data_dir {
             return Ok(serde_json::from_value(
-                tessera_node::order_cluster(data_dir, order).await?,
+                tessera_node::request_cluster(data_dir, order).await?,
             )?);
         }
         Ok(by_api(&self.api.client()?).await?)

@@ -25,7 +25,7 @@ use self::in_memory::InMemory;
 use self::stored::Stored;
 use super::{DurableError, Publication, Walk, route};
 use crate::publish::targets::{Group, Targets};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::deduplication::Receivers;
 use crate::tenant::{Spread, Tenant};
 
@@ -108,7 +108,7 @@ impl Walk<'_> {
 
 /// One member of a group has the message when this is done, if there is any.
 pub(super) fn give_to_group<'a>(
-    shared: &'a Arc<Shared>,
+    shared: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
     group: Group,

@@ -14,14 +14,14 @@ use super::share::give_to_group;
 use crate::clock::waited;
 use crate::metrics::DropReason;
 use crate::outbox::bounds::{Full, queue_bounds, retain_bounds};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Added, Pending, Size};
 use crate::tenant::store_future::{DurableError, within_deadline};
 
 /// Gives the stores the messages that were collected for them.
-pub(crate) fn submit_unsent(shared: &Arc<Shared>, tenant: &Arc<Tenant>) {
+pub(crate) fn submit_unsent(shared: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
     tenant
         .inserts
         .submit(|requests| send_inserts(shared, tenant, requests));
@@ -72,7 +72,7 @@ impl Walk<'_> {
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         InsertRequest {
             message: Arc::new(publication.message.clone()),
-            now_ms: self.shared.seams.now_ms(),
+            now_ms: self.shared.environment.now_ms(),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
             bounds: queue_bounds(&self.tenant.limits, publication.refusable),
@@ -122,7 +122,7 @@ async fn result(stored: Added<Result<(), DurableError>>) -> Result<(), DurableEr
 
 /// Puts messages into stored queues with one command.
 fn send_inserts(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     requests: Vec<InsertRequest>,
 ) -> Pending<Result<(), DurableError>> {
@@ -146,7 +146,7 @@ fn send_inserts(
 
 /// Stores retained messages with one command.
 fn send_puts(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     puts: Vec<RetainedPut>,
 ) -> Pending<Result<(), DurableError>> {
@@ -190,7 +190,7 @@ fn send_puts(
 }
 
 fn check_put(
-    shared: &Shared,
+    shared: &FrontendState,
     tenant: &Tenant,
     request: &PutRequest,
     outcome: PutOutcome,
@@ -202,7 +202,7 @@ fn check_put(
             let with_it = (has.messages + 1, has.bytes.saturating_add(bytes));
             let full = Full::retained(&tenant.limits, with_it, request.bounds);
             // Only a publisher of MQTT 5 at QoS 1 or 2 can be told, so the tenant is.
-            let now = (shared.clock.now(), || shared.seams.now_ms());
+            let now = (shared.clock.now(), || shared.environment.now_ms());
             let event = |count| Event::LimitReached {
                 limit: full.of.name(),
                 value: full.max,
@@ -222,7 +222,7 @@ fn check_put(
 /// Counts dropped messages, and removes routes of ended sessions. An error: a queue is full, and the publisher is
 /// refused.
 fn check_outcomes(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Tenant,
     request: &InsertRequest,
     outcomes: &[InsertOutcome],

@@ -11,7 +11,7 @@ use futures_util::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
 use tempfile::TempDir;
 use tessera_config::{Config, MemoryDisk};
-use tessera_frontend::{Events, Frontend, LoginOptions, Seams, Services, Stores};
+use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::ReasonCode;
 use tessera_shard::{
@@ -156,7 +156,7 @@ impl Node {
             login: LoginOptions::default(),
             events: Events::default(),
         };
-        let frontend = Frontend::start(services, Seams::default());
+        let frontend = Frontend::start(services, Environment::default());
         peers.connect(NodeId(number), frontend.clone());
         let mut push = Push::begin(&config);
         push.snapshot();

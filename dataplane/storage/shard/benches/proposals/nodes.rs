@@ -39,7 +39,7 @@ impl Nodes {
         let (mut engines, mut stores) = (Vec::new(), Vec::new());
         for id in &ids {
             let mut options = options(&folder.path().join(id.0.to_string()), *id, 1);
-            options.seams.disk = Some(Arc::new(disk.clone()));
+            options.environment.disk = Some(Arc::new(disk.clone()));
             options.transport = Some(network.transport_of(*id));
             let engine = Engine::open(options).unwrap();
             network.connect(*id, engine.downgrade());

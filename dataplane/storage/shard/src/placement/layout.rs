@@ -56,7 +56,7 @@ impl From<StoreKind> for Role {
 
 /// A node of the cluster, and whether it may have replicas.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct NodePlacement {
     /// The node.
     pub node: NodeId,
     /// Whether it belongs to the cluster.
@@ -73,7 +73,7 @@ pub struct Place {
     pub in_use: Slots,
 }
 
-impl Place {
+impl NodePlacement {
     /// A node that answers, may do everything, and can give up any replica at once.
     pub fn active(node: NodeId) -> Self {
         Self {
@@ -117,7 +117,7 @@ pub enum Replication {
 /// See the module.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
-    places: Vec<Place>,
+    places: Vec<NodePlacement>,
     replication: Replication,
     slots_per_slice: usize,
     /// For each role and slice, all nodes that take the role. The first three should have it.
@@ -126,7 +126,7 @@ pub struct Layout {
 
 impl Layout {
     /// `places` are all nodes of the cluster.
-    pub fn new(places: Vec<Place>, replication: Replication) -> Self {
+    pub fn new(places: Vec<NodePlacement>, replication: Replication) -> Self {
         let members = places
             .iter()
             .filter(|place| place.state != PlaceState::Removed);
@@ -147,12 +147,12 @@ impl Layout {
     }
 
     /// All nodes of the cluster.
-    pub fn places(&self) -> &[Place] {
+    pub fn places(&self) -> &[NodePlacement] {
         &self.places
     }
 
     /// One node of the cluster.
-    pub fn place(&self, node: NodeId) -> Option<&Place> {
+    pub fn place(&self, node: NodeId) -> Option<&NodePlacement> {
         self.places.iter().find(|place| place.node == node)
     }
 
@@ -182,7 +182,7 @@ impl Layout {
 
     /// Whether a node should have the replicas of a slot. One role is enough for those of all three stores: the leader of
     /// sessions needs routes and retained messages to publish wills.
-    pub fn should_have(&self, place: &Place, slot: Slot) -> bool {
+    pub fn should_have(&self, place: &NodePlacement, slot: Slot) -> bool {
         let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&place.node);
         match self.replication {
             Replication::Everywhere => place.state == PlaceState::Active,
@@ -251,11 +251,11 @@ mod tests {
     use super::*;
 
     fn sliced(nodes: impl IntoIterator<Item = u64>) -> Layout {
-        let places = nodes.into_iter().map(NodeId).map(Place::active);
+        let places = nodes.into_iter().map(NodeId).map(NodePlacement::active);
         Layout::new(places.collect(), Replication::BySlice)
     }
 
-    fn slots_of(layout: &Layout, place: &Place) -> Slots {
+    fn slots_of(layout: &Layout, place: &NodePlacement) -> Slots {
         Slot::all()
             .filter(|slot| layout.should_have(place, *slot))
             .collect()

@@ -12,7 +12,7 @@ const ROUNDS_MAX: usize = 100;
 #[derive(Debug, Clone)]
 struct Cluster {
     ranges: Vec<ShardStatus>,
-    places: Vec<Place>,
+    places: Vec<NodePlacement>,
     replication: Replication,
 }
 
@@ -46,11 +46,11 @@ fn range(start: u8, voters: &[u64], learners: &[u64]) -> ShardStatus {
     }
 }
 
-fn active(node: u64) -> Place {
-    Place::active(NodeId(node))
+fn active(node: u64) -> NodePlacement {
+    NodePlacement::active(NodeId(node))
 }
 
-fn is_able(place: &Place) -> bool {
+fn is_able(place: &NodePlacement) -> bool {
     place.takes(Role::Inbox)
 }
 
@@ -180,14 +180,14 @@ fn take(range: &mut ShardStatus, step: Step) {
     }
 }
 
-fn any_place(node: u64) -> impl Strategy<Value = Place> {
+fn any_place(node: u64) -> impl Strategy<Value = NodePlacement> {
     let state = prop_oneof![
         6 => Just(PlaceState::Active),
         1 => Just(PlaceState::Leaving),
         1 => Just(PlaceState::Removed),
     ];
     let (is_reachable, may_vote) = (prop::bool::weighted(0.8), prop::bool::weighted(0.8));
-    (state, is_reachable, may_vote).prop_map(move |(state, is_reachable, may_vote)| Place {
+    (state, is_reachable, may_vote).prop_map(move |(state, is_reachable, may_vote)| NodePlacement {
         state,
         is_reachable,
         roles: if may_vote {
@@ -304,7 +304,7 @@ fn a_voter_that_is_down_is_replaced_only_when_it_should_not_vote() {
     assert_eq!(cluster.ranges[0].members.voters.len(), NODES_PER_SLICE);
 }
 
-fn one_range(places: Vec<Place>) -> Cluster {
+fn one_range(places: Vec<NodePlacement>) -> Cluster {
     let (ranges, replication) = (vec![range(0, &[1, 2, 3], &[])], Replication::BySlice);
     Cluster {
         ranges,
@@ -315,7 +315,7 @@ fn one_range(places: Vec<Place>) -> Cluster {
 
 #[test]
 fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
-    let with_role = |node| Place {
+    let with_role = |node| NodePlacement {
         roles: vec![if node <= 3 {
             Role::Devices
         } else {

@@ -15,8 +15,8 @@ use tokio::time::Instant;
 use super::disk::TestDisk;
 use super::kit::{Counters, key_of, options, tenant};
 use crate::{
-    Capacity, Engine, EngineOptions, Faults, LocalNetwork, OpenError, ProposeError, RaftTiming,
-    Random, ReadError, Scope, Seams, Shard, StateDigest, Store, StoreKind, Workers,
+    Capacity, Engine, EngineOptions, Environment, Faults, LocalNetwork, OpenError, ProposeError,
+    RaftTiming, Random, ReadError, Scope, Shard, StateDigest, Store, StoreKind, Workers,
 };
 
 /// Short timeouts, so that elections are fast.
@@ -137,7 +137,7 @@ impl Cluster {
             options.propose_timeout = Duration::from_secs(2);
             let begun = simulated.begun;
             options.clock = Arc::new(move || u64::try_from(begun.elapsed().as_millis()).unwrap());
-            options.seams = Seams {
+            options.environment = Environment {
                 workers: Workers::Tasks,
                 disk: Some(Arc::new(simulated.disks[&node].clone())),
                 random: Some(Arc::clone(&simulated.random)),

@@ -124,7 +124,7 @@ pub(super) fn options(folder: &Path, incarnation: u64) -> EngineOptions {
 
 /// Opens an engine on a simulated disk.
 pub(super) fn open_on(mut options: EngineOptions, disk: &TestDisk) -> Result<Engine, OpenError> {
-    options.seams.disk = Some(Arc::new(disk.clone()));
+    options.environment.disk = Some(Arc::new(disk.clone()));
     Engine::open(options)
 }
 

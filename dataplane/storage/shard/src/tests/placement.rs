@@ -15,8 +15,8 @@ use super::determinism::simulate;
 use super::kit::open_store;
 use crate::wire::{Envelope, Request};
 use crate::{
-    Engine, EngineOptions, Faults, Layout, Members, Place, PlaceState, Replication, ShardStatus,
-    Slot,
+    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlaceState, Replication,
+    ShardStatus, Slot,
 };
 
 /// One tenant in each of four ranges.
@@ -79,10 +79,10 @@ impl Placed {
                 .iter()
                 .filter(|place| place.node != node)
                 .cloned();
-            let changed = Place {
+            let changed = NodePlacement {
                 state,
                 is_reachable: state != PlaceState::Removed,
-                ..Place::active(node)
+                ..NodePlacement::active(node)
             };
             *layout = Arc::new(Layout::new(
                 others.chain([changed]).collect(),

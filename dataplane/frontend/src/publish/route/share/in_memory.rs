@@ -8,7 +8,7 @@ use tessera_session::Loan;
 use super::{Members, Readiness, give_to_group};
 use crate::publish::route::{Publication, Walk};
 use crate::publish::targets::{LocalTarget, Origin, Targets};
-use crate::state::Shared;
+use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// See the module.
@@ -31,7 +31,7 @@ impl Members for InMemory<'_> {
 /// Gives a message that `client` did not acknowledge, and which has left, to another member of the shared
 /// subscription. Without another member the subscription has ended, and the message is dropped.
 pub(crate) async fn return_loan(
-    shared: &Arc<Shared>,
+    shared: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     client: ClientId,
     loan: Loan,

@@ -1,19 +1,19 @@
 //! What the control plane asks nodes about the devices of a tenant, and about their cluster.
 //!
-//! Nodes connect to the control plane, never the other way round. So a node always has a [`QuestionCall`] open, which
-//! the control plane answers when it has questions. The node sends each [`NodeAnswer`] in a request of its own.
+//! Nodes connect to the control plane, never the other way round. So a node always has a [`RequestPoll`] open, which
+//! the control plane answers when it has questions. The node sends each [`ResponseEnvelope`] in a request of its own.
 
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::backup::{BackupAnswer, BackupOrder};
-use crate::cluster_order::ClusterOrder;
-use crate::ids::{NodeId, QuestionId, TenantId};
+use crate::backup::{BackupRequest, BackupResponse};
+use crate::cluster_request::ClusterRequest;
+use crate::ids::{NodeId, NodeRequestId, TenantId};
 
-/// A node asks for questions. It does so again as soon as it has a [`QuestionBatch`].
+/// A node asks for questions. It does so again as soon as it has a [`RequestBatch`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct QuestionCall {
+pub struct RequestPoll {
     /// Who asks.
     pub node: NodeId,
     /// A random text, another one in each call. The batch repeats it.
@@ -22,16 +22,16 @@ pub struct QuestionCall {
 
 /// The questions for one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct QuestionBatch {
+pub struct RequestBatch {
     /// That of the call. So nobody can send a signed batch again.
     pub nonce: String,
-    /// At most [`QuestionBatch::QUESTIONS_MAX`]. Empty: there were none for some time.
-    pub questions: Vec<Question>,
+    /// At most [`RequestBatch::REQUESTS_MAX`]. Empty: there were none for some time.
+    pub questions: Vec<NodeRequest>,
 }
 
-impl QuestionBatch {
+impl RequestBatch {
     /// Questions in one batch.
-    pub const QUESTIONS_MAX: usize = 64;
+    pub const REQUESTS_MAX: usize = 64;
     /// Bytes of one batch as JSON.
     pub const BYTES_MAX: usize = 1 << 20;
 }
@@ -41,20 +41,20 @@ pub const CLIENT_ID_LEN_MAX: usize = 256;
 
 /// A question about one tenant, or about the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Question {
+pub struct NodeRequest {
     /// Random, so that an answer cannot belong to another question.
-    pub id: QuestionId,
-    /// Whose devices it is about. `None` with [`Ask::Cluster`].
+    pub id: NodeRequestId,
+    /// Whose devices it is about. `None` with [`NodeRequestKind::Cluster`].
     pub tenant: Option<TenantId>,
     /// What is asked.
-    pub ask: Ask,
+    pub ask: NodeRequestKind,
 }
 
-/// What is asked. Kinds may be added: an older version reads a new one as [`Ask::Unknown`].
+/// What is asked. Kinds may be added: an older version reads a new one as [`NodeRequestKind::Unknown`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum Ask {
-    /// The next clients, connected or with a stored session. The answer is [`Answer::Clients`].
+pub enum NodeRequestKind {
+    /// The next clients, connected or with a stored session. The answer is [`NodeResponse::Clients`].
     Clients {
         /// Only those after this client identifier, in the order of [`client_order`].
         after: Option<String>,
@@ -66,17 +66,17 @@ pub enum Ask {
         /// Its identifier.
         client_id: String,
         /// What the node is to do.
-        act: ClientAct,
+        act: ClientRequest,
     },
-    /// An order for the cluster: [`Answer::Cluster`], [`Answer::Refused`], or [`Answer::Absent`] if the node is alone.
+    /// An order for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
         /// What the node is to do.
-        order: ClusterOrder,
+        order: ClusterRequest,
     },
-    /// A step of a backup or a restore: [`Answer::Backup`]. It may be large, so it is alone in its batch.
+    /// A step of a backup or a restore: [`NodeResponse::Backup`]. It may be large, so it is alone in its batch.
     Backup {
         /// What the node is to do.
-        order: BackupOrder,
+        order: BackupRequest,
     },
     /// A kind that this version does not know.
     #[serde(other)]
@@ -86,29 +86,29 @@ pub enum Ask {
 /// What a node does for one client. Kinds may be added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum ClientAct {
-    /// Tell what it knows: [`Answer::Clients`], with this client or without any.
+pub enum ClientRequest {
+    /// Tell what it knows: [`NodeResponse::Clients`], with this client or without any.
     Describe,
-    /// End its connection to this node: [`Answer::Done`], also if there is none.
+    /// End its connection to this node: [`NodeResponse::Done`], also if there is none.
     Disconnect,
-    /// End its connection, and its stored session with the subscriptions and the queue: [`Answer::Done`], also if there
+    /// End its connection, and its stored session with the subscriptions and the queue: [`NodeResponse::Done`], also if there
     /// is none.
     DeleteSession,
-    /// Tell its next subscriptions: [`Answer::Subscriptions`], or [`Answer::Absent`] if the node does not know the client.
+    /// Tell its next subscriptions: [`NodeResponse::Subscriptions`], or [`NodeResponse::Absent`] if the node does not know the client.
     Subscriptions {
         /// Only those after this topic filter; shorter ones come first.
         after: Option<String>,
         /// How many.
         limit: u32,
     },
-    /// Do what SUBSCRIBE does, if its policy allows it: [`Answer::Done`], [`Answer::Refused`] or [`Answer::Absent`].
+    /// Do what SUBSCRIBE does, if its policy allows it: [`NodeResponse::Done`], [`NodeResponse::Refused`] or [`NodeResponse::Absent`].
     Subscribe {
         /// The topic filter.
         filter: String,
         /// The maximum QoS.
         qos: u8,
     },
-    /// Do what UNSUBSCRIBE does: [`Answer::Done`], [`Answer::Refused`] or [`Answer::Absent`].
+    /// Do what UNSUBSCRIBE does: [`NodeResponse::Done`], [`NodeResponse::Refused`] or [`NodeResponse::Absent`].
     Unsubscribe {
         /// The topic filter.
         filter: String,
@@ -120,16 +120,16 @@ pub enum ClientAct {
 
 /// An answer of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodeAnswer {
+pub struct ResponseEnvelope {
     /// Who answers.
     pub node: NodeId,
     /// Which question.
-    pub question: QuestionId,
+    pub question: NodeRequestId,
     /// What it answers.
-    pub answer: Answer,
+    pub answer: NodeResponse,
 }
 
-impl NodeAnswer {
+impl ResponseEnvelope {
     /// Bytes of one answer as JSON. A page of clients that would be longer ends earlier.
     pub const BYTES_MAX: usize = 1 << 20;
 }
@@ -137,7 +137,7 @@ impl NodeAnswer {
 /// What a node answers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum Answer {
+pub enum NodeResponse {
     /// The clients that the node knows of.
     Clients(ClientPage),
     /// Subscriptions of a client.
@@ -150,7 +150,7 @@ pub enum Answer {
     /// A step of a backup or a restore was carried out.
     Backup {
         /// Its result.
-        answer: BackupAnswer,
+        answer: BackupResponse,
     },
     /// It is done.
     Done,
@@ -198,7 +198,7 @@ fn count_fitting(bytes: impl Iterator<Item = usize>) -> usize {
     let mut sum = 0;
     let fits = |bytes: &usize| {
         sum += bytes;
-        sum <= NodeAnswer::BYTES_MAX - REST_BYTES_MAX
+        sum <= ResponseEnvelope::BYTES_MAX - REST_BYTES_MAX
     };
     bytes.take_while(fits).count()
 }
@@ -314,32 +314,32 @@ mod tests {
     #[test]
     fn the_wire_form_of_questions_is_golden() {
         let (id, tenant) = (
-            QuestionId::from_bytes([1; 16]),
+            NodeRequestId::from_bytes([1; 16]),
             TenantId::from_bytes([2; 16]),
         );
-        let client = |act| Ask::Client {
+        let client = |act| NodeRequestKind::Client {
             client_id: "c".to_owned(),
             act,
         };
         let after = Some("a".to_owned());
         let asks = [
-            Ask::Clients { after, limit: 5 },
-            client(ClientAct::Describe),
-            client(ClientAct::Disconnect),
-            client(ClientAct::DeleteSession),
-            client(ClientAct::Subscriptions {
+            NodeRequestKind::Clients { after, limit: 5 },
+            client(ClientRequest::Describe),
+            client(ClientRequest::Disconnect),
+            client(ClientRequest::DeleteSession),
+            client(ClientRequest::Subscriptions {
                 after: None,
                 limit: 5,
             }),
-            client(ClientAct::Subscribe {
+            client(ClientRequest::Subscribe {
                 filter: "f".to_owned(),
                 qos: 1,
             }),
-            client(ClientAct::Unsubscribe {
+            client(ClientRequest::Unsubscribe {
                 filter: "f".to_owned(),
             }),
-            Ask::Cluster {
-                order: ClusterOrder::Leave { node: NodeId(7) },
+            NodeRequestKind::Cluster {
+                order: ClusterRequest::Leave { node: NodeId(7) },
             },
         ];
         let golden = [
@@ -353,9 +353,9 @@ mod tests {
             r#"{"kind":"cluster","order":{"kind":"leave","node":7}}"#,
         ];
         for (ask, golden) in asks.into_iter().zip(golden) {
-            let batch = QuestionBatch {
+            let batch = RequestBatch {
                 nonce: "n".to_owned(),
-                questions: vec![Question {
+                questions: vec![NodeRequest {
                     id,
                     tenant: Some(tenant),
                     ask,
@@ -365,7 +365,7 @@ mod tests {
                 r#"{{"nonce":"n","questions":[{{"id":"{id}","tenant":"{tenant}","ask":{golden}}}]}}"#
             );
             assert_eq!(serde_json::to_string(&batch).unwrap(), golden);
-            let read: QuestionBatch = serde_json::from_str(&golden).unwrap();
+            let read: RequestBatch = serde_json::from_str(&golden).unwrap();
             assert_eq!(read, batch);
         }
     }
@@ -402,22 +402,29 @@ mod tests {
             r#"],"more":true}"#,
         ]
         .concat();
-        let answer = Answer::Clients(ClientPage {
+        let answer = NodeResponse::Clients(ClientPage {
             clients,
             more: true,
         });
         assert_eq!(serde_json::to_string(&answer).unwrap(), golden);
-        assert_eq!(serde_json::from_str::<Answer>(&golden).unwrap(), answer);
+        assert_eq!(
+            serde_json::from_str::<NodeResponse>(&golden).unwrap(),
+            answer
+        );
     }
 
     #[test]
     fn kinds_of_a_later_version_are_read_as_unknown() {
         let weather = r#"{"kind":"weather","of":{"a":[1]}}"#;
-        let ask: Ask = serde_json::from_str(weather).unwrap();
-        let act: ClientAct = serde_json::from_str(weather).unwrap();
-        assert_eq!(act, ClientAct::Unknown);
-        let answer: Answer = serde_json::from_str(r#"{"kind":"sunny","degrees":21}"#).unwrap();
-        assert_eq!((ask, answer), (Ask::Unknown, Answer::Unknown));
+        let ask: NodeRequestKind = serde_json::from_str(weather).unwrap();
+        let act: ClientRequest = serde_json::from_str(weather).unwrap();
+        assert_eq!(act, ClientRequest::Unknown);
+        let answer: NodeResponse =
+            serde_json::from_str(r#"{"kind":"sunny","degrees":21}"#).unwrap();
+        assert_eq!(
+            (ask, answer),
+            (NodeRequestKind::Unknown, NodeResponse::Unknown)
+        );
     }
 
     #[test]
@@ -437,8 +444,8 @@ mod tests {
             }
             .shortened();
             assert_eq!((page.more, page.clients.len() < count), (is_cut, is_cut));
-            let json = serde_json::to_vec(&Answer::Clients(page)).unwrap();
-            assert!(json.len() < NodeAnswer::BYTES_MAX);
+            let json = serde_json::to_vec(&NodeResponse::Clients(page)).unwrap();
+            assert!(json.len() < ResponseEnvelope::BYTES_MAX);
         }
     }
 
@@ -447,18 +454,18 @@ mod tests {
         // Each of these characters takes six bytes in JSON.
         let client_id = "\u{1}".repeat(CLIENT_ID_LEN_MAX);
         let filter = "\u{1}".repeat(LISTED_FILTER_LEN_MAX);
-        let question = Question {
-            id: QuestionId::from_bytes([1; 16]),
+        let question = NodeRequest {
+            id: NodeRequestId::from_bytes([1; 16]),
             tenant: Some(TenantId::from_bytes([2; 16])),
-            ask: Ask::Client {
+            ask: NodeRequestKind::Client {
                 client_id,
-                act: ClientAct::Subscribe { filter, qos: 2 },
+                act: ClientRequest::Subscribe { filter, qos: 2 },
             },
         };
-        let batch = QuestionBatch {
+        let batch = RequestBatch {
             nonce: "n".repeat(64),
-            questions: vec![question; QuestionBatch::QUESTIONS_MAX],
+            questions: vec![question; RequestBatch::REQUESTS_MAX],
         };
-        assert!(serde_json::to_vec(&batch).unwrap().len() < QuestionBatch::BYTES_MAX);
+        assert!(serde_json::to_vec(&batch).unwrap().len() < RequestBatch::BYTES_MAX);
     }
 }

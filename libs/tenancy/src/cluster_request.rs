@@ -7,7 +7,7 @@ use crate::ids::NodeId;
 /// An order that any member carries out. Kinds may be added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum ClusterOrder {
+pub enum ClusterRequest {
     /// Only answer. This finds a member that can take another order.
     Greet,
     /// Tell the state of all members and ranges.
