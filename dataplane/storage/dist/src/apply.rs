@@ -14,7 +14,7 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{
-    Identity, NodeSessionRow, SESSION_ROUTE_VALUE, Undecodable, node_session_key,
+    DecodeError, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, node_session_key,
     node_session_value, parse_node_session_value, parse_route_value, parse_session_route_key,
     route_key, route_value, session_route_key, session_routes_start,
 };
@@ -90,7 +90,7 @@ impl StateMachine for Routes {
             (Ok(Command::RemoveRoutes { routes, owner }), Scope::Tenant(tenant)) => {
                 self.remove_routes(rows, tenant, routes, owner)?
             }
-            (Ok(_) | Err(Undecodable(_)), _) => Reply::Refused(Refusal::Malformed),
+            (Ok(_) | Err(DecodeError(_)), _) => Reply::Refused(Refusal::Malformed),
         };
         Ok(reply.encode().into())
     }
@@ -324,7 +324,7 @@ fn node_session(rows: &dyn RowsMut, node: NodeId) -> Result<Option<NodeSessionRo
         .transpose()
 }
 
-fn damaged(Undecodable(what): Undecodable) -> RowError {
+fn damaged(DecodeError(what): DecodeError) -> RowError {
     RowError::undecodable(what)
 }
 

@@ -10,7 +10,7 @@ use tessera_store_base::{Erased, SessionIncarnation, has_rows, tenants_after};
 use tessera_tenancy::TenantId;
 
 use crate::command::{Command, Reply};
-use crate::keys::{Undecodable, parse_tail, routes_end, routes_start, split_levels};
+use crate::keys::{DecodeError, parse_tail, routes_end, routes_start, split_levels};
 use crate::route::Receiver;
 use crate::service::{Dist, RouteError};
 
@@ -49,7 +49,7 @@ impl Dist {
                 more,
             }),
             Ok(Reply::Refused(refusal)) => Err(refusal.into()),
-            Ok(Reply::Done | Reply::Opened { .. }) | Err(Undecodable(_)) => {
+            Ok(Reply::Done | Reply::Opened { .. }) | Err(DecodeError(_)) => {
                 Err(RouteError::UnexpectedReply)
             }
         }
@@ -100,7 +100,7 @@ fn read_page(
         }
         match parse(key.strip_prefix(start.as_slice()).unwrap_or_default()) {
             Ok(route) => page.routes.extend(route),
-            Err(Undecodable(what)) => damaged = Some(RowError::undecodable(what)),
+            Err(DecodeError(what)) => damaged = Some(RowError::undecodable(what)),
         }
         ControlFlow::Continue(())
     })?;
@@ -108,7 +108,7 @@ fn read_page(
 }
 
 /// Reads a route, if it goes to a persistent session.
-fn parse(identity: &[u8]) -> Result<Option<PersistentRoute>, Undecodable> {
+fn parse(identity: &[u8]) -> Result<Option<PersistentRoute>, DecodeError> {
     let (text, tail) = split_levels(identity)?;
     let (share, receiver) = parse_tail(tail)?;
     let Receiver::Persistent {
@@ -119,7 +119,7 @@ fn parse(identity: &[u8]) -> Result<Option<PersistentRoute>, Undecodable> {
         return Ok(None);
     };
     let filter = TopicFilter::try_from(Bytes::from(text));
-    let filter = filter.map_err(|_| Undecodable("a route's filter"))?;
+    let filter = filter.map_err(|_| DecodeError("a route's filter"))?;
     Ok(Some(PersistentRoute {
         filter: FilterSpec { share, filter },
         client,

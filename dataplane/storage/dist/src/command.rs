@@ -29,7 +29,7 @@ use tessera_shard::{DiskUse, Submission};
 use tessera_store_base::{NodeSession, OwnerEpoch, Reader};
 use tessera_tenancy::{Incarnation, NodeId};
 
-use crate::keys::{Identity, Undecodable, put_options, take_options};
+use crate::keys::{DecodeError, Identity, put_options, take_options};
 use crate::route::{Receiver, RouteOptions};
 
 /// Rows of routes that one command touches. More routes need several commands.
@@ -204,8 +204,8 @@ impl Command {
         out
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Undecodable> {
-        decode_command(bytes).ok_or(Undecodable("a command"))
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        decode_command(bytes).ok_or(DecodeError("a command"))
     }
 }
 
@@ -278,8 +278,8 @@ impl Reply {
         out
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Undecodable> {
-        decode_reply(bytes).ok_or(Undecodable("a reply"))
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        decode_reply(bytes).ok_or(DecodeError("a reply"))
     }
 }
 

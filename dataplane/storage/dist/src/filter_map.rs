@@ -144,7 +144,7 @@ pub(crate) fn path(filter: &[u8], name: &[u8]) -> Vec<u8> {
 
 /// How much of the topic a path matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum MatchState {
     /// The path matches this many bytes of the topic.
     At(usize),
     /// The path matches the whole topic, and has one slash more. Only `#` can follow.
@@ -162,7 +162,7 @@ struct Walk<'a, V> {
     filter_len: usize,
     /// Nodes to visit, each with how much of the topic it matches, and with the length of the path
     /// to it.
-    pending: SmallVec<[(&'a Node<V>, Place, usize); PATHS_INLINE]>,
+    pending: SmallVec<[(&'a Node<V>, MatchState, usize); PATHS_INLINE]>,
 }
 
 /// What comes after reading the bytes of a label.
@@ -170,7 +170,7 @@ enum Step {
     /// They do not match the topic.
     Lost,
     /// They match so far.
-    Open(Place),
+    Open(MatchState),
     /// A matching filter ended within them.
     Found,
 }
@@ -181,70 +181,70 @@ impl<'a, V> Walk<'a, V> {
             topic: topic.as_bytes(),
             path: Vec::new(),
             filter_len: 0,
-            pending: smallvec![(root, Place::At(0), 0)],
+            pending: smallvec![(root, MatchState::At(0), 0)],
         }
     }
 
     /// The next filter that matches. All values at or below the returned node belong to it. Also
     /// returns the length of the path above the node.
     fn next_filter(&mut self) -> Option<(&'a Node<V>, usize)> {
-        while let Some((node, place, path_len)) = self.pending.pop() {
+        while let Some((node, state, path_len)) = self.pending.pop() {
             self.path.truncate(path_len);
-            match (self.follow(place, node.label()), node.below()) {
+            match (self.follow(state, node.label()), node.below()) {
                 (Step::Found, _) => return Some((node, path_len)),
-                (Step::Open(place), Below::Children(branch)) => self.push_children(place, branch),
+                (Step::Open(state), Below::Children(branch)) => self.push_children(state, branch),
                 (Step::Open(_), Below::Value(_)) | (Step::Lost, _) => {}
             }
         }
         None
     }
 
-    fn follow(&mut self, mut place: Place, label: &[u8]) -> Step {
+    fn follow(&mut self, mut state: MatchState, label: &[u8]) -> Step {
         for &byte in label {
             if byte == FILTER_END {
-                if place != Place::Everything && place != Place::At(self.topic.len()) {
+                if state != MatchState::Everything && state != MatchState::At(self.topic.len()) {
                     return Step::Lost;
                 }
                 self.filter_len = self.path.len();
                 return Step::Found;
             }
-            match self.advance(place, byte) {
-                Some(next) => place = next,
+            match self.advance(state, byte) {
+                Some(next) => state = next,
                 None => return Step::Lost,
             }
             self.path.push(byte);
         }
-        Step::Open(place)
+        Step::Open(state)
     }
 
     /// Compares one byte of a filter with the topic.
-    fn advance(&self, place: Place, byte: u8) -> Option<Place> {
-        match (place, byte) {
-            (Place::At(at), b'+') => self
+    fn advance(&self, state: MatchState, byte: u8) -> Option<MatchState> {
+        match (state, byte) {
+            (MatchState::At(at), b'+') => self
                 .wildcard_allowed()
-                .then(|| Place::At(self.level_end(at))),
-            (Place::At(_), b'#') => self.wildcard_allowed().then_some(Place::Everything),
-            (Place::At(at), _) => match self.topic.get(at) {
-                Some(found) => (*found == byte).then_some(Place::At(at + 1)),
-                None => (byte == b'/').then_some(Place::Parent),
+                .then(|| MatchState::At(self.level_end(at))),
+            (MatchState::At(_), b'#') => self.wildcard_allowed().then_some(MatchState::Everything),
+            (MatchState::At(at), _) => match self.topic.get(at) {
+                Some(found) => (*found == byte).then_some(MatchState::At(at + 1)),
+                None => (byte == b'/').then_some(MatchState::Parent),
             },
-            (Place::Parent, b'#') => Some(Place::Everything),
-            (Place::Parent | Place::Everything, _) => None,
+            (MatchState::Parent, b'#') => Some(MatchState::Everything),
+            (MatchState::Parent | MatchState::Everything, _) => None,
         }
     }
 
-    fn push_children(&mut self, place: Place, branch: &'a Branch<V>) {
+    fn push_children(&mut self, state: MatchState, branch: &'a Branch<V>) {
         let path_len = self.path.len();
         let pending = &mut self.pending;
         let mut push = |byte| {
             if let Some(child) = branch.child(byte) {
-                pending.push((child, place, path_len));
+                pending.push((child, state, path_len));
             }
         };
-        match place {
-            Place::Everything => push(FILTER_END),
-            Place::Parent => push(b'#'),
-            Place::At(at) => {
+        match state {
+            MatchState::Everything => push(FILTER_END),
+            MatchState::Parent => push(b'#'),
+            MatchState::At(at) => {
                 push(b'#');
                 push(b'+');
                 match self.topic.get(at) {

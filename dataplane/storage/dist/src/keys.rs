@@ -74,7 +74,7 @@ pub(crate) struct NodeSessionRow {
 /// The bytes do not have the form of the table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the bytes are not {0}")]
-pub(crate) struct Undecodable(pub(crate) &'static str);
+pub(crate) struct DecodeError(pub(crate) &'static str);
 
 /// Identifies a route of its tenant, encoded.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -91,9 +91,9 @@ impl Identity {
     }
 
     /// Reads an identity and its receiver.
-    pub(crate) fn parse(bytes: &[u8]) -> Result<(Self, Receiver), Undecodable> {
+    pub(crate) fn parse(bytes: &[u8]) -> Result<(Self, Receiver), DecodeError> {
         let (text, tail) = split_levels(bytes)?;
-        TopicFilter::try_from(Bytes::from(text)).map_err(|_| UNDECODABLE)?;
+        TopicFilter::try_from(Bytes::from(text)).map_err(|_| BAD_IDENTITY)?;
         let (_, receiver) = parse_tail(tail)?;
         Ok((Self(bytes.to_vec()), receiver))
     }
@@ -103,16 +103,16 @@ impl Identity {
     }
 }
 
-const UNDECODABLE: Undecodable = Undecodable("a route's identity");
+const BAD_IDENTITY: DecodeError = DecodeError("a route's identity");
 
 /// The text of the filter, and the bytes after the levels: share and receiver.
-pub(crate) fn split_levels(identity: &[u8]) -> Result<(Vec<u8>, &[u8]), Undecodable> {
+pub(crate) fn split_levels(identity: &[u8]) -> Result<(Vec<u8>, &[u8]), DecodeError> {
     let mut rest = Reader::new(identity);
     let mut text = Vec::with_capacity(identity.len());
     let mut first = true;
     while let Some(level) = take_level(&mut rest)? {
         if level.contains(&b'/') {
-            return Err(UNDECODABLE);
+            return Err(BAD_IDENTITY);
         }
         if !first {
             text.push(b'/');
@@ -124,11 +124,11 @@ pub(crate) fn split_levels(identity: &[u8]) -> Result<(Vec<u8>, &[u8]), Undecoda
 }
 
 /// Reads share and receiver from the bytes after the levels.
-pub(crate) fn parse_tail(tail: &[u8]) -> Result<(Option<Share>, Receiver), Undecodable> {
+pub(crate) fn parse_tail(tail: &[u8]) -> Result<(Option<Share>, Receiver), DecodeError> {
     let mut rest = Reader::new(tail);
     let share = take_share(&mut rest)?;
-    let receiver = take_receiver(&mut rest).ok_or(UNDECODABLE)?;
-    rest.end((share, receiver)).ok_or(UNDECODABLE)
+    let receiver = take_receiver(&mut rest).ok_or(BAD_IDENTITY)?;
+    rest.end((share, receiver)).ok_or(BAD_IDENTITY)
 }
 
 /// The key of a route's row.
@@ -160,7 +160,7 @@ pub(crate) fn route_value(options: RouteOptions, owner: OwnerEpoch) -> Vec<u8> {
 }
 
 /// The options of a route, and the owner that set them.
-pub(crate) fn parse_route_value(value: &[u8]) -> Result<(RouteOptions, OwnerEpoch), Undecodable> {
+pub(crate) fn parse_route_value(value: &[u8]) -> Result<(RouteOptions, OwnerEpoch), DecodeError> {
     let parse = |value: &[u8]| {
         let mut rest = Reader::new(value);
         let owner = match rest.u8()? {
@@ -173,7 +173,7 @@ pub(crate) fn parse_route_value(value: &[u8]) -> Result<(RouteOptions, OwnerEpoc
         let options = take_options(&mut rest)?;
         rest.end((options, owner))
     };
-    parse(value).ok_or(Undecodable("a route's options"))
+    parse(value).ok_or(DecodeError("a route's options"))
 }
 
 /// One byte, and four more if there is a subscription identifier.
@@ -218,13 +218,13 @@ pub(crate) fn node_session_key(node: NodeId) -> [u8; 9] {
 }
 
 /// The node of a node session's row.
-pub(crate) fn parse_node_session_key(key: &[u8]) -> Result<NodeId, Undecodable> {
+pub(crate) fn parse_node_session_key(key: &[u8]) -> Result<NodeId, DecodeError> {
     let parse = |key: &[u8]| {
         let mut rest = Reader::new(key.strip_prefix(&[LOCAL_NODE_SESSION])?);
         let node = NodeId(rest.u64()?);
         rest.end(node)
     };
-    parse(key).ok_or(Undecodable("a node session's key"))
+    parse(key).ok_or(DecodeError("a node session's key"))
 }
 
 /// `from` and `until` of a scan of all node sessions.
@@ -244,7 +244,7 @@ pub(crate) fn node_session_value(row: NodeSessionRow) -> Vec<u8> {
 }
 
 /// Reads a node session's row.
-pub(crate) fn parse_node_session_value(value: &[u8]) -> Result<NodeSessionRow, Undecodable> {
+pub(crate) fn parse_node_session_value(value: &[u8]) -> Result<NodeSessionRow, DecodeError> {
     let parse = |value: &[u8]| {
         let mut rest = Reader::new(value.strip_prefix(&[VALUE_VERSION])?);
         let (incarnation, number) = (Incarnation(rest.u64()?), rest.u64()?);
@@ -259,7 +259,7 @@ pub(crate) fn parse_node_session_value(value: &[u8]) -> Result<NodeSessionRow, U
             has_ended,
         })
     };
-    parse(value).ok_or(Undecodable("a node session"))
+    parse(value).ok_or(DecodeError("a node session"))
 }
 
 /// The key of the local row that lists a route under its node session.
@@ -287,14 +287,14 @@ pub(crate) fn session_routes_start(session: NodeSession) -> Vec<u8> {
 pub(crate) const SESSION_ROUTE_VALUE: [u8; 1] = [VALUE_VERSION];
 
 /// Tenant and identity of a [`session_route_key`].
-pub(crate) fn parse_session_route_key(key: &[u8]) -> Result<(TenantId, &[u8]), Undecodable> {
+pub(crate) fn parse_session_route_key(key: &[u8]) -> Result<(TenantId, &[u8]), DecodeError> {
     let parse = |key| {
         let mut rest = Reader::new(key);
         (rest.u8()? == LOCAL_SESSION_ROUTE).then_some(())?;
         rest.take(16)?;
         Some((TenantId::from_bytes(rest.id()?), rest.rest()))
     };
-    parse(key).ok_or(Undecodable("a route of a node session"))
+    parse(key).ok_or(DecodeError("a route of a node session"))
 }
 
 fn put_levels(out: &mut Vec<u8>, filter: &[u8]) {
@@ -355,26 +355,26 @@ fn put_len(out: &mut Vec<u8>, len: usize) {
 }
 
 /// The next level of a filter; `None` after the last one.
-fn take_level<'a>(rest: &mut Reader<'a>) -> Result<Option<&'a [u8]>, Undecodable> {
-    let level = match rest.u8().ok_or(UNDECODABLE)? {
+fn take_level<'a>(rest: &mut Reader<'a>) -> Result<Option<&'a [u8]>, DecodeError> {
+    let level = match rest.u8().ok_or(BAD_IDENTITY)? {
         LEVELS_END => return Ok(None),
         LEVEL_LONG => rest.name().filter(|text| text.len() > LEVEL_SHORT_LEN_MAX),
         marker => (marker < LEVEL_LONG)
             .then_some(usize::from(marker) - 1)
             .and_then(|len| rest.take(len)),
     };
-    level.map(Some).ok_or(UNDECODABLE)
+    level.map(Some).ok_or(BAD_IDENTITY)
 }
 
-fn take_share(rest: &mut Reader<'_>) -> Result<Option<Share>, Undecodable> {
-    let ordered = match rest.u8().ok_or(UNDECODABLE)? {
+fn take_share(rest: &mut Reader<'_>) -> Result<Option<Share>, DecodeError> {
+    let ordered = match rest.u8().ok_or(BAD_IDENTITY)? {
         SHARE_NONE => return Ok(None),
         SHARE_PLAIN => false,
         SHARE_ORDERED => true,
-        _unknown => return Err(UNDECODABLE),
+        _unknown => return Err(BAD_IDENTITY),
     };
-    let name = Bytes::copy_from_slice(rest.name().ok_or(UNDECODABLE)?);
-    let name = ShareName::try_from(name).map_err(|_| UNDECODABLE)?;
+    let name = Bytes::copy_from_slice(rest.name().ok_or(BAD_IDENTITY)?);
+    let name = ShareName::try_from(name).map_err(|_| BAD_IDENTITY)?;
     Ok(Some(Share { name, ordered }))
 }
 

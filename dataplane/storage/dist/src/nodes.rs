@@ -14,7 +14,7 @@ use tessera_store_base::NodeSession;
 use tessera_tenancy::NodeId;
 
 use crate::keys::{
-    NodeSessionRow, Undecodable, node_sessions, parse_node_session_key, parse_node_session_value,
+    DecodeError, NodeSessionRow, node_sessions, parse_node_session_key, parse_node_session_value,
 };
 
 /// The node sessions of one shard.
@@ -98,7 +98,7 @@ impl NodeSessions {
                     read.insert(node, row);
                     ControlFlow::Continue(())
                 }
-                Err(Undecodable(what)) => {
+                Err(DecodeError(what)) => {
                     end = Err(RowError::undecodable(what));
                     ControlFlow::Break(())
                 }

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 use crate::apply::{ENDED_ROUTES_PER_STEP, Routes};
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
-use crate::keys::{Identity, Undecodable, route_key};
+use crate::keys::{DecodeError, Identity, route_key};
 use crate::own_sessions::{OwnSession, OwnSessions};
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Memory, TenantRoutes};
@@ -462,7 +462,7 @@ async fn reply_of(proposal: Result<Proposal, ProposeError>) -> Result<Reply, Rou
 }
 
 fn read_reply(answer: &[u8]) -> Result<Reply, RouteError> {
-    match Reply::decode(answer).map_err(|Undecodable(_)| RouteError::UnexpectedReply)? {
+    match Reply::decode(answer).map_err(|DecodeError(_)| RouteError::UnexpectedReply)? {
         Reply::Refused(refusal) => Err(refusal.into()),
         reply @ (Reply::Done | Reply::Opened { .. } | Reply::Removed { .. }) => Ok(reply),
     }

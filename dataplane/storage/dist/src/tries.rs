@@ -24,7 +24,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tessera_shard::{RowError, Rows, Visit};
 use tessera_tenancy::TenantId;
 
-use crate::keys::{Identity, Undecodable, parse_route_value, routes_end, routes_start};
+use crate::keys::{DecodeError, Identity, parse_route_value, routes_end, routes_start};
 use crate::route::RouteOptions;
 use crate::trie::Trie;
 
@@ -316,7 +316,7 @@ impl Loading {
                     self.trie.set(&identity, Some(options));
                     ControlFlow::Continue(())
                 }
-                Err(Undecodable(what)) => {
+                Err(DecodeError(what)) => {
                     end = Err(RowError::undecodable(what));
                     ControlFlow::Break(())
                 }
@@ -330,10 +330,10 @@ fn parse_row(
     start: &[u8],
     key: &[u8],
     value: &[u8],
-) -> Result<(Identity, RouteOptions), Undecodable> {
+) -> Result<(Identity, RouteOptions), DecodeError> {
     let identity = key
         .strip_prefix(start)
-        .ok_or(Undecodable("a route's key"))?;
+        .ok_or(DecodeError("a route's key"))?;
     let (identity, _) = Identity::parse(identity)?;
     let (options, _owner) = parse_route_value(value)?;
     Ok((identity, options))

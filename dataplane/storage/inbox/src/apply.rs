@@ -14,8 +14,8 @@ mod registration;
 mod remove;
 mod share;
 mod subscription;
-mod unwritten;
 mod will;
+mod write_buffer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -28,10 +28,10 @@ use tessera_shard::{ApplyContext, RowError, Rows, RowsMut, Scope, StateMachine};
 use tessera_store_base::DueTenants;
 use tessera_tenancy::TenantId;
 
-use crate::answer::Answer;
 use crate::command::Command;
 use crate::keys::is_shared_queue_name;
-use crate::registry::{Registry, SessionKey};
+use crate::owners::{Owners, SessionKey};
+use crate::reply::Reply;
 use crate::session::Owner;
 use crate::shared_members::SharedMembers;
 
@@ -39,7 +39,7 @@ use change::Change;
 
 /// The state machine of one shard.
 pub(crate) struct Machine {
-    registry: Arc<Registry>,
+    owners: Arc<Owners>,
     shared_members: Arc<SharedMembers>,
     due: Arc<DueTenants>,
     wills_due: Arc<DueTenants>,
@@ -85,15 +85,15 @@ pub(crate) struct Effects {
 }
 
 impl Machine {
-    /// The machine wakes the owners in this registry, and notes what is due.
+    /// The machine wakes `owners` when their queues grow, and notes what is due.
     pub(crate) fn new(
-        registry: Arc<Registry>,
+        owners: Arc<Owners>,
         shared_members: Arc<SharedMembers>,
         [due, wills_due, ended]: [Arc<DueTenants>; 3],
         full_scan_due: Arc<AtomicBool>,
     ) -> Self {
         Self {
-            registry,
+            owners,
             shared_members,
             due,
             wills_due,
@@ -116,7 +116,7 @@ impl Machine {
         if effects.is_loaded {
             self.pending.lock().is_loaded = true;
         }
-        if effects.grown_queues.is_empty() || self.registry.is_empty() {
+        if effects.grown_queues.is_empty() || self.owners.is_empty() {
             return;
         }
         let mut pending = self.pending.lock();
@@ -124,12 +124,12 @@ impl Machine {
             if is_shared_queue_name(client) {
                 let share = SessionKey::of_bytes(tenant, client);
                 pending.shared_queues.insert(share);
-            } else if let Some(owner) = self.registry.owner(tenant, client) {
-                let (address, place) = (
+            } else if let Some(owner) = self.owners.owner(tenant, client) {
+                let (address, rank) = (
                     Arc::as_ptr(&owner).cast::<()>().addr(),
                     pending.owners.len(),
                 );
-                pending.owners.entry(address).or_insert((place, owner));
+                pending.owners.entry(address).or_insert((rank, owner));
             }
         }
     }
@@ -144,11 +144,11 @@ impl StateMachine for Machine {
         command: &[u8],
     ) -> Result<Bytes, RowError> {
         let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
-            return Ok(Answer::Malformed.encode());
+            return Ok(Reply::Malformed.encode());
         };
-        let (answer, effects) = apply_command(cx, rows, tenant, &command)?;
+        let (reply, effects) = apply_command(cx, rows, tenant, &command)?;
         self.note(tenant, &effects);
-        Ok(answer.encode())
+        Ok(reply.encode())
     }
 
     fn committed(&self) {
@@ -166,7 +166,7 @@ impl StateMachine for Machine {
             self.full_scan_due.store(true, Ordering::Release);
         }
         let mut owners: Vec<_> = pending.owners.into_values().collect();
-        owners.sort_unstable_by_key(|(place, _)| *place);
+        owners.sort_unstable_by_key(|(rank, _)| *rank);
         for (_, owner) in owners {
             owner.available();
         }
@@ -178,7 +178,7 @@ impl StateMachine for Machine {
     /// Called after a start or a snapshot: many rows changed, and no command told what.
     fn opened(&self, _rows: &dyn Rows) -> Result<(), RowError> {
         self.full_scan_due.store(true, Ordering::Release);
-        for owner in self.registry.owners() {
+        for owner in self.owners.all() {
             owner.available();
         }
         self.shared_members.notify_all();
@@ -203,10 +203,10 @@ pub(crate) fn apply_command(
     rows: &mut dyn RowsMut,
     tenant: TenantId,
     command: &Command<'_>,
-) -> Result<(Answer, Effects), RowError> {
+) -> Result<(Reply, Effects), RowError> {
     if *command == Command::Erase {
         let erased = erase::erase(rows, tenant)?;
-        return Ok((Answer::Erased(erased), Effects::default()));
+        return Ok((Reply::Erased(erased), Effects::default()));
     }
     if let Command::Load { page } = command {
         return Ok((load::load(rows, tenant, page)?, Effects::default()));
@@ -220,13 +220,13 @@ pub(crate) fn apply_command(
     }
     let mut change = Change::begin(cx, rows, tenant)?;
     if change.figures.is_erased {
-        return Ok((Answer::Malformed, Effects::default()));
+        return Ok((Reply::Malformed, Effects::default()));
     }
-    let answer = dispatch(&mut change, command)?;
-    Ok((answer, change.finish()?))
+    let reply = dispatch(&mut change, command)?;
+    Ok((reply, change.finish()?))
 }
 
-fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, RowError> {
+fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, RowError> {
     match command {
         Command::Attach(attach) => attach::attach(change, attach),
         Command::StoreSession(keep) => attach::store_session(change, keep),
@@ -260,10 +260,10 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, Ro
         Command::Confirm { fence, filters } => subscription::confirm(change, *fence, filters),
         Command::Insert(insert) => insert::insert(change, insert),
         Command::InsertAll(inserts) => insert::insert_all(change, inserts),
-        Command::PutPart(part) => change.payloads().put_part(part).map(|()| Answer::Done),
+        Command::PutPart(part) => change.payloads().put_part(part).map(|()| Reply::Done),
         Command::RemoveParts => Ok(match change.payloads().remove_due()? {
-            true => Answer::More,
-            false => Answer::Done,
+            true => Reply::More,
+            false => Reply::Done,
         }),
         Command::TakeShared(take) => share::take(change, take),
         Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
@@ -286,7 +286,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Answer, Ro
             dispatch(change, &bounded.1)
         }
         // Handled above.
-        Command::Erase | Command::Load { .. } | Command::FinishLoad => Ok(Answer::Malformed),
+        Command::Erase | Command::Load { .. } | Command::FinishLoad => Ok(Reply::Malformed),
     }
 }
 

@@ -8,7 +8,7 @@ use hashbrown::HashMap;
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 
-use crate::registry::SessionKey;
+use crate::owners::SessionKey;
 
 /// Tasks that may hold or wait for the lock of one client.
 const WAITING_MAX: usize = 16;

@@ -4,8 +4,8 @@
 //! form(1) = 01 · kind(1) · fields…
 //! ```
 //! The number of a kind is never used for another one. Kinds that an earlier version wrote are
-//! still read. A command that cannot be read is answered with
-//! [`Answer::Malformed`](crate::answer::Answer::Malformed) and changes nothing.
+//! still read. A command that cannot be read gets the reply
+//! [`Reply::Malformed`](crate::answer::Answer::Malformed) and changes nothing.
 
 mod fields;
 mod kind;
@@ -19,10 +19,10 @@ use tessera_store_base::payloads::Part;
 use tessera_store_base::{NodeSession, Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
-use crate::answer::Attachment;
 use crate::batch::Delivery;
 use crate::keys::shared_queue_name;
 use crate::queue::QueueBounds;
+use crate::reply::Attachment;
 use crate::rows::Mark;
 use crate::session::{SessionRef, WillEnd};
 use crate::tenant_bounds::TenantBounds;
@@ -165,7 +165,7 @@ pub(crate) struct Attach<'a> {
     /// The registration whose connection was closed for this attach.
     pub(crate) closed: Option<u64>,
     /// The client's last attach that the sending node knows, if there are several nodes. If there
-    /// was a later one, the command is answered with `Changed`: it may have taken so long that its
+    /// was a later one, the command gets the reply `Changed`: it may have taken so long that its
     /// connection is gone.
     pub(crate) latest: Option<Attachment>,
     /// This attach ends another connection of the client. If this is not set but the group still
@@ -494,7 +494,7 @@ impl InsertTarget<'_> {
     /// The name by which the progress of a QoS 2 publish is remembered. For a shared subscription
     /// this is the name of its queue: the client may send the publish again when it is another
     /// member's turn.
-    pub(crate) fn place(&self) -> Cow<'_, [u8]> {
+    pub(crate) fn progress_key(&self) -> Cow<'_, [u8]> {
         match &self.delivery.share {
             None => Cow::Borrowed(self.client),
             Some(share) => Cow::Owned(shared_queue_name(&share.filter)),

@@ -30,13 +30,13 @@ pub enum AttachError {
         /// The node.
         node: NodeId,
     },
-    /// The shard did not accept or answer the command.
+    /// The shard did not accept the command, or did not reply to it.
     #[error(transparent)]
     Propose(#[from] ProposeError),
     /// The stored session could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The shard's answer does not belong to this command.
+    /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
     Answer,
 }
@@ -60,13 +60,13 @@ pub enum SessionError {
     /// The session has no such subscription or packet identifier.
     #[error("the session has no such subscription or packet identifier")]
     Unknown,
-    /// The shard did not accept or answer the command.
+    /// The shard did not accept the command, or did not reply to it.
     #[error(transparent)]
     Propose(#[from] ProposeError),
     /// The rows could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The shard's answer does not belong to this command.
+    /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
     Answer,
 }
@@ -105,13 +105,13 @@ pub enum InsertError {
         /// The limit.
         limit: usize,
     },
-    /// The shard did not accept or answer the command.
+    /// The shard did not accept the command, or did not reply to it.
     #[error(transparent)]
     Propose(#[from] ProposeError),
     /// The parts of a large payload were removed before the shard came to the message.
     #[error("the large message has waited too long for the shard")]
     PayloadRemoved,
-    /// The shard's answer does not belong to this command.
+    /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
     Answer,
 }

@@ -9,7 +9,6 @@ use tessera_shard::{ApplyContext, ShardId};
 use tessera_store_base::{MemoryRows, OwnedRow, read_page, row_in_page};
 use tessera_tenancy::{PrincipalId, TenantId};
 
-use crate::answer::{Answer, AttachOutcome};
 use crate::apply::apply_command;
 use crate::backup::{BadSessions, SessionsCheck, to_backup};
 use crate::batch::Delivery;
@@ -18,6 +17,7 @@ use crate::command::{Attach, Command, Fence, Insert, InsertTarget, NewSubscripti
 use crate::keys::Row;
 use crate::query::{self, FetchBounds};
 use crate::queue::{OverflowPolicy, QueueBounds};
+use crate::reply::{AttachOutcome, Reply};
 use crate::rows::SessionRow;
 use crate::session::WillEnd;
 
@@ -52,9 +52,9 @@ pub fn check(input: &[u8]) -> bool {
 /// Loads the rows, uses them, and erases them.
 fn restore(page: &[u8], rows: &[OwnedRow]) {
     let mut shard = Shard::default();
-    assert_eq!(shard.apply(&Command::Load { page }), Answer::Done);
+    assert_eq!(shard.apply(&Command::Load { page }), Reply::Done);
     assert!(shard.rows.0.clone().into_iter().eq(rows.iter().cloned()));
-    assert_eq!(shard.apply(&Command::FinishLoad), Answer::Done);
+    assert_eq!(shard.apply(&Command::FinishLoad), Reply::Done);
     for (key, value) in rows {
         let Some((_, row)) = Row::parse(key) else {
             continue;
@@ -65,7 +65,7 @@ fn restore(page: &[u8], rows: &[OwnedRow]) {
         }
     }
     shard.end_sessions();
-    while matches!(shard.apply(&Command::Erase), Answer::Erased(step) if step.more) {}
+    while matches!(shard.apply(&Command::Erase), Reply::Erased(step) if step.more) {}
     assert!(shard.rows.0.is_empty());
 }
 
@@ -86,7 +86,7 @@ struct Shard {
 }
 
 impl Shard {
-    fn apply(&mut self, command: &Command<'_>) -> Answer {
+    fn apply(&mut self, command: &Command<'_>) -> Reply {
         self.index += 1;
         let cx = ApplyContext {
             shard: ShardId::from_u64(1),
@@ -119,7 +119,7 @@ impl Shard {
             latest: None,
             takes_over: true,
         };
-        let Answer::Attach {
+        let Reply::Attach {
             outcome: AttachOutcome::Owned {
                 incarnation, epoch, ..
             },

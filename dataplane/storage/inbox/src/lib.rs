@@ -22,11 +22,11 @@
 //! # Where to find what
 //! - [`Inbox`]: the service, all that other crates call. [`Owner`]: a connection, as this store
 //!   sees it.
-//! - `command`, `answer`: what the log carries, and what it answers. `apply`: what each command
+//! - `command`, `reply`: the commands that the log carries, and their replies. `apply`: what each command
 //!   does.
 //! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
 //!   limits.
-//! - `query`, `scan`, `clients`: reads. `registry`, `shared_members`, `client_lock`, `progress`: what is only
+//! - `query`, `scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`: what is only
 //!   in memory.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
@@ -93,7 +93,6 @@
 //!   after a start, from one full scan. A tenant with nothing to expire costs nothing.
 //! - All rows of a tenant are in one shard.
 
-mod answer;
 mod apply;
 mod backup;
 mod batch;
@@ -106,11 +105,12 @@ mod error;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod keys;
+mod owners;
 mod progress;
 mod query;
 mod queue;
 mod registration;
-mod registry;
+mod reply;
 mod rows;
 mod scan;
 mod service;

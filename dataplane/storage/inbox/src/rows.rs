@@ -449,7 +449,7 @@ pub(crate) fn empty_block() -> Vec<u8> {
     vec![FORM]
 }
 
-/// The message body at a place in a block.
+/// The message body at an offset in a block.
 pub(crate) fn body_in_block(block: &bytes::Bytes, offset: u32, len: u32) -> Option<bytes::Bytes> {
     let (from, len) = (usize::try_from(offset).ok()?, usize::try_from(len).ok()?);
     let until = from.checked_add(len)?;

@@ -15,9 +15,9 @@ use crate::keys::{
     Row, SessionPrefix, Span, due_until, ended_of, online_of, registrations_of, subscriptions_of,
     wills_due_until, wills_of,
 };
+use crate::owners::SessionKey;
 use crate::query::registration;
 use crate::registration::RegistrationRow;
-use crate::registry::SessionKey;
 use crate::rows::EndedRow;
 use crate::session::EndedSession;
 use crate::will::{DueWill, WillNumber, WillRow, WillState};

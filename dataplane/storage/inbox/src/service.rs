@@ -30,13 +30,13 @@ use tessera_store_base::{DueTenants, NodeSession, SessionIncarnation};
 use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 
-use crate::answer::Answer;
 use crate::apply::Machine;
 use crate::client_lock::ClientLocks;
 use crate::command::{Command, PUT_PART_PREFIX};
+use crate::owners::{Owners, SessionKey};
 use crate::query;
 use crate::registration::{Nodes, Registration};
-use crate::registry::{Registry, SessionKey};
+use crate::reply::Reply;
 use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
 use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
@@ -65,7 +65,7 @@ struct Inner {
     store: Store<Machine>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
-    registry: Arc<Registry>,
+    owners: Arc<Owners>,
     /// Members of shared subscriptions that are connected here.
     shared_members: Arc<SharedMembers>,
     client_locks: ClientLocks,
@@ -123,7 +123,7 @@ impl Inbox {
             payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
             store,
             bounds_of: OnceLock::new(),
-            registry: memory.registry,
+            owners: memory.owners,
             shared_members: memory.shared_members,
             client_locks: ClientLocks::default(),
             transient_epoch: AtomicU64::new(1),
@@ -215,7 +215,7 @@ impl Inbox {
     ) -> LiveOutcome {
         let found = self
             .inner
-            .registry
+            .owners
             .with(tenant, client.as_bytes(), |registered| {
                 (
                     Arc::clone(&registered.owner),
@@ -245,16 +245,12 @@ impl Inbox {
     }
 
     /// Commits one command of a tenant. If the answer cannot be read, it counts as `Malformed`.
-    async fn propose(
-        &self,
-        tenant: TenantId,
-        command: Command<'_>,
-    ) -> Result<Answer, ProposeError> {
-        let answer = self
+    async fn propose(&self, tenant: TenantId, command: Command<'_>) -> Result<Reply, ProposeError> {
+        let reply = self
             .inner
             .store
             .submit(tenant, Vec::new(), (&command).into());
-        Ok(Answer::decode(&answer.await?).unwrap_or(Answer::Malformed))
+        Ok(Reply::decode(&reply.await?).unwrap_or(Reply::Malformed))
     }
 
     /// Reads rows of a tenant's shard.
@@ -270,7 +266,7 @@ impl Inbox {
 impl fmt::Debug for Inbox {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Inbox")
-            .field("registry", &self.inner.registry)
+            .field("owners", &self.inner.owners)
             .finish_non_exhaustive()
     }
 }
@@ -278,7 +274,7 @@ impl fmt::Debug for Inbox {
 /// What the service and the state machines of all shards share.
 #[derive(Default)]
 struct Memory {
-    registry: Arc<Registry>,
+    owners: Arc<Owners>,
     shared_members: Arc<SharedMembers>,
     due: Arc<DueTenants>,
     wills_due: Arc<DueTenants>,
@@ -288,13 +284,12 @@ struct Memory {
 
 impl Memory {
     fn maker(&self) -> impl Fn(ShardId) -> Machine + Send + Sync + 'static {
-        let (registry, shared_members) =
-            (Arc::clone(&self.registry), Arc::clone(&self.shared_members));
+        let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
         let dues = [&self.due, &self.wills_due, &self.ended].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);
         move |_shard| {
             Machine::new(
-                Arc::clone(&registry),
+                Arc::clone(&owners),
                 Arc::clone(&shared_members),
                 dues.clone(),
                 Arc::clone(&full_scan_due),

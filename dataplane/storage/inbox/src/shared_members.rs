@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
-use crate::registry::SessionKey;
+use crate::owners::SessionKey;
 use crate::session::Owner;
 
 /// Members with room that are notified at a time. If they leave messages in the queue, others are

@@ -13,7 +13,7 @@ use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span};
 use tessera_tenancy::TenantId;
 
 use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
-use crate::command::{Answer, Command};
+use crate::command::{Command, Reply};
 use crate::keys::{Row, due_until, everything_but_figures};
 use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
 use crate::path::is_path;
@@ -52,15 +52,15 @@ impl StateMachine for Machine {
         command: &[u8],
     ) -> Result<Bytes, RowError> {
         let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
-            return Ok(Answer::Malformed.encode());
+            return Ok(Reply::Malformed.encode());
         };
-        let (answer, due_ms) = apply_command(cx, rows, tenant, &command)?;
+        let (reply, due_ms) = apply_command(cx, rows, tenant, &command)?;
         if let Some(due_ms) = due_ms {
             let mut pending = self.pending.lock();
             let first = pending.entry(tenant).or_insert(due_ms);
             *first = due_ms.min(*first);
         }
-        Ok(answer.encode())
+        Ok(reply.encode())
     }
 
     fn committed(&self) {
@@ -77,9 +77,9 @@ pub(crate) fn apply_command(
     rows: &mut dyn RowsMut,
     tenant: TenantId,
     command: &Command<'_>,
-) -> Result<(Answer, Option<u64>), RowError> {
+) -> Result<(Reply, Option<u64>), RowError> {
     if *command == Command::Erase {
-        return Ok((Answer::Erased(erase(rows, tenant)?), None));
+        return Ok((Reply::Erased(erase(rows, tenant)?), None));
     }
     let before = read_figures(rows.get(&Row::Figures.key(tenant))?.as_deref())?;
     let mut change = Change {
@@ -89,9 +89,9 @@ pub(crate) fn apply_command(
         figures: before,
         due_ms: None,
     };
-    let answer = match command {
+    let reply = match command {
         Command::Put { path, .. } | Command::Clear { path, .. } if !is_path(path) => {
-            Answer::Malformed
+            Reply::Malformed
         }
         Command::Put {
             path,
@@ -100,24 +100,24 @@ pub(crate) fn apply_command(
             origin,
         } => change.once(*origin, |change| {
             let outcome = change.put(path, *bounds, body)?;
-            Ok(outcome.map_or(Answer::Malformed, Answer::Put))
+            Ok(outcome.map_or(Reply::Malformed, Reply::Put))
         })?,
         Command::PutAll { bounds, messages } => change.put_all(*bounds, messages)?,
         Command::Clear { path, origin } => change.once(*origin, |change| {
             let existed = change.remove(path)?;
-            Ok(Answer::Put(PutOutcome::Cleared { existed }))
+            Ok(Reply::Put(PutOutcome::Cleared { existed }))
         })?,
         Command::PutPart(part) => {
             change.payloads().put_part(part)?;
-            Answer::PutAll(Vec::new())
+            Reply::PutAll(Vec::new())
         }
         Command::Expire => change.expire()?,
         // Handled above.
-        Command::Erase => Answer::Malformed,
+        Command::Erase => Reply::Malformed,
     };
     let due_ms = change.due_ms;
     change.finish(before)?;
-    Ok((answer, due_ms))
+    Ok((reply, due_ms))
 }
 
 /// Removes some rows of a tenant. The figures are removed last, so that they show that more is
@@ -145,8 +145,8 @@ impl Change<'_> {
     fn once(
         &mut self,
         origin: Option<Origin<'_>>,
-        act: impl FnOnce(&mut Self) -> Result<Answer, RowError>,
-    ) -> Result<Answer, RowError> {
+        act: impl FnOnce(&mut Self) -> Result<Reply, RowError>,
+    ) -> Result<Reply, RowError> {
         let Some(origin) = origin else {
             return act(self);
         };
@@ -159,11 +159,11 @@ impl Change<'_> {
             }
         };
         if row.knows(origin.number) {
-            return Ok(Answer::Put(PutOutcome::Known));
+            return Ok(Reply::Put(PutOutcome::Known));
         }
-        let answer = act(self)?;
-        if matches!(answer, Answer::Malformed | Answer::Put(PutOutcome::Full)) {
-            return Ok(answer);
+        let reply = act(self)?;
+        if matches!(reply, Reply::Malformed | Reply::Put(PutOutcome::Full)) {
+            return Ok(reply);
         }
         let former_ms = row.due_ms;
         if row.note(&origin, self.now_ms) {
@@ -173,7 +173,7 @@ impl Change<'_> {
             self.note_due(row.due_ms);
         }
         self.rows.put(&key, &row.encode())?;
-        Ok(answer)
+        Ok(reply)
     }
 
     /// Applies puts that came together, unless one of them cannot be read.
@@ -181,17 +181,17 @@ impl Change<'_> {
         &mut self,
         bounds: RetainBounds,
         messages: &[(&[u8], &[u8])],
-    ) -> Result<Answer, RowError> {
+    ) -> Result<Reply, RowError> {
         let is_readable =
             |(path, body): &(&[u8], &[u8])| is_path(path) && due_of(body, self.now_ms).is_some();
         if messages.len() > PUTS_MAX || !messages.iter().all(is_readable) {
-            return Ok(Answer::Malformed);
+            return Ok(Reply::Malformed);
         }
         let mut outcomes = Vec::with_capacity(messages.len());
         for (path, body) in messages {
             outcomes.extend(self.put(path, bounds, body)?);
         }
-        Ok(Answer::PutAll(outcomes))
+        Ok(Reply::PutAll(outcomes))
     }
 
     /// `None`: the body cannot be read, or its large payload is not complete.
@@ -294,7 +294,7 @@ impl Change<'_> {
         self.due_ms = Some(self.due_ms.map_or(due_ms, |first| first.min(due_ms)));
     }
 
-    fn expire(&mut self) -> Result<Answer, RowError> {
+    fn expire(&mut self) -> Result<Reply, RowError> {
         let (from, until) = due_until(self.tenant, self.now_ms);
         let mut due = Vec::new();
         let mut more = false;
@@ -321,7 +321,7 @@ impl Change<'_> {
             self.rows.delete(&key)?;
         }
         more |= self.payloads().remove_due()?;
-        Ok(Answer::Expired { messages, more })
+        Ok(Reply::Expired { messages, more })
     }
 
     fn finish(self, before: TenantFigures) -> Result<(), RowError> {

@@ -1,11 +1,11 @@
-//! The commands that the log carries, as bytes, and their answers. The shard engine adds the
+//! The commands that the log carries, as bytes, and their replies. The shard engine adds the
 //! tenant.
 //!
 //! ```text
 //! form(1) = 01 · kind(1) · fields…
 //! ```
-//! The number of a kind is never used for another one. A command that cannot be read is answered
-//! with [`Answer::Malformed`] and changes nothing.
+//! The number of a kind is never used for another one. A command that cannot be read gets the
+//! reply [`Reply::Malformed`] and changes nothing.
 
 use bytes::Bytes;
 use tessera_shard::{DiskUse, Submission};
@@ -179,7 +179,7 @@ fn write_kind<'w>(
 
 /// The result of a command. It is not stored: the process that sent the command reads it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Answer {
+pub(crate) enum Reply {
     /// The command cannot be read. It changed nothing.
     Malformed,
     /// The result of a put or a clear.
@@ -192,7 +192,7 @@ pub(crate) enum Answer {
     Erased(Erased),
 }
 
-impl Answer {
+impl Reply {
     pub(crate) fn encode(&self) -> Bytes {
         let mut out = Writer::with_capacity(8);
         out.u8(FORM);
@@ -215,7 +215,7 @@ impl Answer {
         if reader.u8()? != FORM {
             return None;
         }
-        let answer = match reader.u8()? {
+        let reply = match reader.u8()? {
             0 => Self::Malformed,
             5 => Self::Expired {
                 messages: reader.varint()?,
@@ -235,7 +235,7 @@ impl Answer {
             }),
             kind => Self::Put(read_outcome(kind, &mut reader)?),
         };
-        reader.end(answer)
+        reader.end(reply)
     }
 }
 
@@ -342,29 +342,29 @@ mod tests {
     }
 
     #[test]
-    fn answers_read_back() {
-        let answers = [
-            Answer::Malformed,
-            Answer::Put(PutOutcome::Stored { replaced: true }),
-            Answer::Put(PutOutcome::Cleared { existed: false }),
-            Answer::Put(PutOutcome::Expired),
-            Answer::Put(PutOutcome::Full),
-            Answer::Put(PutOutcome::Known),
-            Answer::PutAll(vec![
+    fn replies_read_back() {
+        let replies = [
+            Reply::Malformed,
+            Reply::Put(PutOutcome::Stored { replaced: true }),
+            Reply::Put(PutOutcome::Cleared { existed: false }),
+            Reply::Put(PutOutcome::Expired),
+            Reply::Put(PutOutcome::Full),
+            Reply::Put(PutOutcome::Known),
+            Reply::PutAll(vec![
                 PutOutcome::Stored { replaced: false },
                 PutOutcome::Full,
             ]),
-            Answer::Expired {
+            Reply::Expired {
                 messages: 300,
                 more: true,
             },
-            Answer::Erased(Erased {
+            Reply::Erased(Erased {
                 rows: 300,
                 more: true,
             }),
         ];
-        for answer in answers {
-            assert_eq!(Answer::decode(&answer.encode()), Some(answer));
+        for reply in replies {
+            assert_eq!(Reply::decode(&reply.encode()), Some(reply));
         }
     }
 

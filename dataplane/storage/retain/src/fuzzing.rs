@@ -14,7 +14,7 @@ use tessera_tenancy::{PrincipalId, TenantId};
 
 use crate::apply::apply_command;
 use crate::body::{decode_value, encode_body, encode_value};
-use crate::command::{Answer, Command};
+use crate::command::{Command, Reply};
 use crate::keys::Row;
 use crate::message::PutRequest;
 use crate::path::path_of;
@@ -56,8 +56,8 @@ fn check_put(rows: &mut MemoryRows, put: &PutRequest) {
         body,
         origin: None,
     };
-    let (answer, _) = apply_command(&cx, rows, TENANT, &command).unwrap();
-    assert!(matches!(answer, Answer::Put(_)), "{answer:?}");
+    let (reply, _) = apply_command(&cx, rows, TENANT, &command).unwrap();
+    assert!(matches!(reply, Reply::Put(_)), "{reply:?}");
     let value = Bytes::copy_from_slice(&rows.0[&Row::Message { path }.key(TENANT)]);
     let stored = decode_value(put.message.topic.clone(), &value, RESTORED_AT_MS)
         .flatten()

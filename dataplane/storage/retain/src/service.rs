@@ -18,7 +18,7 @@ use tessera_tenancy::TenantId;
 
 use crate::apply::Machine;
 use crate::body::{encode_body, encode_large_body};
-use crate::command::{Answer, Command, PUT_PART_PREFIX};
+use crate::command::{Command, PUT_PART_PREFIX, Reply};
 use crate::error::PutError;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
 use crate::path::path_of;
@@ -91,15 +91,12 @@ impl Retain {
         tenant: TenantId,
         request: &PutRequest,
     ) -> impl Future<Output = Result<PutOutcome, PutError>> + Send + use<> {
-        let answer = self.submit_one(tenant, request);
+        let reply = self.submit_one(tenant, request);
         async move {
-            match answer.answer().await? {
-                Some(Answer::Put(outcome)) => Ok(outcome),
+            match reply.reply().await? {
+                Some(Reply::Put(outcome)) => Ok(outcome),
                 Some(
-                    Answer::Malformed
-                    | Answer::PutAll(_)
-                    | Answer::Expired { .. }
-                    | Answer::Erased(_),
+                    Reply::Malformed | Reply::PutAll(_) | Reply::Expired { .. } | Reply::Erased(_),
                 )
                 | None => Err(PutError::Answer),
             }
@@ -114,7 +111,7 @@ impl Retain {
         tenant: TenantId,
         requests: &[PutRequest],
     ) -> impl Future<Output = Result<Vec<PutOutcome>, PutError>> + Send + use<> {
-        let answer = match requests {
+        let reply = match requests {
             [request] => self.submit_one(tenant, request),
             _ => Submitted {
                 proposal: self.submit_all(tenant, requests),
@@ -122,10 +119,10 @@ impl Retain {
             },
         };
         async move {
-            match answer.answer().await? {
-                Some(Answer::Put(outcome)) => Ok(vec![outcome]),
-                Some(Answer::PutAll(outcomes)) => Ok(outcomes),
-                Some(Answer::Malformed | Answer::Expired { .. } | Answer::Erased(_)) | None => {
+            match reply.reply().await? {
+                Some(Reply::Put(outcome)) => Ok(vec![outcome]),
+                Some(Reply::PutAll(outcomes)) => Ok(outcomes),
+                Some(Reply::Malformed | Reply::Expired { .. } | Reply::Erased(_)) | None => {
                     Err(PutError::Answer)
                 }
             }
@@ -251,13 +248,13 @@ struct Submitted {
 }
 
 impl Submitted {
-    async fn answer(self) -> Result<Option<Answer>, PutError> {
+    async fn reply(self) -> Result<Option<Reply>, PutError> {
         if let Some(upload) = &self.upload {
             upload.stored().await?;
         }
-        match Answer::decode(&self.proposal.await?) {
-            Some(Answer::Malformed) if self.upload.is_some() => Err(PutError::PayloadRemoved),
-            answer => Ok(answer),
+        match Reply::decode(&self.proposal.await?) {
+            Some(Reply::Malformed) if self.upload.is_some() => Err(PutError::PayloadRemoved),
+            reply => Ok(reply),
         }
     }
 }

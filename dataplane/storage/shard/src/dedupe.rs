@@ -80,7 +80,7 @@ struct KeptBatch {
 
 /// The stored form of what a group remembers of a batch. The key is relative to the group.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct AnswerRow {
+pub(crate) struct OutcomeRow {
     pub(crate) key: [u8; 9],
     pub(crate) value: Vec<u8>,
 }
@@ -100,7 +100,7 @@ impl Proposers {
     }
 
     /// Remembers an applied batch. The caller must write the row in the same transaction.
-    pub(crate) fn record(&mut self, batch: &BatchHeader, answers: &[Bytes]) -> AnswerRow {
+    pub(crate) fn record(&mut self, batch: &BatchHeader, answers: &[Bytes]) -> OutcomeRow {
         let is_small = answers.iter().map(Bytes::len).sum::<usize>() <= ANSWERS_BYTES_MAX;
         self.remember_row(
             batch,
@@ -114,11 +114,11 @@ impl Proposers {
 
     /// Remembers that a batch was for another epoch and is not applied. Its number counts as used.
     /// The caller must write the row, as for [`record`](Self::record).
-    pub(crate) fn record_moved(&mut self, batch: &BatchHeader) -> AnswerRow {
+    pub(crate) fn record_moved(&mut self, batch: &BatchHeader) -> OutcomeRow {
         self.remember_row(batch, PastOutcome::Moved)
     }
 
-    fn remember_row(&mut self, batch: &BatchHeader, outcome: PastOutcome) -> AnswerRow {
+    fn remember_row(&mut self, batch: &BatchHeader, outcome: PastOutcome) -> OutcomeRow {
         let row = encode(batch, &outcome);
         self.remember(batch.proposer, batch.number, outcome);
         row
@@ -204,7 +204,7 @@ fn check_number(known: Option<&Proposer>, number: u64) -> BatchCheck {
 }
 
 /// `incarnation u64 | number u64 | outcome u8 | generation u64 | (count u32 | (len u32 | bytes)…)?`
-fn encode(batch: &BatchHeader, outcome: &PastOutcome) -> AnswerRow {
+fn encode(batch: &BatchHeader, outcome: &PastOutcome) -> OutcomeRow {
     let mut key = [0; 9];
     key[..8].copy_from_slice(&batch.proposer.node.0.to_be_bytes());
     key[8] = u8::try_from(batch.number % ANSWERS_KEPT).unwrap_or(0);
@@ -224,7 +224,7 @@ fn encode(batch: &BatchHeader, outcome: &PastOutcome) -> AnswerRow {
             put_part(&mut value, answer);
         }
     }
-    AnswerRow { key, value }
+    OutcomeRow { key, value }
 }
 
 fn read_answers(mut value: Reader<'_>) -> Option<Vec<Bytes>> {

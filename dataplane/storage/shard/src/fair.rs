@@ -125,11 +125,11 @@ impl<T> FairQueue<T> {
             let turn = flow.serve(scope, &mut batch);
             self.held_bytes -= before - flow.held_bytes;
             match turn {
-                Turn::Empty => {
+                TurnEnd::Empty => {
                     self.flows.remove(&scope);
                 }
-                Turn::Spent => self.ring.push_back(scope),
-                Turn::BatchFull => {
+                TurnEnd::Spent => self.ring.push_back(scope),
+                TurnEnd::BatchFull => {
                     self.ring.push_front(scope);
                     break;
                 }
@@ -166,7 +166,7 @@ impl<T> Batch<T> {
 }
 
 /// How the turn of a scope ended.
-enum Turn {
+enum TurnEnd {
     /// Nothing is queued any more.
     Empty,
     /// The rest of the quantum is too small for the next item.
@@ -176,7 +176,7 @@ enum Turn {
 }
 
 impl<T> Flow<T> {
-    fn serve(&mut self, scope: Scope, batch: &mut Batch<T>) -> Turn {
+    fn serve(&mut self, scope: Scope, batch: &mut Batch<T>) -> TurnEnd {
         if !self.mid_turn {
             self.deficit += QUANTUM_BYTES;
         }
@@ -187,10 +187,10 @@ impl<T> Flow<T> {
         {
             if !batch.has_room(bytes) {
                 self.mid_turn = true;
-                return Turn::BatchFull;
+                return TurnEnd::BatchFull;
             }
             if bytes > self.deficit {
-                return Turn::Spent;
+                return TurnEnd::Spent;
             }
             self.deficit -= bytes;
             self.held_bytes -= held_bytes;
@@ -199,7 +199,7 @@ impl<T> Flow<T> {
                 .items
                 .extend(self.waiting.pop_front().map(|item| (scope, item.value)));
         }
-        Turn::Empty
+        TurnEnd::Empty
     }
 }
 

@@ -92,10 +92,14 @@ impl<'a> Range<'a> {
     }
 
     fn missing_learner(&self) -> Option<Step> {
-        let mut missing = self.layout.places().iter().filter(|place| {
-            self.wants(place) && place.is_reachable && !self.shard.members.contains(place.node)
+        let mut missing = self.layout.places().iter().filter(|placement| {
+            self.wants(placement)
+                && placement.is_reachable
+                && !self.shard.members.contains(placement.node)
         });
-        missing.next().map(|place| Step::AddLearner(place.node))
+        missing
+            .next()
+            .map(|placement| Step::AddLearner(placement.node))
     }
 
     fn change_of_voters(&self, leader: NodeId) -> Option<Step> {
@@ -120,21 +124,22 @@ impl<'a> Range<'a> {
     }
 
     fn unused_learner(&self, leader: NodeId) -> Option<Step> {
-        let is_unused = |place: &&NodePlacement| {
-            place.node != leader && place.in_use & self.shard.slots() == Slots::NONE
+        let is_unused = |placement: &&NodePlacement| {
+            placement.node != leader && placement.in_use & self.shard.slots() == Slots::NONE
         };
         let unused = self.unwanted_learners().find(is_unused);
-        unused.map(|place| Step::Remove(place.node))
+        unused.map(|placement| Step::Remove(placement.node))
     }
 
     fn unwanted_learners(&self) -> impl Iterator<Item = &NodePlacement> {
         let learners = self.shard.members.learners.iter();
         let learners = learners.filter_map(|node| self.layout.place(*node));
-        learners.filter(|place| !self.wants(place))
+        learners.filter(|placement| !self.wants(placement))
     }
 
-    fn wants(&self, place: &NodePlacement) -> bool {
-        self.layout.should_have(place, self.first_slot) || self.wanted_voters.contains(&place.node)
+    fn wants(&self, placement: &NodePlacement) -> bool {
+        self.layout.should_have(placement, self.first_slot)
+            || self.wanted_voters.contains(&placement.node)
     }
 
     fn better_leader(&self, leader: NodeId) -> Option<Step> {
@@ -155,11 +160,11 @@ impl<'a> Range<'a> {
     /// The voter that leads the fewest ranges, among those that can take over this one.
     fn next_leader(&self, leader: NodeId) -> Option<NodeId> {
         let can_lead = |node: &NodeId| {
-            let place = self.layout.place(*node);
-            place.is_some_and(|place| {
-                self.should_lead(place)
-                    && place.is_reachable
-                    && place.ready.contains(self.first_slot)
+            let placement = self.layout.place(*node);
+            placement.is_some_and(|placement| {
+                self.should_lead(placement)
+                    && placement.is_reachable
+                    && placement.ready.contains(self.first_slot)
             }) && self.shard.caught_up.contains(node)
                 && self.wanted_voters.contains(node)
                 && *node != leader
@@ -168,8 +173,8 @@ impl<'a> Range<'a> {
         others.min_by_key(|node| self.leads(*node))
     }
 
-    fn should_lead(&self, place: &NodePlacement) -> bool {
-        place.takes(self.shard.kind.into()) && place.may_lead
+    fn should_lead(&self, placement: &NodePlacement) -> bool {
+        placement.takes(self.shard.kind.into()) && placement.may_lead
     }
 
     /// How many ranges with the same voters a node leads. Only these do all voters see: if they counted
@@ -184,7 +189,11 @@ impl<'a> Range<'a> {
 /// The nodes that should vote for a range. A node that does not answer gets no new vote.
 fn wanted_voters(shard: &ShardStatus, layout: &Layout) -> BTreeSet<NodeId> {
     let voters = shard.members.voters.as_slice();
-    let answers = |node| layout.place(node).is_some_and(|place| place.is_reachable);
+    let answers = |node| {
+        layout
+            .place(node)
+            .is_some_and(|placement| placement.is_reachable)
+    };
     let ranking = layout.ranking(shard.kind.into(), Slot::of_key(&shard.start));
     let able = ranking
         .iter()

@@ -39,11 +39,11 @@ impl Raft {
     }
 
     /// Sends a call to Raft's task.
-    pub(crate) fn call<F>(&self, call: impl FnOnce(Inner) -> F) -> Uncancelled<F>
+    pub(crate) fn call<F>(&self, call: impl FnOnce(Inner) -> F) -> RunToCompletion<F>
     where
         F: Future<Output: Send> + Send + 'static,
     {
-        Uncancelled::new(call(self.0.clone()))
+        RunToCompletion::new(call(self.0.clone()))
     }
 
     /// The latest state that Raft has reported.
@@ -128,15 +128,15 @@ impl NewLeaders {
 
 /// A call that is completed in the background if it is dropped.
 #[must_use = "a call does nothing unless it is awaited"]
-pub(crate) struct Uncancelled<F: Future<Output: Send> + Send + 'static>(Option<Pin<Box<F>>>);
+pub(crate) struct RunToCompletion<F: Future<Output: Send> + Send + 'static>(Option<Pin<Box<F>>>);
 
-impl<F: Future<Output: Send> + Send + 'static> Uncancelled<F> {
+impl<F: Future<Output: Send> + Send + 'static> RunToCompletion<F> {
     pub(crate) fn new(call: F) -> Self {
         Self(Some(Box::pin(call)))
     }
 }
 
-impl<F: Future<Output: Send> + Send + 'static> Future for Uncancelled<F> {
+impl<F: Future<Output: Send> + Send + 'static> Future for RunToCompletion<F> {
     type Output = F::Output;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
@@ -151,7 +151,7 @@ impl<F: Future<Output: Send> + Send + 'static> Future for Uncancelled<F> {
     }
 }
 
-impl<F: Future<Output: Send> + Send + 'static> Drop for Uncancelled<F> {
+impl<F: Future<Output: Send> + Send + 'static> Drop for RunToCompletion<F> {
     fn drop(&mut self) {
         // Without a runtime, Raft's task does not exist any more.
         if let (Some(call), Ok(runtime)) = (self.0.take(), Handle::try_current()) {

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use openraft::error::RaftError;
 use serde::Serialize;
 
-use crate::raft::{Inner, Uncancelled};
+use crate::raft::{Inner, RunToCompletion};
 use crate::range::ShardId;
 use crate::replicas::OpenStore;
 use crate::wire::{Refusal, Request, answer};
@@ -20,12 +20,12 @@ pub(crate) async fn serve(
         // Both go on if the caller gives up. Half of the work would leave a file open that nobody can use.
         Request::CreateReplica(record, since) => {
             let creating =
-                Uncancelled::new(async move { store.create_replica(record, since).await });
+                RunToCompletion::new(async move { store.create_replica(record, since).await });
             creating.await.map(|()| answer(&()))
         }
         Request::RemoveReplica(since) => {
             let removing =
-                Uncancelled::new(async move { store.remove_replica(shard, since).await });
+                RunToCompletion::new(async move { store.remove_replica(shard, since).await });
             removing.await.map(|()| answer(&()))
         }
         Request::Append(_)

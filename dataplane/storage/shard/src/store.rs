@@ -20,7 +20,7 @@ use crate::machine::{Rows, Scope, StateMachine};
 use crate::members::Members;
 use crate::open_engine::OpenEngine;
 use crate::proposal::{Proposal, Responder};
-use crate::raft::Uncancelled;
+use crate::raft::RunToCompletion;
 use crate::range::{KeyRange, ShardId};
 use crate::replica::Replica;
 use crate::replicas::{MakeMachine, Replicas};
@@ -348,7 +348,7 @@ impl<M: StateMachine> Shard<M> {
     /// which cannot remove itself. Continues in the background if the caller drops the future.
     pub async fn remove(&self, node: NodeId) -> Result<(), ChangeError> {
         let replica = Arc::clone(&self.0.replica);
-        Uncancelled::new(async move { replica.remove(node).await }).await
+        RunToCompletion::new(async move { replica.remove(node).await }).await
     }
 
     /// Transfers leadership to a voter that has the whole log. Only on the leader.

@@ -76,14 +76,14 @@ pub struct Walks(Arc<Inner>);
 struct Inner {
     workers: Workers,
     threads_max: usize,
-    line: Mutex<Line>,
+    queue: Mutex<WalkQueue>,
 }
 
-struct Line {
+struct WalkQueue {
     waiting: FairQueue<Walk>,
     threads: usize,
     /// Limits the queued walks of each tenant that has any.
-    places: HashMap<TenantId, Arc<Semaphore>>,
+    semaphores: HashMap<TenantId, Arc<Semaphore>>,
 }
 
 /// Runs one step. Returns `Break` when the walk has ended.
@@ -96,15 +96,15 @@ impl Walks {
     }
 
     fn on_threads(workers: Workers, threads_max: usize) -> Self {
-        let line = Line {
+        let queue = WalkQueue {
             waiting: FairQueue::new(),
             threads: 0,
-            places: HashMap::new(),
+            semaphores: HashMap::new(),
         };
         Self(Arc::new(Inner {
             workers,
             threads_max,
-            line: Mutex::new(line),
+            queue: Mutex::new(queue),
         }))
     }
 
@@ -119,7 +119,7 @@ impl Walks {
         tenant: TenantId,
         step: impl FnMut(&mut StepBudget) -> ControlFlow<T> + Send + 'static,
     ) -> Option<T> {
-        let _place = self.place(tenant).await?;
+        let _permit = self.permit(tenant).await?;
         let (answer, answered) = oneshot::channel();
         let mut state = Some((answer, step));
         let walk: Walk = Box::new(move || {
@@ -147,41 +147,41 @@ impl Walks {
     }
 
     /// Waits until the tenant has fewer queued walks than the limit.
-    async fn place(&self, tenant: TenantId) -> Option<Place> {
+    async fn permit(&self, tenant: TenantId) -> Option<WalkPermit> {
         let semaphore = {
-            let mut line = self.0.line.lock();
-            let places = line.places.entry(tenant);
+            let mut queue = self.0.queue.lock();
+            let semaphores = queue.semaphores.entry(tenant);
             let make = || Arc::new(Semaphore::new(WALKS_OF_TENANT_MAX));
-            Arc::clone(places.or_insert_with(make))
+            Arc::clone(semaphores.or_insert_with(make))
         };
-        let mut place = Place {
+        let mut walk = WalkPermit {
             walks: self.clone(),
             tenant,
             permit: None,
         };
-        place.permit = Some(semaphore.acquire_owned().await.ok()?);
-        Some(place)
+        walk.permit = Some(semaphore.acquire_owned().await.ok()?);
+        Some(walk)
     }
 
     fn begin(&self, tenant: TenantId, walk: Walk) {
         let is_thread_missing = {
-            let mut line = self.0.line.lock();
-            line.push(Scope::Tenant(tenant), walk);
-            let is_missing = line.threads < self.0.threads_max;
-            line.threads += usize::from(is_missing);
+            let mut queue = self.0.queue.lock();
+            queue.push(Scope::Tenant(tenant), walk);
+            let is_missing = queue.threads < self.0.threads_max;
+            queue.threads += usize::from(is_missing);
             is_missing
         };
         if !is_thread_missing {
             return;
         }
-        let mut turns = Turns {
+        let mut runner = StepRunner {
             walks: self.clone(),
             is_over: false,
         };
         match self.0.workers {
             Workers::Threads => {
                 tokio::task::spawn_blocking(move || {
-                    while turns.take() {
+                    while runner.run_step() {
                         // If all cores are busy, a thread that serves sockets may be waiting for this one's core.
                         std::thread::yield_now();
                     }
@@ -189,7 +189,7 @@ impl Walks {
             }
             Workers::Tasks => {
                 tokio::spawn(async move {
-                    while turns.take() {
+                    while runner.run_step() {
                         tokio::task::yield_now().await;
                     }
                 });
@@ -198,7 +198,7 @@ impl Walks {
     }
 }
 
-impl Line {
+impl WalkQueue {
     /// All steps cost the same, and each turn allows one step.
     fn push(&mut self, scope: Scope, walk: Walk) {
         self.waiting.push(scope, QUANTUM_BYTES, walk);
@@ -206,20 +206,20 @@ impl Line {
 }
 
 /// A thread that runs steps while any are queued.
-struct Turns {
+struct StepRunner {
     walks: Walks,
     is_over: bool,
 }
 
-impl Turns {
+impl StepRunner {
     /// Runs the next step. Returns `false` if none is queued.
-    fn take(&mut self) -> bool {
+    fn run_step(&mut self) -> bool {
         let next = {
-            let mut line = self.walks.0.line.lock();
-            let next = line.waiting.take_batch(QUANTUM_BYTES, 1).pop();
+            let mut queue = self.walks.0.queue.lock();
+            let next = queue.waiting.take_batch(QUANTUM_BYTES, 1).pop();
             if next.is_none() {
                 // The queue is still locked, so a walk that is added later starts a new thread.
-                line.threads -= 1;
+                queue.threads -= 1;
                 self.is_over = true;
             }
             next
@@ -228,7 +228,7 @@ impl Turns {
             return false;
         };
         match catch_unwind(AssertUnwindSafe(&mut walk)) {
-            Ok(ControlFlow::Continue(())) => self.walks.0.line.lock().push(scope, walk),
+            Ok(ControlFlow::Continue(())) => self.walks.0.queue.lock().push(scope, walk),
             Ok(ControlFlow::Break(())) => {}
             Err(_panic) => tracing::error!(?scope, "a step of a long read panicked"),
         }
@@ -236,39 +236,39 @@ impl Turns {
     }
 }
 
-impl Drop for Turns {
+impl Drop for StepRunner {
     /// The runtime was shut down before all steps have run.
     fn drop(&mut self) {
         if !self.is_over {
-            self.walks.0.line.lock().threads -= 1;
+            self.walks.0.queue.lock().threads -= 1;
         }
     }
 }
 
-/// A queued walk, or one that waits to be queued. Counts against the tenant's limit.
-struct Place {
+/// Counts a walk against its tenant's limit while the walk is queued or waits to be queued.
+struct WalkPermit {
     walks: Walks,
     tenant: TenantId,
     permit: Option<OwnedSemaphorePermit>,
 }
 
-impl Drop for Place {
+impl Drop for WalkPermit {
     fn drop(&mut self) {
-        let mut line = self.walks.0.line.lock();
+        let mut queue = self.walks.0.queue.lock();
         self.permit = None;
-        let places = line.places.get(&self.tenant);
-        if places.is_some_and(|places| Arc::strong_count(places) == 1) {
-            line.places.remove(&self.tenant);
+        let semaphores = queue.semaphores.get(&self.tenant);
+        if semaphores.is_some_and(|semaphores| Arc::strong_count(semaphores) == 1) {
+            queue.semaphores.remove(&self.tenant);
         }
     }
 }
 
 impl fmt::Debug for Walks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let line = self.0.line.lock();
+        let queue = self.0.queue.lock();
         f.debug_struct("Walks")
-            .field("threads", &line.threads)
-            .field("tenants", &line.places.len())
+            .field("threads", &queue.threads)
+            .field("tenants", &queue.semaphores.len())
             .finish_non_exhaustive()
     }
 }

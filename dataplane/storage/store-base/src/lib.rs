@@ -1,7 +1,7 @@
 //! What the stores on the shard engine share.
 //!
 //! - [`NodeSession`], [`SessionIncarnation`], [`OwnerEpoch`], [`PublishOrigin`]: names that they share.
-//! - [`Writer`], [`Reader`]: the fields of their keys, values, commands and answers.
+//! - [`Writer`], [`Reader`]: the fields of their keys, values, commands and replies.
 //! - [`DueTenants`]: which tenants have something that expires, and when. [`ExpiryRound`]: their turns.
 //! - [`tenants_after`], [`erase_span`]: which tenants there are, and removing one.
 //! - [`Pages`], [`read_page`]: the rows of a tenant in a backup.

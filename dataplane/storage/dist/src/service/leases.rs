@@ -36,13 +36,13 @@ pub(super) struct Leases {
     began: Instant,
     /// Notified when a lease was renewed.
     renewed: Notify,
-    asked: Mutex<Asked>,
+    last_round: Mutex<RenewalRound>,
     grants: Mutex<BTreeMap<ShardId, Grants>>,
 }
 
 /// The last round of renewals.
 #[derive(Debug)]
-struct Asked {
+struct RenewalRound {
     at: Instant,
     /// The leader of each shard.
     leaders: BTreeMap<ShardId, NodeId>,
@@ -53,7 +53,7 @@ impl Default for Leases {
         Self {
             began: Instant::now(),
             renewed: Notify::new(),
-            asked: Mutex::new(Asked {
+            last_round: Mutex::new(RenewalRound {
                 at: Instant::now(),
                 leaders: BTreeMap::new(),
             }),
@@ -142,7 +142,7 @@ impl Dist {
     pub fn begin_renewals(&self) -> BTreeMap<NodeId, Vec<Renewal>> {
         if let Some(leases) = &self.leases {
             let (at, leaders) = (Instant::now(), self.leaders());
-            *leases.asked.lock() = Asked { at, leaders };
+            *leases.last_round.lock() = RenewalRound { at, leaders };
         }
         let mut renewals: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for status in self.shards() {
@@ -162,7 +162,7 @@ impl Dist {
     /// soon as a shard has a new leader.
     pub async fn renewal_due(&self) {
         let Some(leases) = &self.leases else { return };
-        let at = leases.asked.lock().at + RENEW_EVERY;
+        let at = leases.last_round.lock().at + RENEW_EVERY;
         // Whatever comes first, it is time.
         let _is_late = timeout_at(at, self.has_new_leader()).await;
     }
@@ -172,7 +172,7 @@ impl Dist {
         let Some(leases) = &self.leases else { return };
         loop {
             let leaders = self.leaders();
-            if leaders != leases.asked.lock().leaders {
+            if leaders != leases.last_round.lock().leaders {
                 return;
             }
             sleep(LOOK_EVERY).await;

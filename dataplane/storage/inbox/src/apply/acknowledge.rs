@@ -3,11 +3,11 @@
 use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
-use crate::answer::Answer;
 use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
 use crate::command::Fence;
 use crate::keys::{Row, SessionPrefix, marks_from, queue_from};
 use crate::query::read_batch;
+use crate::reply::Reply;
 use crate::rows::{Mark, SessionRow};
 
 /// All messages with smaller sequence numbers are acknowledged. Repeating this changes nothing.
@@ -15,9 +15,9 @@ pub(super) fn acknowledge(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     below: u64,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(mut row) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let before = row;
     let below = below.min(row.next);
@@ -28,9 +28,9 @@ pub(super) fn acknowledge(
         change.put_session(fence.client, &row);
     }
     Ok(if more_batches || more_marks {
-        Answer::More
+        Reply::More
     } else {
-        Answer::Done
+        Reply::Done
     })
 }
 
@@ -40,12 +40,12 @@ pub(super) fn mark(
     fence: Fence<'_>,
     sequence: u64,
     mark: Mark,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(row) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     if sequence >= row.next {
-        return Ok(Answer::Unknown);
+        return Ok(Reply::Unknown);
     }
     let key = Row::Mark {
         of: row.prefix(fence.client),
@@ -62,7 +62,7 @@ pub(super) fn mark(
             change.put(key, &mark.encode())?;
         }
     }
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// Removes the acknowledged messages from the queue. Returns whether there are more.

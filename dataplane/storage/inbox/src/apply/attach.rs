@@ -8,17 +8,17 @@ use super::registration;
 use super::remove::end;
 use super::share::return_unsent;
 use super::will::{self, NextSession};
-use crate::answer::{Answer, AttachOutcome, Attachment};
 use crate::bounds::SPAN_MAX;
 use crate::command::{Attach, Fence, StoreSession};
 use crate::keys::Row;
+use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::{Presence, SessionRow};
 use crate::session::{EXPIRY_NEVER, SessionEnd, WillEnd};
 use crate::tenant_bounds::is_full;
 
 /// Takes a stored session over, or makes a new one. With clean start, or if the old session has
 /// expired, the old session ends first.
-pub(super) fn attach(change: &mut Change<'_>, attach: &Attach<'_>) -> Result<Answer, RowError> {
+pub(super) fn attach(change: &mut Change<'_>, attach: &Attach<'_>) -> Result<Reply, RowError> {
     if registration::is_of_other_principal(change, attach)? {
         return Ok(refused(AttachOutcome::OtherPrincipal));
     }
@@ -75,8 +75,8 @@ const fn end_of_former(row: &SessionRow, alive: bool) -> Option<SessionEnd> {
 }
 
 /// The attach did not succeed.
-const fn refused(outcome: AttachOutcome) -> Answer {
-    Answer::Attach {
+const fn refused(outcome: AttachOutcome) -> Reply {
+    Reply::Attach {
         outcome,
         ended: None,
         will: None,
@@ -88,7 +88,7 @@ const fn refused(outcome: AttachOutcome) -> Answer {
 pub(super) fn store_session(
     change: &mut Change<'_>,
     request: &StoreSession<'_>,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let StoreSession {
         client,
         principal,
@@ -99,9 +99,9 @@ pub(super) fn store_session(
         Some(number) => !registration::is_registered(change, client, number)?,
     };
     if is_elsewhere || change.session(client)?.is_some() {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     }
-    Ok(Answer::Attach {
+    Ok(Reply::Attach {
         outcome: begin_stored(change, client, principal, 0)?,
         ended: None,
         will: None,
@@ -116,9 +116,9 @@ pub(super) fn detach(
     expiry_seconds: Option<u32>,
     sent_below: u64,
     will: WillEnd,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(mut row) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     row.expiry_seconds = expiry_seconds.unwrap_or(row.expiry_seconds);
     row.sent_below = row.sent_below.max(sent_below.min(row.next));
@@ -132,10 +132,10 @@ pub(super) fn set_offline(
     client: &[u8],
     registration: Option<u64>,
     will: WillEnd,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     // The client may have come back meanwhile, through another node.
     if registration::number(change, client)? != registration {
-        return Ok(Answer::Done);
+        return Ok(Reply::Done);
     }
     registration::remove(change, client)?;
     match change.session(client)? {
@@ -144,12 +144,12 @@ pub(super) fn set_offline(
             assume_sent(&mut row);
             go_offline(change, client, row, will, unsent_from)
         }
-        Some(_) => Ok(Answer::Done),
+        Some(_) => Ok(Reply::Done),
         None => {
             let now_ms = change.now_ms();
             will::connection_ended(change, client, will, Some(now_ms))?;
             change.delete(Row::Online { client })?;
-            Ok(Answer::Done)
+            Ok(Reply::Done)
         }
     }
 }
@@ -159,10 +159,10 @@ fn begin(
     change: &mut Change<'_>,
     attach: &Attach<'_>,
     ended: Option<SessionEnd>,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     will::decide_earlier_wills(change, attach, NextSession::New)?;
     if !attach.create {
-        return Ok(Answer::Attach {
+        return Ok(Reply::Attach {
             outcome: AttachOutcome::Absent,
             ended,
             will: arm(change, attach)?,
@@ -175,7 +175,7 @@ fn begin(
         attach.principal,
         attach.expiry_seconds,
     )?;
-    Ok(Answer::Attach {
+    Ok(Reply::Attach {
         outcome,
         ended,
         will: arm(change, attach)?,
@@ -206,7 +206,7 @@ fn resume(
     change: &mut Change<'_>,
     attach: &Attach<'_>,
     mut row: SessionRow,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if row.presence == Presence::Online {
         assume_sent(&mut row);
     } else if row.shares > 0 {
@@ -224,7 +224,7 @@ fn resume(
         epoch: row.epoch,
         resumed: true,
     };
-    Ok(Answer::Attach {
+    Ok(Reply::Attach {
         outcome,
         ended: None,
         will: arm(change, attach)?,
@@ -254,17 +254,17 @@ fn go_offline(
     mut row: SessionRow,
     will: WillEnd,
     unsent_from: u64,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     registration::remove(change, client)?;
     let due_ms = due(change.now_ms(), row.expiry_seconds);
     will::connection_ended(change, client, will, due_ms)?;
     if row.expiry_seconds == 0 {
         end(change, client, row)?;
-        return Ok(Answer::Ended);
+        return Ok(Reply::Ended);
     }
     change.set_presence(client, &mut row, Presence::Offline { due_ms })?;
     change.put_session(client, &row);
-    Ok(Answer::Offline {
+    Ok(Reply::Offline {
         done: return_unsent(change, client, &row, unsent_from)?,
     })
 }

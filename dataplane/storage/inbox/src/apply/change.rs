@@ -10,7 +10,7 @@ use tessera_store_base::payloads::{PayloadRef, PayloadRows};
 use tessera_tenancy::TenantId;
 
 use super::Effects;
-use super::unwritten::{OpenBatch, OpenBlock, Unwritten};
+use super::write_buffer::{OpenBatch, OpenBlock, WriteBuffer};
 use crate::batch::{Batch, BatchBytes, Reference};
 use crate::body::{large_payload_of, queued_len};
 use crate::bounds::{BLOCK_BYTES_MAX, MOVED_MAX, REMOVED_BLOCKS_MAX};
@@ -35,13 +35,13 @@ pub(super) struct Change<'a> {
     moved: usize,
     /// Whether an earlier command of the same log entry stored a message of this tenant.
     entry_has_bodies: bool,
-    unwritten: Unwritten,
+    buffer: WriteBuffer,
     effects: Effects,
 }
 
 /// Where a message body is.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Place {
+pub(super) struct BodyLocation {
     pub(super) block: BlockId,
     pub(super) offset: u32,
     pub(super) len: u32,
@@ -81,7 +81,7 @@ impl<'a> Change<'a> {
             references: BTreeMap::new(),
             moved: 0,
             entry_has_bodies: figures.block_index == cx.index,
-            unwritten: Unwritten::default(),
+            buffer: WriteBuffer::default(),
             effects: Effects::default(),
         })
     }
@@ -89,7 +89,7 @@ impl<'a> Change<'a> {
     /// Writes what is not written yet, removes blocks without references, and returns the other
     /// effects.
     pub(super) fn finish(mut self) -> Result<Effects, RowError> {
-        self.unwritten.write(self.rows, self.tenant)?;
+        self.buffer.write(self.rows, self.tenant)?;
         for (block, more) in std::mem::take(&mut self.references) {
             self.update_block_references(block, more)?;
         }
@@ -140,7 +140,7 @@ impl<'a> Change<'a> {
         rows_max: usize,
         bytes_max: usize,
     ) -> Result<Page, RowError> {
-        self.unwritten.write_batches(self.rows, self.tenant)?;
+        self.buffer.write_batches(self.rows, self.tenant)?;
         let mut page = Page::default();
         let mut bytes = 0;
         self.rows.scan(&span.0, &span.1, &mut |key, value| {
@@ -156,7 +156,7 @@ impl<'a> Change<'a> {
     }
 
     pub(super) fn session(&self, client: &[u8]) -> Result<Option<SessionRow>, RowError> {
-        if let Some(row) = self.unwritten.session(client) {
+        if let Some(row) = self.buffer.session(client) {
             return Ok(Some(*row));
         }
         match self.get(Row::Session { client })? {
@@ -187,13 +187,13 @@ impl<'a> Change<'a> {
     }
 
     pub(super) fn put_session(&mut self, client: &[u8], row: &SessionRow) {
-        self.unwritten.put_session(client, row);
+        self.buffer.put_session(client, row);
     }
 
     pub(super) fn delete_session(&mut self, client: &[u8]) -> Result<(), RowError> {
-        self.unwritten.forget_session(client);
+        self.buffer.forget_session(client);
         // Another session with the same name may begin in this command.
-        self.unwritten.write_batch(self.rows, self.tenant, client)?;
+        self.buffer.write_batch(self.rows, self.tenant, client)?;
         self.delete(Row::Session { client })
     }
 
@@ -222,12 +222,12 @@ impl<'a> Change<'a> {
     }
 
     /// Stores a message body after the others of this log entry.
-    pub(super) fn store_body(&mut self, body: &[u8]) -> Result<Place, RowError> {
+    pub(super) fn store_body(&mut self, body: &[u8]) -> Result<BodyLocation, RowError> {
         if let Some(payload) = large_payload_of(body) {
             return self.store_large_body(body, payload);
         }
         let mut block = self.block_for(body.len())?;
-        let place = Place {
+        let location = BodyLocation {
             block: block.id,
             offset: length(block.bytes.len())?,
             len: length(body.len())?,
@@ -235,16 +235,20 @@ impl<'a> Change<'a> {
         block.bytes.extend_from_slice(body);
         self.figures.block_index = block.id.index;
         self.figures.block_chunk = block.id.chunk;
-        self.unwritten.block = Some(block);
-        Ok(place)
+        self.buffer.block = Some(block);
+        Ok(location)
     }
 
     /// The block refers to the payload for as long as it exists.
-    fn store_large_body(&mut self, body: &[u8], payload: PayloadRef) -> Result<Place, RowError> {
+    fn store_large_body(
+        &mut self,
+        body: &[u8],
+        payload: PayloadRef,
+    ) -> Result<BodyLocation, RowError> {
         let block = BlockId::of_large_message(self.cx.index, self.cx.ordinal);
         self.put(Row::Block(block), body)?;
         self.payloads().add_reference(payload)?;
-        Ok(Place {
+        Ok(BodyLocation {
             block,
             offset: 0,
             len: length(queued_len(body))?,
@@ -271,8 +275,8 @@ impl<'a> Change<'a> {
                 if block.bytes.len() + len <= BLOCK_BYTES_MAX {
                     return Ok(block);
                 }
-                self.unwritten.block = Some(block);
-                self.unwritten.write_block(self.rows, self.tenant)?;
+                self.buffer.block = Some(block);
+                self.buffer.write_block(self.rows, self.tenant)?;
                 chunk += 1;
             }
         }
@@ -284,7 +288,7 @@ impl<'a> Change<'a> {
 
     /// The last block of this log entry, if it was not removed.
     fn last_block(&mut self, id: BlockId) -> Result<Option<OpenBlock>, RowError> {
-        if let Some(open) = self.unwritten.block.take() {
+        if let Some(open) = self.buffer.block.take() {
             return Ok(Some(open));
         }
         let stored = self.get(Row::Block(id))?.filter(|block| !block.is_empty());
@@ -330,20 +334,20 @@ impl<'a> Change<'a> {
         reference: &Reference,
     ) -> Result<bool, RowError> {
         self.open_last_batch(name, row, entry)?;
-        if let Some(open) = self.unwritten.batch(name)
+        if let Some(open) = self.buffer.batch(name)
             && let Some(is_new_block) = open.batch.push(entry.index, reference)
         {
             open.last = row.next;
             return Ok(is_new_block);
         }
-        self.unwritten.write_batch(self.rows, self.tenant, name)?;
+        self.buffer.write_batch(self.rows, self.tenant, name)?;
         let batch = OpenBatch {
             batch: BatchBytes::new(entry.index, entry.at_ms, reference),
             last: row.next,
             stored_last: None,
             incarnation: row.keyed_by_incarnation.then_some(row.incarnation),
         };
-        self.unwritten.put_batch(name, batch);
+        self.buffer.put_batch(name, batch);
         Ok(true)
     }
 
@@ -355,7 +359,7 @@ impl<'a> Change<'a> {
         entry: Entry,
     ) -> Result<(), RowError> {
         let is_first = entry.index == self.cx.index && !self.entry_has_bodies;
-        if is_first || row.queue_messages() == 0 || self.unwritten.batch(name).is_some() {
+        if is_first || row.queue_messages() == 0 || self.buffer.batch(name).is_some() {
             return Ok(());
         }
         let (of, last) = (row.prefix(name), row.next - 1);
@@ -367,7 +371,7 @@ impl<'a> Change<'a> {
                 stored_last: Some(last),
                 incarnation: row.keyed_by_incarnation.then_some(row.incarnation),
             };
-            self.unwritten.put_batch(name, open);
+            self.buffer.put_batch(name, open);
         }
         Ok(())
     }

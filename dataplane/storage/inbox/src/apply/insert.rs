@@ -5,32 +5,32 @@ use std::collections::BTreeMap;
 
 use tessera_shard::RowError;
 
-use super::change::{Change, Place};
+use super::change::{BodyLocation, Change};
 use super::overflow::{Room, make_room};
 use super::publish::{advance, follows, progress_of, publisher_of};
 use super::share::shared_queue;
 use super::will::is_forgotten;
-use crate::answer::Answer;
 use crate::batch::{Delivery, Reference};
 use crate::body::{has_expired, large_payload_of, queued_len};
 use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SPAN_MAX, TARGETS_MAX};
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::keys::{Row, shared_queue_name};
 use crate::queue::{InsertOutcome, OverflowPolicy};
+use crate::reply::Reply;
 use crate::rows::{Presence, Progress, SessionRow};
 use crate::will::WILL_PUBLISH;
 
-/// Stores one message: its body once, and a reference to it in each queue. [`Answer::Unknown`]: its large payload is not
+/// Stores one message: its body once, and a reference to it in each queue. [`Reply::Unknown`]: its large payload is not
 /// complete.
-pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Answer, RowError> {
+pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Reply, RowError> {
     let Some(expired) = has_expired(insert.body, change.now_ms()) else {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     };
     if insert.targets.len() > TARGETS_MAX {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     }
     if expired {
-        return Ok(Answer::Inserted(vec![
+        return Ok(Reply::Inserted(vec![
             InsertOutcome::Expired;
             insert.targets.len()
         ]));
@@ -38,34 +38,34 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Ans
     if let Some(payload) = large_payload_of(insert.body)
         && !change.payloads().renew(payload)?
     {
-        return Ok(Answer::Unknown);
+        return Ok(Reply::Unknown);
     }
     match &insert.origin {
         None => {
             let mut rows_left = OVERFLOW_ROWS_MAX;
-            store_all(change, insert, &|_| false, &mut rows_left).map(Answer::Inserted)
+            store_all(change, insert, &|_| false, &mut rows_left).map(Reply::Inserted)
         }
         Some(origin) => insert_once(change, insert, origin),
     }
 }
 
-/// Stores messages that came together. Answers with the outcomes of all their targets, in order.
+/// Stores messages that came together. Replies with the outcomes of all their targets, in order.
 pub(super) fn insert_all(
     change: &mut Change<'_>,
     inserts: &[Insert<'_>],
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let now_ms = change.now_ms();
     let expired = inserts
         .iter()
         .map(|insert| has_expired(insert.body, now_ms));
     let Some(expired) = expired.collect::<Option<Vec<bool>>>() else {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     };
     let targets = inserts.iter().map(|insert| insert.targets.len()).sum();
     let needs_own_command =
         |insert: &Insert<'_>| insert.origin.is_some() || large_payload_of(insert.body).is_some();
     if targets > TARGETS_MAX || inserts.iter().any(needs_own_command) {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     }
     let (mut outcomes, mut rows_left) = (Vec::with_capacity(targets), OVERFLOW_ROWS_MAX);
     for (insert, expired) in inserts.iter().zip(expired) {
@@ -75,7 +75,7 @@ pub(super) fn insert_all(
             outcomes.extend(store_all(change, insert, &|_| false, &mut rows_left)?);
         }
     }
-    Ok(Answer::Inserted(outcomes))
+    Ok(Reply::Inserted(outcomes))
 }
 
 /// Stores a QoS 2 publish that may be sent again. It skips targets that an earlier attempt has
@@ -84,16 +84,16 @@ fn insert_once(
     change: &mut Change<'_>,
     insert: &Insert<'_>,
     origin: &Origin<'_>,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if is_over(change, origin)? {
         let duplicates = vec![InsertOutcome::Duplicate; insert.targets.len()];
-        return Ok(Answer::Inserted(duplicates));
+        return Ok(Reply::Inserted(duplicates));
     }
     let mut publisher = publisher_of(change, origin)?;
     let progress = progress_of(&publisher, origin);
     if !follows(progress.as_ref(), origin.after) {
         let withheld = vec![InsertOutcome::Withheld; insert.targets.len()];
-        return Ok(Answer::Inserted(withheld));
+        return Ok(Reply::Inserted(withheld));
     }
     let is_stored = |client: &[u8]| match &progress {
         None => false,
@@ -101,11 +101,11 @@ fn insert_once(
         Some(Progress::Complete) => true,
     };
     if let Some(outcomes) = refused(change, insert, &is_stored)? {
-        return Ok(Answer::Inserted(outcomes));
+        return Ok(Reply::Inserted(outcomes));
     }
-    let last = insert.targets.last().map(InsertTarget::place);
+    let last = insert.targets.last().map(InsertTarget::progress_key);
     if progress != Some(Progress::Complete) && !advance(&mut publisher, origin, last.as_deref()) {
-        return Ok(Answer::Full);
+        return Ok(Reply::Full);
     }
     let mut rows_left = OVERFLOW_ROWS_MAX;
     let outcomes = store_all(change, insert, &is_stored, &mut rows_left)?;
@@ -121,7 +121,7 @@ fn insert_once(
         },
         &publisher.encode(),
     )?;
-    Ok(Answer::Inserted(outcomes))
+    Ok(Reply::Inserted(outcomes))
 }
 
 /// Whether the record of what was stored of this publish is gone. Then the publish is late: its
@@ -155,7 +155,7 @@ fn refused(
     let mut copies: BTreeMap<Cow<'_, [u8]>, u64> = BTreeMap::new();
     let mut all_copies = 0;
     for target in &insert.targets {
-        if is_stored(&target.place()) {
+        if is_stored(&target.progress_key()) {
             outcomes.push(InsertOutcome::Duplicate);
             continue;
         }
@@ -238,12 +238,12 @@ fn store_all(
 ) -> Result<Vec<InsertOutcome>, RowError> {
     let mut insertion = Insertion {
         insert,
-        place: None,
+        location: None,
         rows_left,
     };
     let mut outcomes = Vec::with_capacity(insert.targets.len());
     for target in &insert.targets {
-        outcomes.push(if is_stored(&target.place()) {
+        outcomes.push(if is_stored(&target.progress_key()) {
             InsertOutcome::Duplicate
         } else {
             insertion.store(change, target)?
@@ -256,7 +256,7 @@ fn store_all(
 struct Insertion<'a> {
     insert: &'a Insert<'a>,
     /// Where the body is. Set when the first queue takes the message.
-    place: Option<Place>,
+    location: Option<BodyLocation>,
     /// Rows that may still be changed to make room.
     rows_left: &'a mut usize,
 }
@@ -321,14 +321,14 @@ impl Insertion<'_> {
         change: &mut Change<'_>,
         recipient: &mut Recipient<'_>,
     ) -> Result<(), RowError> {
-        let place = match self.place {
-            Some(place) => place,
-            None => *self.place.insert(change.store_body(self.insert.body)?),
+        let location = match self.location {
+            Some(location) => location,
+            None => *self.location.insert(change.store_body(self.insert.body)?),
         };
         let reference = Reference {
-            chunk: place.block.chunk,
-            offset: place.offset,
-            len: place.len,
+            chunk: location.block.chunk,
+            offset: location.offset,
+            len: location.len,
             delivery: recipient.delivery.as_ref().clone(),
         };
         let entry = change.entry();

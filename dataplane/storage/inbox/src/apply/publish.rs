@@ -8,10 +8,10 @@
 use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
-use crate::answer::Answer;
 use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Fence, Origin};
 use crate::keys::{Row, SessionPrefix};
+use crate::reply::Reply;
 use crate::rows::{Progress, PublisherRow, ReceivedId, ReceivedRow};
 
 /// Gives the packet identifier a number. Asked again, it returns the same number.
@@ -19,21 +19,21 @@ pub(super) fn publishing(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     id: u16,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(mut session) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
     let mut received = received_of(change, of)?;
     if let Some(known) = received.0.iter().find(|known| known.id == id) {
         let number = known.number;
-        return Ok(Answer::Number {
+        return Ok(Reply::Number {
             number,
             floor: floor_of(&received, number),
         });
     }
     if received.0.len() >= PACKET_IDS_MAX {
-        return Ok(Answer::Full);
+        return Ok(Reply::Full);
     }
     let number = session.publish_next;
     session.publish_next += 1;
@@ -44,7 +44,7 @@ pub(super) fn publishing(
         done: false,
     });
     put_received(change, of, &received)?;
-    Ok(Answer::Number {
+    Ok(Reply::Number {
         number,
         floor: floor_of(&received, number),
     })
@@ -55,18 +55,18 @@ pub(super) fn received(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     id: u16,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(session) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
     let mut received = received_of(change, of)?;
     let Some(known) = received.0.iter_mut().find(|known| known.id == id) else {
-        return Ok(Answer::Unknown);
+        return Ok(Reply::Unknown);
     };
     known.done = true;
     put_received(change, of, &received)?;
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// The client knows that the server has the message: the packet identifier is free.
@@ -74,9 +74,9 @@ pub(super) fn released(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     id: u16,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(session) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
     let mut received = received_of(change, of)?;
@@ -85,7 +85,7 @@ pub(super) fn released(
     if received.0.len() != before {
         put_received(change, of, &received)?;
     }
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// What this shard has stored of the publisher, without the publishes that will not be sent again.

@@ -3,10 +3,10 @@
 use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
-use crate::answer::{Answer, AttachOutcome};
 use crate::command::Attach;
 use crate::keys::Row;
 use crate::registration::RegistrationRow;
+use crate::reply::{AttachOutcome, Reply};
 
 /// Whether a connection to another node has the client identifier for another principal.
 pub(super) fn is_of_other_principal(
@@ -67,12 +67,12 @@ pub(super) fn unregister(
     change: &mut Change<'_>,
     client: &[u8],
     number: u64,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if !is_registered(change, client, number)? {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     }
     remove(change, client)?;
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// Whether the client has this registration.

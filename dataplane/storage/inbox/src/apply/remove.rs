@@ -9,27 +9,27 @@ use tessera_shard::RowError;
 use super::change::{Change, decoded};
 use super::ended::{ended_row, keep_ended, remove_session};
 use super::share::{self, continue_return};
-use crate::answer::Answer;
 use crate::batch::Batch;
 use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
 use crate::keys::{Row, is_shared_queue_name, session_rows_of};
+use crate::reply::Reply;
 use crate::rows::{EndedRow, Presence, SessionRow};
 
 /// Ends a session that has expired. For an offline session that goes on: continues to return
 /// messages to shared queues.
-pub(super) fn expire(change: &mut Change<'_>, client: &[u8]) -> Result<Answer, RowError> {
+pub(super) fn expire(change: &mut Change<'_>, client: &[u8]) -> Result<Reply, RowError> {
     let Some(row) = change.session(client)? else {
-        return Ok(Answer::Done);
+        return Ok(Reply::Done);
     };
     if row.presence == Presence::Online {
-        return Ok(Answer::Done);
+        return Ok(Reply::Done);
     }
     if !row.is_alive(change.now_ms()) {
         end(change, client, row)?;
-        return Ok(Answer::Ended);
+        return Ok(Reply::Ended);
     }
     let step = continue_return(change, client, &row)?;
-    Ok(step.map_or(Answer::Done, |done| Answer::Offline { done }))
+    Ok(step.map_or(Reply::Done, |done| Reply::Offline { done }))
 }
 
 /// Ends a session or a shared queue. It cannot be resumed and does not count any more, and another
@@ -59,16 +59,16 @@ pub(super) fn remove_ended(
     change: &mut Change<'_>,
     incarnation: u64,
     through: Option<&[u8]>,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(value) = change.get(Row::Ended { incarnation })? else {
-        return Ok(Answer::Done);
+        return Ok(Reply::Done);
     };
     let ended = decoded(EndedRow::decode(&value), "ended session")?;
     if !remove_step(change, &ended, through)? {
-        return Ok(Answer::More);
+        return Ok(Reply::More);
     }
     change.delete(Row::Ended { incarnation })?;
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// `true`: no rows are left.

@@ -13,12 +13,12 @@ use tessera_tenancy::PrincipalId;
 
 use super::change::{Change, Entry, decoded};
 use super::ended::{keep_ended, remove_session};
-use crate::answer::Answer;
 use crate::batch::{Batch, Delivery, Reference, Share};
 use crate::bounds::{MOVED_MAX, REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
 use crate::command::TakeShared;
 use crate::keys::{Row, SessionPrefix, is_shared, queue_from, shared_queue_name};
 use crate::query::{options_from, read_batch};
+use crate::reply::Reply;
 use crate::rows::{Mark, Presence, SessionRow, Stage, decode_position, encode_position};
 use crate::session::EXPIRY_NEVER;
 
@@ -89,20 +89,20 @@ pub(super) fn end_queue(
 }
 
 /// Moves messages from the shared queue to the queue of a member, the oldest first.
-pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Answer, RowError> {
+pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Reply, RowError> {
     let TakeShared {
         fence,
         filter,
         messages_max,
     } = *take;
     let Some(mut member) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let Some(terms) = subscription_terms(change, member.prefix(fence.client), filter)? else {
-        return Ok(Answer::Unknown);
+        return Ok(Reply::Unknown);
     };
     let Some(mut queue) = shared_queue(change, filter)? else {
-        return Ok(Answer::Done);
+        return Ok(Reply::Done);
     };
     let mut left = usize::from(messages_max).min(MOVED_MAX);
     let name = shared_queue_name(filter);
@@ -132,9 +132,9 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Ans
     change.put_session(fence.client, &member);
     change.put_session(&name, &queue);
     Ok(if queue.queue_messages() > 0 {
-        Answer::More
+        Reply::More
     } else {
-        Answer::Done
+        Reply::Done
     })
 }
 

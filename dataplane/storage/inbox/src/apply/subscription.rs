@@ -7,10 +7,10 @@ use tessera_shard::RowError;
 
 use super::change::Change;
 use super::share;
-use crate::answer::Answer;
 use crate::bounds::{SUBSCRIPTION_ROWS_MAX, SUBSCRIPTIONS_MAX, rows_of_filter};
 use crate::command::{Fence, NewSubscription};
 use crate::keys::{Row, SessionPrefix, is_shared};
+use crate::reply::Reply;
 use crate::rows::{SessionRow, Stage, SubscriptionRow};
 use crate::session::Intent;
 use crate::tenant_bounds::is_full;
@@ -21,12 +21,12 @@ pub(super) fn subscribe(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     subscriptions: &[NewSubscription<'_>],
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if !is_one_step(subscriptions.iter().map(|new| new.filter)) {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     }
     let Some(mut session) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let before = session;
     let intents = subscriptions
@@ -36,7 +36,7 @@ pub(super) fn subscribe(
     if session != before {
         change.put_session(fence.client, &session);
     }
-    Ok(Answer::Intended(intents))
+    Ok(Reply::Intended(intents))
 }
 
 fn subscribe_one(
@@ -80,12 +80,12 @@ pub(super) fn unsubscribe(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     filters: &[&[u8]],
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if !is_one_step(filters.iter().copied()) {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     }
     let Some(session) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
     for filter in filters {
@@ -97,7 +97,7 @@ pub(super) fn unsubscribe(
             put(change, of, filter, row)?;
         }
     }
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// The routes were added or removed, as recorded last.
@@ -105,12 +105,12 @@ pub(super) fn confirm(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     filters: &[&[u8]],
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if !is_one_step(filters.iter().copied()) {
-        return Ok(Answer::Malformed);
+        return Ok(Reply::Malformed);
     }
     let Some(mut session) = change.owned(fence)? else {
-        return Ok(Answer::Stale);
+        return Ok(Reply::Stale);
     };
     let before = session;
     for filter in filters {
@@ -119,7 +119,7 @@ pub(super) fn confirm(
     if session != before {
         change.put_session(fence.client, &session);
     }
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 fn confirm_one(

@@ -17,14 +17,14 @@ use tessera_store_base::{MemoryRows, OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::PrincipalId;
 
 use super::*;
-use crate::answer::AttachOutcome;
 use crate::batch::Delivery;
 use crate::body::encode_body;
 use crate::command::{Attach, Fence, Insert, InsertTarget, NewSubscription, Origin};
 use crate::keys::{Row, SessionPrefix};
+use crate::owners::{Ownership, Registered};
 use crate::query::{self, FetchBounds};
 use crate::queue::{Fetched, InsertOutcome, OverflowPolicy, QueueBound, QueueBounds};
-use crate::registry::{Ownership, Registered};
+use crate::reply::AttachOutcome;
 use crate::rows::SessionRow;
 use crate::scan;
 use crate::session::{EXPIRY_NEVER, Intent, WillEnd};
@@ -117,13 +117,13 @@ impl World {
     }
 
     /// Applies a command in a new log entry.
-    fn apply(&mut self, tenant: TenantId, command: &Command<'_>) -> Answer {
+    fn apply(&mut self, tenant: TenantId, command: &Command<'_>) -> Reply {
         self.index += 1;
         self.apply_in_same_entry(tenant, command)
     }
 
     /// Applies another command in the last log entry.
-    fn apply_in_same_entry(&mut self, tenant: TenantId, command: &Command<'_>) -> Answer {
+    fn apply_in_same_entry(&mut self, tenant: TenantId, command: &Command<'_>) -> Reply {
         let bytes = command.encode();
         let command = Command::decode(&bytes).unwrap();
         let cx = ApplyContext {
@@ -133,8 +133,8 @@ impl World {
             ordinal: 0,
             time_ms: self.time_ms,
         };
-        let (answer, _) = apply_command(&cx, &mut self.rows, tenant, &command).unwrap();
-        Answer::decode(&answer.encode()).unwrap()
+        let (reply, _) = apply_command(&cx, &mut self.rows, tenant, &command).unwrap();
+        Reply::decode(&reply.encode()).unwrap()
     }
 
     fn attach_as(
@@ -159,9 +159,9 @@ impl World {
             latest: None,
             takes_over: true,
         };
-        let answer = self.apply(whose, &Command::Attach(attach));
-        let Answer::Attach { outcome, .. } = answer else {
-            panic!("{answer:?}")
+        let reply = self.apply(whose, &Command::Attach(attach));
+        let Reply::Attach { outcome, .. } = reply else {
+            panic!("{reply:?}")
         };
         let left = scan::ended_sessions(&self.rows, whose, usize::MAX, usize::MAX).unwrap();
         // An earlier version began no session of a client before it had removed the last one.
@@ -194,8 +194,8 @@ impl World {
                     incarnation: left.incarnation.0,
                     through: left.filters.last().map(Vec::as_slice),
                 };
-                let answer = self.apply(whose, &command);
-                assert!(matches!(answer, Answer::Done | Answer::More), "{answer:?}");
+                let reply = self.apply(whose, &command);
+                assert!(matches!(reply, Reply::Done | Reply::More), "{reply:?}");
             }
         }
     }
@@ -234,9 +234,9 @@ impl World {
             origin: None,
             targets,
         };
-        let answer = self.apply(owned.tenant, &Command::Insert(insert));
-        let Answer::Inserted(outcomes) = answer else {
-            panic!("{answer:?}")
+        let reply = self.apply(owned.tenant, &Command::Insert(insert));
+        let Reply::Inserted(outcomes) = reply else {
+            panic!("{reply:?}")
         };
         outcomes[0]
     }
@@ -303,7 +303,7 @@ fn batches(world: &World) -> usize {
     rows_of(world, |row| matches!(row, Row::Queue { .. }))
 }
 
-fn subscribe(world: &mut World, owned: &Owned, filter: &str) -> Answer {
+fn subscribe(world: &mut World, owned: &Owned, filter: &str) -> Reply {
     world.apply(owned.tenant, &subscribe_command(owned.fence(), filter))
 }
 
@@ -319,6 +319,6 @@ fn subscribe_command<'a>(fence: Fence<'a>, filter: &'a str) -> Command<'a> {
     }
 }
 
-fn intended(intent: Intent) -> Answer {
-    Answer::Intended(vec![intent])
+fn intended(intent: Intent) -> Reply {
+    Reply::Intended(vec![intent])
 }

@@ -5,10 +5,10 @@
 use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
-use crate::answer::Answer;
 use crate::bounds::{REMOVED_BYTES_MAX, WILL_GRACE_MS, WILLS_MAX};
 use crate::command::{Attach, NewWill};
 use crate::keys::{Row, wills_of};
+use crate::reply::Reply;
 use crate::rows::Presence;
 use crate::session::WillEnd;
 use crate::will::{WillRow, WillState};
@@ -94,9 +94,9 @@ pub(super) fn end_will(
     client: &[u8],
     number: u64,
     end: WillEnd,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     let Some(row) = will(change, client, number)? else {
-        return Ok(Answer::Unknown);
+        return Ok(Reply::Unknown);
     };
     let session = change.session(client)?;
     let ends_ms = match session.map(|row| row.presence) {
@@ -107,7 +107,7 @@ pub(super) fn end_will(
         change.delete(Row::Online { client })?;
     }
     end_one(change, client, number, row, end, ends_ms)?;
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 /// Whether the will was removed, or never existed. Then whoever still publishes it has old
@@ -125,11 +125,11 @@ pub(super) fn forget(
     change: &mut Change<'_>,
     client: &[u8],
     number: u64,
-) -> Result<Answer, RowError> {
+) -> Result<Reply, RowError> {
     if let Some(row) = will(change, client, number)? {
         remove(change, client, number, &row)?;
     }
-    Ok(Answer::Done)
+    Ok(Reply::Done)
 }
 
 fn end_one(

@@ -4,9 +4,9 @@ use tessera_store_base::{NodeSession, Reader, Writer};
 use tessera_tenancy::{NodeId, PrincipalId};
 
 use super::{Attach, Fence, Insert, InsertTarget, NewWill, Origin, StoreSession, TakeShared, kind};
-use crate::answer::Attachment;
 use crate::batch::Delivery;
 use crate::queue::{OverflowPolicy, QueueBounds};
+use crate::reply::Attachment;
 use crate::session::WillEnd;
 
 impl<'a> Fence<'a> {

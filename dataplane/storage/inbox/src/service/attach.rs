@@ -12,15 +12,15 @@ use tokio::time::Instant;
 use super::owner::done;
 use super::takeover::CLOSE_TIMEOUT;
 use super::{Inbox, key_of};
-use crate::answer::{Answer, AttachOutcome, Attachment};
 use crate::body::encode_body;
 use crate::client_lock::Contended;
 use crate::command::{Attach, Command, Fence, NewWill};
 use crate::error::{AttachError, SessionError};
+use crate::owners::{Ownership, Registered, SessionKey};
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::registration::Registration;
-use crate::registry::{Ownership, Registered, SessionKey};
+use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::Mark;
 use crate::session::{
     AttachRequest, Attached, FormerOwner, SessionEnd, SessionKind, SessionRef, WillEnd,
@@ -115,10 +115,10 @@ impl Inbox {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
         let progress = self
             .inner
-            .registry
+            .owners
             .with(tenant, client, |found| found.progress.clone())
             .flatten();
-        if !self.inner.registry.remove(&key, ownership) {
+        if !self.inner.owners.remove(&key, ownership) {
             return Err(SessionError::Stale);
         }
         let is_unknown = session.will.is_none() && session.registration.is_none();
@@ -143,18 +143,18 @@ impl Inbox {
             sent_below,
             will,
         };
-        let mut answer = self.propose(tenant, command).await?;
+        let mut reply = self.propose(tenant, command).await?;
         abandoned.key = None;
-        if answer == Answer::Stale {
+        if reply == Reply::Stale {
             // Other nodes thought that this node had failed, and that the client might come back.
             self.end_will(session, will).await?;
         }
         let mut end = SessionEnd::Disconnected;
-        while answer == (Answer::Offline { done: false }) {
-            answer = self.propose(tenant, Command::Expire { client }).await?;
+        while reply == (Reply::Offline { done: false }) {
+            reply = self.propose(tenant, Command::Expire { client }).await?;
             end = SessionEnd::Expired;
         }
-        Ok((answer == Answer::Ended).then_some(end))
+        Ok((reply == Reply::Ended).then_some(end))
     }
 
     /// Decides about the will of a transient session.
@@ -168,13 +168,13 @@ impl Inbox {
             number: number.0,
             end,
         };
-        let answer = self.propose(session.tenant, command).await?;
+        let reply = self.propose(session.tenant, command).await?;
         // Another connection may have taken the client identifier. Then the will is published
         // already.
-        if answer == Answer::Unknown {
+        if reply == Reply::Unknown {
             return Ok(());
         }
-        done(&answer)
+        done(&reply)
     }
 
     /// Removes the registration of a transient session.
@@ -187,12 +187,12 @@ impl Inbox {
             client,
             registration,
         };
-        let answer = self.propose(session.tenant, command).await?;
+        let reply = self.propose(session.tenant, command).await?;
         // Another connection may have registered the client since.
-        if answer == Answer::Stale {
+        if reply == Reply::Stale {
             return Ok(());
         }
-        done(&answer)
+        done(&reply)
     }
 
     /// Whether the shard has nothing to do for the attach of a transient session.
@@ -209,7 +209,7 @@ impl Inbox {
         let client = request.client.as_bytes();
         let principal = self
             .inner
-            .registry
+            .owners
             .with(request.tenant, client, |live| live.principal);
         match principal {
             Some(principal) if principal != request.principal => Err(AttachError::OtherPrincipal),
@@ -294,13 +294,13 @@ impl Inbox {
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
             let command = self.bounded(tenant, Command::Attach(attach));
-            let answer = self.propose(tenant, command).await?;
-            let Answer::Attach {
+            let reply = self.propose(tenant, command).await?;
+            let Reply::Attach {
                 outcome,
                 ended,
                 will,
                 registration,
-            } = answer
+            } = reply
             else {
                 return Err(AttachError::Answer);
             };
@@ -452,8 +452,8 @@ impl Inbox {
             progress,
             registration: session.registration,
         };
-        let (registry, client) = (&self.inner.registry, Arc::clone(&request.client));
-        let former = registry.insert(request.tenant, client, registered)?;
+        let (owners, client) = (&self.inner.owners, Arc::clone(&request.client));
+        let former = owners.insert(request.tenant, client, registered)?;
         former.owner.taken_over();
         Some(FormerOwner(former.owner))
     }

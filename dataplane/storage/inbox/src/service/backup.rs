@@ -9,12 +9,12 @@ use tessera_store_base::{OwnedRow, Pages, SessionIncarnation, tenant_span};
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
-use crate::answer::Answer;
 use crate::backup::to_backup;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::keys::{Row, Span, all_clients, subscriptions_of};
 use crate::query::{self, read_subscription};
+use crate::reply::Reply;
 use crate::rows::{Presence, SessionRow};
 use crate::session::{StoredSubscription, SubscriptionState, TenantFigures};
 
@@ -75,11 +75,11 @@ impl Inbox {
     }
 }
 
-fn done(answer: &Answer) -> Result<(), SessionError> {
-    if *answer == Answer::Stale {
+fn done(reply: &Reply) -> Result<(), SessionError> {
+    if *reply == Reply::Stale {
         return Err(SessionError::Stale);
     }
-    let is_done = *answer == Answer::Done;
+    let is_done = *reply == Reply::Done;
     is_done.then_some(()).ok_or(SessionError::Answer)
 }
 

@@ -12,11 +12,11 @@ use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use super::owner::refusal;
-use crate::answer::Answer;
 use crate::bounds::REMOVED_ROWS_MAX;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::keys::Row;
+use crate::reply::Reply;
 use crate::scan;
 use crate::session::EndedSession;
 
@@ -69,9 +69,9 @@ impl Inbox {
         };
         let submitted: Vec<_> = left.iter().map(submit).collect();
         for proposal in submitted {
-            let answer = Answer::decode(&proposal.await?).unwrap_or(Answer::Malformed);
-            if !matches!(answer, Answer::Done | Answer::More) {
-                return Err(refusal(&answer));
+            let reply = Reply::decode(&proposal.await?).unwrap_or(Reply::Malformed);
+            if !matches!(reply, Reply::Done | Reply::More) {
+                return Err(refusal(&reply));
             }
         }
         Ok(())

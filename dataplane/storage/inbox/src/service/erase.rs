@@ -8,17 +8,17 @@ use tessera_store_base::{Erased, SessionIncarnation, has_rows, tenants_after};
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
-use crate::answer::Answer;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::query;
+use crate::reply::Reply;
 
 impl Inbox {
     /// Removes some rows of a deleted tenant. Call it again while there are more. After the first
     /// step, other commands of the tenant are refused until the last step.
     pub async fn erase(&self, tenant: TenantId) -> Result<Erased, SessionError> {
-        let answer = self.propose(tenant, Command::Erase).await?;
-        let Answer::Erased(erased) = answer else {
+        let reply = self.propose(tenant, Command::Erase).await?;
+        let Reply::Erased(erased) = reply else {
             return Err(SessionError::Answer);
         };
         Ok(erased)

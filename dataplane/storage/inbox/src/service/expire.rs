@@ -11,11 +11,11 @@ use tessera_store_base::{ExpiryRound, NOT_LEADER_PAUSE_MS};
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
-use crate::answer::Answer;
 use crate::command::Command;
 use crate::error::SessionError;
+use crate::owners::SessionKey;
 use crate::query;
-use crate::registry::SessionKey;
+use crate::reply::Reply;
 use crate::scan::{FoundOnline, Position, ScanFor, due_sessions, first_due, full_scan};
 use crate::session::{Expired, WillEnd};
 
@@ -94,17 +94,17 @@ impl Inbox {
         }
         let mut progress = false;
         for (key, proposal) in keys.iter().zip(proposals) {
-            let answer = Answer::decode(&proposal.await?);
-            progress |= note_ended(answer.as_ref(), expired);
+            let reply = Reply::decode(&proposal.await?);
+            progress |= note_ended(reply.as_ref(), expired);
             // Shared subscriptions have queues too, which are nobody's session.
             let client = ClientId::try_from(Bytes::copy_from_slice(key.client()));
-            if let (Some(Answer::Ended), Ok(client)) = (answer, client) {
+            if let (Some(Reply::Ended), Ok(client)) = (reply, client) {
                 expired.clients.push((tenant, client));
             }
         }
         let payload_due = shard.read(|rows| first_payload_due(rows, tenant))?;
         if payload_due.is_some_and(|due_ms| due_ms <= now_ms) {
-            progress |= self.propose(tenant, Command::RemoveParts).await? == Answer::More;
+            progress |= self.propose(tenant, Command::RemoveParts).await? == Reply::More;
         }
         let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? else {
             return Ok(false);
@@ -233,9 +233,9 @@ impl Inbox {
             proposals.push((lock, proposal));
         }
         for (lock, proposal) in proposals {
-            let answer = proposal.await?;
+            let reply = proposal.await?;
             drop(lock);
-            note_ended(Answer::decode(&answer).as_ref(), expired);
+            note_ended(Reply::decode(&reply).as_ref(), expired);
         }
         Ok(())
     }
@@ -272,21 +272,21 @@ impl Inbox {
 
     pub(super) fn has_owner(&self, key: &SessionKey) -> bool {
         self.inner
-            .registry
+            .owners
             .with(key.tenant(), key.client(), |_| ())
             .is_some()
     }
 }
 
 /// Counts a session that has ended. `true`: there is less to do than before.
-fn note_ended(answer: Option<&Answer>, expired: &mut Expired) -> bool {
-    match answer {
-        Some(Answer::Ended) => {
+fn note_ended(reply: Option<&Reply>, expired: &mut Expired) -> bool {
+    match reply {
+        Some(Reply::Ended) => {
             expired.sessions += 1;
             true
         }
         // The session was only set offline, or some messages were returned to shared queues.
-        Some(Answer::Offline { done }) => !done,
+        Some(Reply::Offline { done }) => !done,
         Some(_) | None => false,
     }
 }

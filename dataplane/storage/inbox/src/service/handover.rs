@@ -42,8 +42,8 @@ impl Inbox {
         request: &AttachRequest,
     ) -> Result<Option<PrincipalId>, ReadError> {
         let (tenant, client) = (request.tenant, request.client.as_bytes());
-        let registry = &self.inner.registry;
-        if let Some(principal) = registry.with(tenant, client, |live| live.principal) {
+        let owners = &self.inner.owners;
+        if let Some(principal) = owners.with(tenant, client, |live| live.principal) {
             return Ok(Some(principal));
         }
         if self.inner.nodes.is_some() {

@@ -9,7 +9,6 @@ use tessera_store_base::payloads::Upload;
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
-use crate::answer::Answer;
 use crate::batch::{Delivery, Share};
 use crate::body::{Age, encode_body, encode_large_body};
 use crate::bounds::{PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
@@ -18,6 +17,7 @@ use crate::error::InsertError;
 use crate::keys::shared_queue_name;
 use crate::progress::Reservation;
 use crate::queue::{InsertOutcome, InsertRequest, SUBSCRIPTION_IDS_MAX, Target};
+use crate::reply::Reply;
 
 /// Bytes of client and subscription identifiers in one command, so that long ones do not make the
 /// command too large.
@@ -25,7 +25,7 @@ const TARGET_BYTES_MAX: usize = 1024 * 1024;
 
 /// Targets of one command, as positions in the request.
 struct Part {
-    places: Vec<usize>,
+    positions: Vec<usize>,
     /// The last target of the part before.
     after: Option<usize>,
     last: bool,
@@ -55,8 +55,8 @@ impl Inbox {
         let (mut submitted, mut reservations) = (Vec::new(), Vec::new());
         for part in parts(request) {
             let command = self.encode_part(tenant, request, &body, &part, &mut reservations);
-            let answer = self.inner.store.submit(tenant, Vec::new(), command);
-            submitted.push((answer, part.places));
+            let reply = self.inner.store.submit(tenant, Vec::new(), command);
+            submitted.push((reply, part.positions));
         }
         let outcomes = outcomes(submitted, request.targets.len());
         Ok(async move {
@@ -93,11 +93,11 @@ impl Inbox {
             }
         });
         let command = self.bounded(tenant, Command::InsertAll(inserts.collect()));
-        let answer = self
+        let reply = self
             .inner
             .store
             .submit(tenant, Vec::new(), (&command).into());
-        let submitted = vec![(answer, (0..targets).collect())];
+        let submitted = vec![(reply, (0..targets).collect())];
         outcomes(submitted, targets)
     }
 
@@ -109,7 +109,7 @@ impl Inbox {
         part: &Part,
         reservations: &mut Vec<Reservation>,
     ) -> Submission {
-        let after = part.after.map(|at| place(&request.targets[at]));
+        let after = part.after.map(|at| progress_key(&request.targets[at]));
         let origin = request.origin.as_ref().map(|origin| Origin {
             client: origin.client.as_bytes(),
             incarnation: origin.incarnation.0,
@@ -118,7 +118,7 @@ impl Inbox {
             after: after.as_deref(),
             last: part.last,
         });
-        let targets = part.places.iter().map(|at| {
+        let targets = part.positions.iter().map(|at| {
             let target = &request.targets[*at];
             self.target(tenant, &request.message, target, reservations)
         });
@@ -146,7 +146,7 @@ impl Inbox {
         let has_room = target.share.as_ref().is_some_and(|turn| turn.has_room);
         let no_member_has_room = target.share.is_some() && !has_room;
         let client = target.client.as_bytes();
-        let sent_below = self.inner.registry.with(tenant, client, |registered| {
+        let sent_below = self.inner.owners.with(tenant, client, |registered| {
             let ours = registered.ownership.incarnation == target.incarnation;
             let progress = registered.progress.as_ref().filter(|_| ours)?;
             if has_room {
@@ -190,8 +190,8 @@ fn body_of(request: &InsertRequest, upload: Option<&Upload>) -> Vec<u8> {
     }
 }
 
-/// The name by which the progress of a QoS 2 publish is remembered: see [`InsertTarget::place`].
-fn place(target: &Target) -> Cow<'_, [u8]> {
+/// The name by which the progress of a QoS 2 publish is remembered: see [`InsertTarget::progress_key`].
+fn progress_key(target: &Target) -> Cow<'_, [u8]> {
     match &target.share {
         None => Cow::Borrowed(target.client.as_bytes()),
         Some(turn) => Cow::Owned(shared_queue_name(turn.filter.to_string().as_bytes())),
@@ -216,18 +216,18 @@ fn check(targets: &[Target]) -> Result<(), InsertError> {
 /// client's copies stay together: the progress of such a publish is remembered as one client
 /// identifier.
 fn parts(request: &InsertRequest) -> Vec<Part> {
-    let mut places: Vec<usize> = (0..request.targets.len()).collect();
+    let mut positions: Vec<usize> = (0..request.targets.len()).collect();
     if request.origin.is_some() {
-        places.sort_by_cached_key(|at| place(&request.targets[*at]));
+        positions.sort_by_cached_key(|at| progress_key(&request.targets[*at]));
     }
-    let cuts = cut(&places, &request.targets);
+    let cuts = cut(&positions, &request.targets);
     let last = cuts.len();
     let mut after = None;
     let mut parts = Vec::with_capacity(last);
-    for (at, places) in (1..).zip(cuts) {
-        let end = places.last().copied();
+    for (at, positions) in (1..).zip(cuts) {
+        let end = positions.last().copied();
         parts.push(Part {
-            places,
+            positions,
             after,
             last: at == last,
         });
@@ -238,12 +238,12 @@ fn parts(request: &InsertRequest) -> Vec<Part> {
 
 /// Splits positions so that each part fits into one command, but never between two copies for one
 /// client.
-fn cut(places: &[usize], targets: &[Target]) -> Vec<Vec<usize>> {
+fn cut(positions: &[usize], targets: &[Target]) -> Vec<Vec<usize>> {
     let mut cuts: Vec<Vec<usize>> = Vec::new();
     let mut bytes = 0;
-    for at in places {
+    for at in positions {
         let target = &targets[*at];
-        let names = target.client.as_bytes().len() + place(target).len();
+        let names = target.client.as_bytes().len() + progress_key(target).len();
         let cost = names + 8 * target.subscription_ids.len() + 32;
         match cuts.last_mut() {
             Some(cut) if has_room(cut, bytes + cost) || is_copy(cut, targets, target) => {
@@ -267,7 +267,7 @@ fn is_copy(cut: &[usize], targets: &[Target], target: &Target) -> bool {
     cut.len() < 2 * TARGETS_MAX
         && cut
             .last()
-            .is_some_and(|last| place(&targets[*last]) == place(target))
+            .is_some_and(|last| progress_key(&targets[*last]) == progress_key(target))
 }
 
 /// Waits for every command, and puts the outcomes in the order of the targets.
@@ -279,24 +279,24 @@ async fn outcomes(
     targets: usize,
 ) -> Result<Vec<InsertOutcome>, InsertError> {
     let mut outcomes = vec![InsertOutcome::NoSubscription; targets];
-    for (proposal, places) in submitted {
-        let answer = Answer::decode(&proposal.await?);
-        if answer == Some(Answer::Full) {
+    for (proposal, positions) in submitted {
+        let reply = Reply::decode(&proposal.await?);
+        if reply == Some(Reply::Full) {
             return Err(InsertError::Unsettled {
                 limit: PACKET_IDS_MAX,
             });
         }
-        if answer == Some(Answer::Unknown) {
+        if reply == Some(Reply::Unknown) {
             return Err(InsertError::PayloadRemoved);
         }
-        let Some(Answer::Inserted(part)) = answer else {
+        let Some(Reply::Inserted(part)) = reply else {
             return Err(InsertError::Answer);
         };
-        if part.len() != places.len() {
+        if part.len() != positions.len() {
             return Err(InsertError::Answer);
         }
-        for (place, outcome) in places.into_iter().zip(part) {
-            outcomes[place] = outcome;
+        for (position, outcome) in positions.into_iter().zip(part) {
+            outcomes[position] = outcome;
         }
     }
     Ok(outcomes)

@@ -10,14 +10,14 @@ use tessera_store_base::payloads::PayloadRef;
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
-use crate::answer::Answer;
 use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
+use crate::owners::Ownership;
 use crate::progress::{AckCommit, AckTask, OwnerProgress};
 use crate::query::{self, FetchBounds};
 use crate::queue::Fetched;
-use crate::registry::Ownership;
+use crate::reply::Reply;
 use crate::rows::{Mark, Presence};
 use crate::session::{SessionKind, SessionRef};
 
@@ -127,14 +127,14 @@ impl Inbox {
             fence: self.fence(session)?,
             id: id.get(),
         };
-        let answer = self.command(session, command).await?;
-        if answer == Answer::Full {
+        let reply = self.command(session, command).await?;
+        if reply == Reply::Full {
             return Err(SessionError::TooManyPacketIds {
                 limit: PACKET_IDS_MAX,
             });
         }
-        let Answer::Number { number, floor } = answer else {
-            return Err(refusal(&answer));
+        let Reply::Number { number, floor } = reply else {
+            return Err(refusal(&reply));
         };
         let (client, incarnation) = (ClientId::clone(&session.client), session.incarnation);
         Ok(PublishOrigin {
@@ -199,9 +199,9 @@ impl Inbox {
                 fence: Fence::of(session),
                 below,
             };
-            let answer = self.command(session, command).await?;
-            if answer != Answer::More {
-                done(&answer)?;
+            let reply = self.command(session, command).await?;
+            if reply != Reply::More {
+                done(&reply)?;
                 commit.finish();
                 return Ok(());
             }
@@ -212,7 +212,7 @@ impl Inbox {
         &self,
         session: &SessionRef,
         command: Command<'_>,
-    ) -> Result<Answer, SessionError> {
+    ) -> Result<Reply, SessionError> {
         Ok(self.propose(session.tenant, command).await?)
     }
 
@@ -233,7 +233,7 @@ impl Inbox {
         let client = session.client.as_bytes();
         let progress = self
             .inner
-            .registry
+            .owners
             .with(session.tenant, client, |registered| {
                 registered
                     .progress
@@ -244,29 +244,29 @@ impl Inbox {
     }
 }
 
-pub(super) fn done(answer: &Answer) -> Result<(), SessionError> {
-    if *answer == Answer::Done {
+pub(super) fn done(reply: &Reply) -> Result<(), SessionError> {
+    if *reply == Reply::Done {
         Ok(())
     } else {
-        Err(refusal(answer))
+        Err(refusal(reply))
     }
 }
 
 /// The error for an answer that is not the expected one.
-pub(super) fn refusal(answer: &Answer) -> SessionError {
-    match answer {
-        Answer::Stale => SessionError::Stale,
-        Answer::Unknown => SessionError::Unknown,
-        Answer::Malformed
-        | Answer::Done
-        | Answer::More
-        | Answer::Full
-        | Answer::Intended(_)
-        | Answer::Attach { .. }
-        | Answer::Ended
-        | Answer::Offline { .. }
-        | Answer::Number { .. }
-        | Answer::Inserted(_)
-        | Answer::Erased(_) => SessionError::Answer,
+pub(super) fn refusal(reply: &Reply) -> SessionError {
+    match reply {
+        Reply::Stale => SessionError::Stale,
+        Reply::Unknown => SessionError::Unknown,
+        Reply::Malformed
+        | Reply::Done
+        | Reply::More
+        | Reply::Full
+        | Reply::Intended(_)
+        | Reply::Attach { .. }
+        | Reply::Ended
+        | Reply::Offline { .. }
+        | Reply::Number { .. }
+        | Reply::Inserted(_)
+        | Reply::Erased(_) => SessionError::Answer,
     }
 }

@@ -10,13 +10,13 @@ use tessera_tenancy::TenantId;
 use super::attach::Abandoned;
 use super::owner::{done, refusal};
 use super::{Inbox, key_of};
-use crate::answer::{Answer, AttachOutcome};
 use crate::command::{Command, StoreSession, TakeShared};
 use crate::error::SessionError;
 use crate::keys::shared_queue_name;
+use crate::owners::{Ownership, SessionKey};
 use crate::progress::OwnerProgress;
 use crate::query;
-use crate::registry::{Ownership, SessionKey};
+use crate::reply::{AttachOutcome, Reply};
 use crate::rows::Presence;
 use crate::session::{Owner, SessionKind, SessionRef, WillEnd};
 use crate::shared_members::SharedMembership;
@@ -37,8 +37,8 @@ impl Inbox {
 
     /// Whether a member can be sent one more message now. `None`: it is not connected here.
     pub fn has_room(&self, tenant: TenantId, client: &ClientId) -> Option<bool> {
-        let registry = &self.inner.registry;
-        let (owner, progress) = registry.with(tenant, client.as_bytes(), |found| {
+        let owners = &self.inner.owners;
+        let (owner, progress) = owners.with(tenant, client.as_bytes(), |found| {
             (Arc::clone(&found.owner), found.progress.clone())
         })?;
         let Some(progress) = progress else {
@@ -101,14 +101,14 @@ impl Inbox {
             filter: text.as_bytes(),
             messages_max,
         });
-        let answer = self.command(session, command).await?;
-        let is_more = answer == Answer::More;
+        let reply = self.command(session, command).await?;
+        let is_more = reply == Reply::More;
         if is_more {
             self.inner
                 .shared_members
                 .notify(&shared_queue_key(session.tenant, filter));
         } else {
-            done(&answer)?;
+            done(&reply)?;
         }
         Ok(is_more)
     }
@@ -125,8 +125,8 @@ impl Inbox {
             incarnation: session.incarnation,
             epoch: session.epoch,
         };
-        let registry = &self.inner.registry;
-        let owner = registry.with(session.tenant, client, |found| {
+        let owners = &self.inner.owners;
+        let owner = owners.with(session.tenant, client, |found| {
             (found.ownership, found.principal)
         });
         let Some((_, principal)) = owner.filter(|(ownership, _)| *ownership == before) else {
@@ -142,21 +142,21 @@ impl Inbox {
             principal,
             registration: session.registration.map(|registration| registration.0),
         });
-        let answer = self.command(session, command).await?;
-        let Answer::Attach {
+        let reply = self.command(session, command).await?;
+        let Reply::Attach {
             outcome: AttachOutcome::Owned {
                 incarnation, epoch, ..
             },
             ..
-        } = answer
+        } = reply
         else {
-            return Err(refusal(&answer));
+            return Err(refusal(&reply));
         };
         let ownership = Ownership {
             incarnation: SessionIncarnation(incarnation),
             epoch: OwnerEpoch(epoch),
         };
-        if !registry.set_stored(&key, before, ownership, Arc::<OwnerProgress>::default()) {
+        if !owners.set_stored(&key, before, ownership, Arc::<OwnerProgress>::default()) {
             return Err(SessionError::Stale);
         }
         abandoned.key = None;

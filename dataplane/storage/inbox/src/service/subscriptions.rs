@@ -10,11 +10,11 @@ use tessera_shard::{Proposal, ReadError, RowError, Rows, StepBudget};
 
 use super::Inbox;
 use super::owner::{done, refusal};
-use crate::answer::Answer;
 use crate::bounds::{SUBSCRIPTION_ROWS_MAX, rows_of_filter};
 use crate::command::{self, Command, Fence};
 use crate::error::SessionError;
 use crate::query;
+use crate::reply::Reply;
 use crate::rows::SessionRow;
 use crate::session::{Intent, NewSubscription, SessionRef, StoredSubscription};
 
@@ -80,9 +80,9 @@ impl Inbox {
         async move {
             let mut intents = Vec::with_capacity(count);
             for proposal in submitted? {
-                let answer = read(&proposal.await?);
-                let Answer::Intended(part) = answer else {
-                    return Err(refusal(&answer));
+                let reply = read(&proposal.await?);
+                let Reply::Intended(part) = reply else {
+                    return Err(refusal(&reply));
                 };
                 intents.extend(part);
             }
@@ -220,8 +220,8 @@ async fn all_done(submitted: Result<Vec<Proposal>, SessionError>) -> Result<(), 
     Ok(())
 }
 
-fn read(answer: &Bytes) -> Answer {
-    Answer::decode(answer).unwrap_or(Answer::Malformed)
+fn read(reply: &Bytes) -> Reply {
+    Reply::decode(reply).unwrap_or(Reply::Malformed)
 }
 
 #[cfg(test)]

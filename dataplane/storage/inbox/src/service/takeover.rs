@@ -12,8 +12,8 @@ use tokio::time::Instant;
 
 use super::Inbox;
 use crate::error::AttachError;
+use crate::owners::SessionKey;
 use crate::registration::Registration;
-use crate::registry::SessionKey;
 use crate::session::AttachRequest;
 
 /// How long an attach waits until other nodes have closed their connection of the client. Longer
@@ -65,13 +65,13 @@ impl Inbox {
         registration: Registration,
     ) {
         let key = SessionKey::new(tenant, client);
-        // Noted before the registry is read: an attach that ends in between finds the note.
+        // Noted before the owners are read: an attach that ends in between finds the note.
         if self.inner.client_locks.is_held(&key) {
             let mut taken = self.inner.taken_elsewhere.lock();
             let latest = taken.entry(key.clone()).or_insert(registration);
             *latest = registration.max(*latest);
         }
-        if let Some(owner) = self.inner.registry.owner_up_to(&key, registration) {
+        if let Some(owner) = self.inner.owners.owner_up_to(&key, registration) {
             owner.taken_over();
         }
     }
@@ -82,7 +82,7 @@ impl Inbox {
         let Some(registration) = self.inner.taken_elsewhere.lock().remove(key) else {
             return;
         };
-        if let Some(owner) = self.inner.registry.owner_up_to(key, registration) {
+        if let Some(owner) = self.inner.owners.owner_up_to(key, registration) {
             owner.taken_over();
         }
     }

@@ -82,9 +82,9 @@ fn put_from(
             origin,
         }
     };
-    let (answer, _) = apply_command(&cx(time_ms), rows, whose, &command).unwrap();
-    let Answer::Put(outcome) = answer else {
-        panic!("{answer:?}")
+    let (reply, _) = apply_command(&cx(time_ms), rows, whose, &command).unwrap();
+    let Reply::Put(outcome) = reply else {
+        panic!("{reply:?}")
     };
     outcome
 }
@@ -225,9 +225,9 @@ fn a_publisher_is_forgotten_in_time() {
 
 /// One expire command: how many messages it removed, and whether there are more.
 fn expire(rows: &mut MemoryRows, whose: TenantId, time_ms: u64) -> (u64, bool) {
-    let (answer, _) = apply_command(&cx(time_ms), rows, whose, &Command::Expire).unwrap();
-    let Answer::Expired { messages, more } = answer else {
-        panic!("{answer:?}")
+    let (reply, _) = apply_command(&cx(time_ms), rows, whose, &Command::Expire).unwrap();
+    let Reply::Expired { messages, more } = reply else {
+        panic!("{reply:?}")
     };
     (messages, more)
 }
@@ -375,17 +375,17 @@ fn a_command_that_cannot_be_read_changes_nothing() {
         },
     ];
     for command in bad {
-        let (answer, _) = apply_command(&cx(0), &mut rows, tenant(1), &command).unwrap();
-        assert_eq!(answer, Answer::Malformed, "{command:?}");
+        let (reply, _) = apply_command(&cx(0), &mut rows, tenant(1), &command).unwrap();
+        assert_eq!(reply, Reply::Malformed, "{command:?}");
     }
     let unread = machine
         .apply(&cx(0), &mut rows, Scope::Tenant(tenant(1)), b"\x09")
         .unwrap();
-    assert_eq!(Answer::decode(&unread), Some(Answer::Malformed));
+    assert_eq!(Reply::decode(&unread), Some(Reply::Malformed));
     let group = machine
         .apply(&cx(0), &mut rows, Scope::Group, &Command::Expire.encode())
         .unwrap();
-    assert_eq!(Answer::decode(&group), Some(Answer::Malformed));
+    assert_eq!(Reply::decode(&group), Some(Reply::Malformed));
     assert_eq!(rows, MemoryRows::default());
 }
 

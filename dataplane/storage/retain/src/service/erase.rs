@@ -5,19 +5,17 @@ use tessera_store_base::{Erased, has_rows, tenants_after};
 use tessera_tenancy::TenantId;
 
 use super::Retain;
-use crate::command::{Answer, Command};
+use crate::command::{Command, Reply};
 use crate::error::ExpireError;
 
 impl Retain {
     /// Removes some rows of a deleted tenant. Call it again while there are more.
     pub async fn erase(&self, tenant: TenantId) -> Result<Erased, ExpireError> {
         let submission = (&Command::Erase).into();
-        let answer = self.store.submit(tenant, Vec::new(), submission).await?;
-        match Answer::decode(&answer) {
-            Some(Answer::Erased(erased)) => Ok(erased),
-            Some(
-                Answer::Malformed | Answer::Put(_) | Answer::PutAll(_) | Answer::Expired { .. },
-            )
+        let reply = self.store.submit(tenant, Vec::new(), submission).await?;
+        match Reply::decode(&reply) {
+            Some(Reply::Erased(erased)) => Ok(erased),
+            Some(Reply::Malformed | Reply::Put(_) | Reply::PutAll(_) | Reply::Expired { .. })
             | None => Err(ExpireError::Answer),
         }
     }

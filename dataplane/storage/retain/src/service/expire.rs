@@ -5,7 +5,7 @@ use tessera_store_base::NOT_LEADER_PAUSE_MS;
 use tessera_tenancy::TenantId;
 
 use super::{Retain, Round};
-use crate::command::{Answer, Command};
+use crate::command::{Command, Reply};
 use crate::error::ExpireError;
 use crate::message::Expired;
 use crate::query::{first_due, full_scan};
@@ -54,10 +54,10 @@ impl Retain {
     /// One turn of a tenant. Returns how many messages it removed, and whether there are more.
     async fn expire_tenant(&self, tenant: TenantId) -> Result<(u64, bool), ExpireError> {
         let shard = self.shard(tenant);
-        let answer = shard
+        let reply = shard
             .propose(Scope::Tenant(tenant), &Command::Expire)
             .await?;
-        let Some(Answer::Expired { messages, more }) = Answer::decode(&answer) else {
+        let Some(Reply::Expired { messages, more }) = Reply::decode(&reply) else {
             return Err(ExpireError::Answer);
         };
         if !more && let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? {

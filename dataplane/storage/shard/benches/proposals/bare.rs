@@ -10,7 +10,7 @@ use redb::{Builder, Database, Durability, StorageBackend, TableDefinition};
 use tessera_shard::DiskFile as _;
 
 use crate::COMMAND_BYTES;
-use crate::disk::{Asked, CountingFile, Counts};
+use crate::disk::{CountingFile, Counts, IoTotals};
 use crate::measured::{Measured, Stopwatch};
 
 const TABLE: TableDefinition<'static, &[u8], &[u8]> = TableDefinition::new("records");
@@ -50,14 +50,14 @@ impl BareRedb {
     }
 
     pub(crate) fn round(&mut self, rows: Rows, batch: usize, length: Duration) -> Measured {
-        let before = self.counts.asked();
+        let before = self.counts.totals();
         let (count, bytes) = match rows {
             Rows::PerRecord => (batch, COMMAND_BYTES),
             Rows::PerCommit => (1, COMMAND_BYTES * batch),
         };
         let value = vec![0xa5; bytes];
         let mut measured = repeat(batch, length, || self.commit(&value, count));
-        measured.log = self.counts.asked().since(before);
+        measured.log = self.counts.totals().since(before);
         measured
     }
 
@@ -122,7 +122,7 @@ fn repeat(batch: usize, length: Duration, mut commit: impl FnMut()) -> Measured 
     let (seconds, cpu_seconds) = watch.read();
     latencies_us.sort_unstable();
     let records = commits * u64::try_from(batch).unwrap();
-    let log = Asked {
+    let log = IoTotals {
         syncs: commits,
         bytes: records * u64::try_from(COMMAND_BYTES).unwrap(),
     };
@@ -132,7 +132,7 @@ fn repeat(batch: usize, length: Duration, mut commit: impl FnMut()) -> Measured 
         seconds,
         cpu_seconds,
         log,
-        state: Asked::default(),
+        state: IoTotals::default(),
         latencies_us,
     }
 }

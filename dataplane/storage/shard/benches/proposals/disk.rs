@@ -18,7 +18,7 @@ pub(crate) struct Counts {
 
 /// The counts at one moment, or the difference between two moments.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Asked {
+pub(crate) struct IoTotals {
     pub(crate) syncs: u64,
     pub(crate) bytes: u64,
 }
@@ -31,15 +31,15 @@ pub(crate) struct CountingDisk {
 }
 
 impl Counts {
-    pub(crate) fn asked(&self) -> Asked {
-        Asked {
+    pub(crate) fn totals(&self) -> IoTotals {
+        IoTotals {
             syncs: self.syncs.load(Ordering::Relaxed),
             bytes: self.bytes.load(Ordering::Relaxed),
         }
     }
 }
 
-impl Asked {
+impl IoTotals {
     pub(crate) const fn since(self, before: Self) -> Self {
         Self {
             syncs: self.syncs - before.syncs,

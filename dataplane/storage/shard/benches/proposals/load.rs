@@ -44,7 +44,7 @@ async fn measure<F>(
 where
     F: Future<Output = Vec<u32>> + Send + 'static,
 {
-    let (log, state) = (nodes.disk.log.asked(), nodes.disk.state.asked());
+    let (log, state) = (nodes.disk.log.totals(), nodes.disk.state.totals());
     let entries = entries_applied();
     let watch = Stopwatch::start();
     let until = Instant::now() + length;
@@ -59,8 +59,8 @@ where
         entries: entries_applied() - entries,
         seconds,
         cpu_seconds,
-        log: nodes.disk.log.asked().since(log),
-        state: nodes.disk.state.asked().since(state),
+        log: nodes.disk.log.totals().since(log),
+        state: nodes.disk.state.totals().since(state),
         latencies_us,
     }
 }

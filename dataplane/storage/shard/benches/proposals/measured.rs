@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::disk::Asked;
+use crate::disk::IoTotals;
 
 /// One round.
 #[derive(Debug, Clone)]
@@ -15,8 +15,8 @@ pub(crate) struct Measured {
     pub(crate) entries: u64,
     pub(crate) seconds: f64,
     pub(crate) cpu_seconds: f64,
-    pub(crate) log: Asked,
-    pub(crate) state: Asked,
+    pub(crate) log: IoTotals,
+    pub(crate) state: IoTotals,
     /// The latency of each record, or of each commit if records have none of their own. Sorted.
     pub(crate) latencies_us: Vec<u32>,
 }

@@ -70,10 +70,10 @@ fn begin_steps(
 
 /// A node that is no member of a range that this node leads. All such nodes take turns.
 fn outsider(shard: &ShardStatus, layout: &Layout, round: usize) -> Option<NodeId> {
-    let places = layout.places();
-    let place = places.get(round.checked_rem(places.len())?)?;
-    let is_outside = place.is_reachable && !shard.members.contains(place.node);
-    (shard.is_leader && is_outside).then_some(place.node)
+    let placements = layout.places();
+    let placement = placements.get(round.checked_rem(placements.len())?)?;
+    let is_outside = placement.is_reachable && !shard.members.contains(placement.node);
+    (shard.is_leader && is_outside).then_some(placement.node)
 }
 
 async fn take(replica: Arc<Replica>, step: Step) {

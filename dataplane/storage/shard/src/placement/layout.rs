@@ -114,10 +114,11 @@ pub enum Replication {
     BySlice,
 }
 
-/// See the module.
+/// Says for each slot which nodes serve its devices, and which have its replicas. It is computed from the list of
+/// members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
-    places: Vec<NodePlacement>,
+    placements: Vec<NodePlacement>,
     replication: Replication,
     slots_per_slice: usize,
     /// For each role and slice, all nodes that take the role. The first three should have it.
@@ -125,21 +126,24 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// `places` are all nodes of the cluster.
-    pub fn new(places: Vec<NodePlacement>, replication: Replication) -> Self {
-        let members = places
+    /// `placements` are all nodes of the cluster.
+    pub fn new(placements: Vec<NodePlacement>, replication: Replication) -> Self {
+        let members = placements
             .iter()
-            .filter(|place| place.state != PlaceState::Removed);
+            .filter(|placement| placement.state != PlaceState::Removed);
         let slices = match members.count() {
             0..=NODES_PER_SLICE => 1,
             nodes => nodes.next_power_of_two().min(SLOTS),
         };
         let rankings = Role::ALL.map(|role| {
-            let nodes = places.iter().filter(|place| place.takes(role));
-            rank(&nodes.map(|place| place.node).collect::<Vec<_>>(), slices)
+            let nodes = placements.iter().filter(|placement| placement.takes(role));
+            rank(
+                &nodes.map(|placement| placement.node).collect::<Vec<_>>(),
+                slices,
+            )
         });
         Self {
-            places,
+            placements,
             replication,
             slots_per_slice: SLOTS / slices,
             rankings,
@@ -148,26 +152,28 @@ impl Layout {
 
     /// All nodes of the cluster.
     pub fn places(&self) -> &[NodePlacement] {
-        &self.places
+        &self.placements
     }
 
     /// One node of the cluster.
     pub fn place(&self, node: NodeId) -> Option<&NodePlacement> {
-        self.places.iter().find(|place| place.node == node)
+        self.placements
+            .iter()
+            .find(|placement| placement.node == node)
     }
 
     /// The nodes that serve the devices of a slot now: those that should, as far as they are ready. Until one of them is,
     /// the nodes that did it before go on.
     pub fn servers(&self, slot: Slot) -> Vec<NodeId> {
-        let able = self.places.iter().filter(|place| {
-            place.state != PlaceState::Removed
-                && place.is_reachable
-                && place.roles.contains(&Role::Devices)
-                && place.ready.contains(slot)
+        let able = self.placements.iter().filter(|placement| {
+            placement.state != PlaceState::Removed
+                && placement.is_reachable
+                && placement.roles.contains(&Role::Devices)
+                && placement.ready.contains(slot)
         });
         let wanted = self.wanted_servers(slot);
         let (wanted, former): (Vec<_>, _) = able
-            .map(|place| place.node)
+            .map(|placement| placement.node)
             .partition(|node| wanted.contains(node));
         if wanted.is_empty() { former } else { wanted }
     }
@@ -182,10 +188,10 @@ impl Layout {
 
     /// Whether a node should have the replicas of a slot. One role is enough for those of all three stores: the leader of
     /// sessions needs routes and retained messages to publish wills.
-    pub fn should_have(&self, place: &NodePlacement, slot: Slot) -> bool {
-        let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&place.node);
+    pub fn should_have(&self, placement: &NodePlacement, slot: Slot) -> bool {
+        let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&placement.node);
         match self.replication {
-            Replication::Everywhere => place.state == PlaceState::Active,
+            Replication::Everywhere => placement.state == PlaceState::Active,
             Replication::BySlice => Role::ALL.iter().any(is_chosen),
         }
     }
@@ -251,13 +257,13 @@ mod tests {
     use super::*;
 
     fn sliced(nodes: impl IntoIterator<Item = u64>) -> Layout {
-        let places = nodes.into_iter().map(NodeId).map(NodePlacement::active);
-        Layout::new(places.collect(), Replication::BySlice)
+        let placements = nodes.into_iter().map(NodeId).map(NodePlacement::active);
+        Layout::new(placements.collect(), Replication::BySlice)
     }
 
-    fn slots_of(layout: &Layout, place: &NodePlacement) -> Slots {
+    fn slots_of(layout: &Layout, placement: &NodePlacement) -> Slots {
         Slot::all()
-            .filter(|slot| layout.should_have(place, *slot))
+            .filter(|slot| layout.should_have(placement, *slot))
             .collect()
     }
 
@@ -273,8 +279,8 @@ mod tests {
                 prop_assert_eq!(layout.servers(slot).len(), NODES_PER_SLICE);
             }
             let share = SLOTS * NODES_PER_SLICE / nodes.len();
-            for place in layout.places() {
-                let slots = slots_of(&layout, place).iter().count();
+            for placement in layout.places() {
+                let slots = slots_of(&layout, placement).iter().count();
                 prop_assert!((1..=share + 2 * layout.slots_per_slice).contains(&slots));
             }
             prop_assert_eq!(&sliced(nodes.into_iter().rev()).rankings, &layout.rankings);
@@ -284,8 +290,8 @@ mod tests {
     #[test]
     fn most_replicas_stay_when_a_node_joins() {
         let (before, after) = (sliced(1..=10), sliced(1..=11));
-        let kept = |place| {
-            (slots_of(&before, place) & slots_of(&after, place))
+        let kept = |placement| {
+            (slots_of(&before, placement) & slots_of(&after, placement))
                 .iter()
                 .count()
         };
@@ -297,12 +303,12 @@ mod tests {
     fn the_former_nodes_serve_a_slot_until_a_wanted_one_is_ready() {
         let (mut layout, slot) = (sliced(1..=4), Slot(0));
         let wanted = layout.servers(slot);
-        for place in layout
-            .places
+        for placement in layout
+            .placements
             .iter_mut()
-            .filter(|place| wanted.contains(&place.node))
+            .filter(|placement| wanted.contains(&placement.node))
         {
-            place.ready = Slots::NONE;
+            placement.ready = Slots::NONE;
         }
         let former = (1..=4).map(NodeId).filter(|node| !wanted.contains(node));
         assert_eq!(layout.servers(slot), former.collect::<Vec<_>>());

@@ -12,7 +12,7 @@ const ROUNDS_MAX: usize = 100;
 #[derive(Debug, Clone)]
 struct Cluster {
     ranges: Vec<ShardStatus>,
-    places: Vec<NodePlacement>,
+    placements: Vec<NodePlacement>,
     replication: Replication,
 }
 
@@ -50,8 +50,8 @@ fn active(node: u64) -> NodePlacement {
     NodePlacement::active(NodeId(node))
 }
 
-fn is_able(place: &NodePlacement) -> bool {
-    place.takes(Role::Inbox)
+fn is_able(placement: &NodePlacement) -> bool {
+    placement.takes(Role::Inbox)
 }
 
 impl Cluster {
@@ -77,7 +77,7 @@ impl Cluster {
     }
 
     fn layout(&self) -> Layout {
-        Layout::new(self.places.clone(), self.replication)
+        Layout::new(self.placements.clone(), self.replication)
     }
 
     fn catch_up(&mut self) {
@@ -92,8 +92,8 @@ impl Cluster {
             }
             let members = [&range.members.voters[..], &range.members.learners].concat();
             let is_there = |node: &NodeId| {
-                let mut places = self.places.iter();
-                places.any(|place| place.node == *node && place.is_reachable)
+                let mut placements = self.placements.iter();
+                placements.any(|placement| placement.node == *node && placement.is_reachable)
             };
             range.caught_up = members.into_iter().filter(is_there).collect();
         }
@@ -107,9 +107,9 @@ impl Cluster {
 
     /// The nodes that should vote, and answer.
     fn able(&self) -> BTreeSet<NodeId> {
-        let able = self.places.iter();
-        let able = able.filter(|place| is_able(place) && place.is_reachable);
-        able.map(|place| place.node).collect()
+        let able = self.placements.iter();
+        let able = able.filter(|placement| is_able(placement) && placement.is_reachable);
+        able.map(|placement| placement.node).collect()
     }
 
     fn leads(&self, node: NodeId, voters: &[NodeId]) -> usize {
@@ -125,18 +125,25 @@ impl Cluster {
         for range in &self.ranges {
             let Members { voters, learners } = &range.members;
             assert!(layout.is_placed(range));
-            for place in &self.places {
-                let is_member = voters.contains(&place.node) || learners.contains(&place.node);
-                if layout.should_have(place, Slot::of_key(&range.start)) {
-                    assert!(is_member || !place.is_reachable, "{place:?} has no replica");
+            for placement in &self.placements {
+                let is_member =
+                    voters.contains(&placement.node) || learners.contains(&placement.node);
+                if layout.should_have(placement, Slot::of_key(&range.start)) {
+                    assert!(
+                        is_member || !placement.is_reachable,
+                        "{placement:?} has no replica"
+                    );
                 } else {
-                    assert!(!learners.contains(&place.node), "{place:?} is left");
+                    assert!(!learners.contains(&placement.node), "{placement:?} is left");
                 }
             }
             if able.len() >= NODES_PER_SLICE {
                 assert_eq!(voters.len(), NODES_PER_SLICE);
-                let all_able = self.places.iter().filter(|place| is_able(place));
-                let all_able: BTreeSet<_> = all_able.map(|place| place.node).collect();
+                let all_able = self
+                    .placements
+                    .iter()
+                    .filter(|placement| is_able(placement));
+                let all_able: BTreeSet<_> = all_able.map(|placement| placement.node).collect();
                 assert!(voters.iter().all(|voter| all_able.contains(voter)));
             }
             let leader = range.leader.unwrap();
@@ -180,7 +187,7 @@ fn take(range: &mut ShardStatus, step: Step) {
     }
 }
 
-fn any_place(node: u64) -> impl Strategy<Value = NodePlacement> {
+fn any_placement(node: u64) -> impl Strategy<Value = NodePlacement> {
     let state = prop_oneof![
         6 => Just(PlaceState::Active),
         1 => Just(PlaceState::Leaving),
@@ -208,12 +215,12 @@ fn any_range() -> impl Strategy<Value = ShardStatus> {
 }
 
 fn any_cluster() -> impl Strategy<Value = Cluster> {
-    let places: Vec<_> = (1..=7).map(any_place).collect();
+    let placements: Vec<_> = (1..=7).map(any_placement).collect();
     let ranges = prop::collection::vec(any_range(), 1..20);
     let replication = prop_oneof![Just(Replication::Everywhere), Just(Replication::BySlice)];
-    (ranges, places, replication).prop_map(|(ranges, places, replication)| Cluster {
+    (ranges, placements, replication).prop_map(|(ranges, placements, replication)| Cluster {
         ranges,
-        places,
+        placements,
         replication,
     })
 }
@@ -230,13 +237,13 @@ proptest! {
     #[test]
     fn the_steps_continue_when_the_nodes_change_on_the_way(
         cluster in any_cluster(),
-        changes in prop::collection::vec((1u64..=7).prop_flat_map(any_place), 1..10),
+        changes in prop::collection::vec((1u64..=7).prop_flat_map(any_placement), 1..10),
     ) {
         let mut cluster = cluster;
-        for place in changes {
+        for placement in changes {
             cluster.take_steps();
-            let at = cluster.places.iter().position(|old| old.node == place.node);
-            cluster.places[at.unwrap()] = place;
+            let at = cluster.placements.iter().position(|old| old.node == placement.node);
+            cluster.placements[at.unwrap()] = placement;
         }
         cluster.settle();
         cluster.assert_placed();
@@ -248,14 +255,14 @@ fn with_two_nodes_the_first_votes_alone_until_it_leaves() {
     let mut cluster = Cluster {
         replication: Replication::BySlice,
         ranges: (0..8).map(|start| range(start * 32, &[5], &[])).collect(),
-        places: vec![active(4), active(5)],
+        placements: vec![active(4), active(5)],
     };
     cluster.settle();
     for range in &cluster.ranges {
         assert_eq!(range.members.voters, [NodeId(5)]);
         assert_eq!(range.members.learners, [NodeId(4)]);
     }
-    cluster.places[1].state = PlaceState::Leaving;
+    cluster.placements[1].state = PlaceState::Leaving;
     cluster.settle();
     for range in &cluster.ranges {
         assert_eq!(range.members.voters, [NodeId(4)]);
@@ -268,7 +275,7 @@ fn each_node_votes_for_about_as_many_ranges_as_the_others() {
     let mut cluster = Cluster {
         replication: Replication::BySlice,
         ranges: (0..=255).map(|start| range(start, &[1], &[])).collect(),
-        places: (1..=8).map(active).collect(),
+        placements: (1..=8).map(active).collect(),
     };
     cluster.settle();
     for node in (1..=8).map(NodeId) {
@@ -286,29 +293,32 @@ fn a_voter_that_is_down_is_replaced_only_when_it_should_not_vote() {
     let mut cluster = Cluster {
         replication: Replication::BySlice,
         ranges: vec![range(0, &[1], &[])],
-        places: (1..=4).map(active).collect(),
+        placements: (1..=4).map(active).collect(),
     };
     cluster.settle();
     let before = cluster.ranges[0].members.clone();
     let leader = cluster.ranges[0].leader;
     let down = before.voters.iter().find(|voter| Some(**voter) != leader);
     let down = *down.unwrap();
-    let at = cluster.places.iter().position(|place| place.node == down);
+    let at = cluster
+        .placements
+        .iter()
+        .position(|placement| placement.node == down);
     let at = at.unwrap();
-    cluster.places[at].is_reachable = false;
+    cluster.placements[at].is_reachable = false;
     cluster.settle();
     assert_eq!(cluster.ranges[0].members, before);
-    cluster.places[at].roles.clear();
+    cluster.placements[at].roles.clear();
     cluster.settle();
     assert!(!cluster.ranges[0].members.voters.contains(&down));
     assert_eq!(cluster.ranges[0].members.voters.len(), NODES_PER_SLICE);
 }
 
-fn one_range(places: Vec<NodePlacement>) -> Cluster {
+fn one_range(placements: Vec<NodePlacement>) -> Cluster {
     let (ranges, replication) = (vec![range(0, &[1, 2, 3], &[])], Replication::BySlice);
     Cluster {
         ranges,
-        places,
+        placements,
         replication,
     }
 }
@@ -333,9 +343,9 @@ fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
 #[test]
 fn a_replica_stays_while_its_node_uses_it() {
     let mut cluster = one_range((1..=4).map(active).collect());
-    cluster.places[0].state = PlaceState::Leaving;
+    cluster.placements[0].state = PlaceState::Leaving;
     for (in_use, learners) in [(Slots::ALL, &[NodeId(1)][..]), (Slots::NONE, &[])] {
-        cluster.places[0].in_use = in_use;
+        cluster.placements[0].in_use = in_use;
         cluster.settle();
         assert_eq!(cluster.ranges[0].members.learners, learners);
     }
@@ -347,7 +357,7 @@ fn a_chosen_leader_keeps_its_ranges_unless_it_is_not_fit_to_lead() {
     cluster.ranges[0].is_chosen_leader = true;
     cluster.ranges = vec![cluster.ranges[0].clone(); 3];
     for (may_lead, leads) in [(true, 3), (false, 0)] {
-        cluster.places[0].may_lead = may_lead;
+        cluster.placements[0].may_lead = may_lead;
         cluster.settle();
         assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
     }
@@ -359,7 +369,7 @@ fn the_leader_of_routes_stays_while_a_voter_is_down() {
     cluster.ranges[0].kind = StoreKind::Dist;
     cluster.ranges = vec![cluster.ranges[0].clone(); 3];
     for (is_reachable, leads) in [(false, 3), (true, 1)] {
-        cluster.places[2].is_reachable = is_reachable;
+        cluster.placements[2].is_reachable = is_reachable;
         cluster.settle();
         assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
     }

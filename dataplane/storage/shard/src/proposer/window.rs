@@ -18,7 +18,7 @@ const DELAY_MAX: Duration = Duration::from_millis(10);
 /// The fastest batch is that of this period or the one before it, because disks and networks change.
 const PERIOD: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// Limits the bytes of batches in flight, and adapts that limit to how long batches take.
 #[derive(Debug)]
 pub(super) struct Window {
     bytes: usize,

@@ -11,28 +11,28 @@ use crate::error::RowError;
 use crate::raft_types::{BatchReply, Types};
 use crate::state::checkpoint::make_durable;
 use crate::state::extent::Extent;
-use crate::state::group::{Durable, Group};
+use crate::state::group::{Checkpoint, Group};
 use crate::state::install::{Installing, clear};
-use crate::state::jobs::{Answer, CheckpointPolicy, Job, StripeShared, answer};
+use crate::state::jobs::{CheckpointPolicy, Job, ResultSender, StripeState, send_result};
 use crate::state::rows::{Tables, View};
 use crate::workers::Work;
 
 /// The writer of a state file.
 pub(super) struct Applier {
-    shared: Arc<StripeShared>,
+    shared: Arc<StripeState>,
     policy: CheckpointPolicy,
     /// Approximate bytes that were applied since the last checkpoint.
     dirty_bytes: usize,
     dirty_since: Option<Instant>,
     /// Snapshots that are being installed. Each turn does one step of each.
-    installs: Vec<(Installing, Answer<()>)>,
+    installs: Vec<(Installing, ResultSender<()>)>,
 }
 
 /// The entries of one group that have to be applied.
 struct Application {
     group: Arc<Group>,
     entries: Vec<EntryResponder<Types>>,
-    done: Answer<()>,
+    done: ResultSender<()>,
 }
 
 impl Work for Applier {
@@ -68,7 +68,7 @@ impl Work for Applier {
 }
 
 impl Applier {
-    pub(super) const fn new(shared: Arc<StripeShared>, policy: CheckpointPolicy) -> Self {
+    pub(super) const fn new(shared: Arc<StripeState>, policy: CheckpointPolicy) -> Self {
         Self {
             shared,
             policy,
@@ -116,16 +116,16 @@ impl Applier {
                     done,
                 } => {
                     self.apply_all(std::mem::take(&mut applications));
-                    let durable = self.guarded("committing state", |applier| {
+                    let checkpoint = self.guarded("committing state", |applier| {
                         applier.snapshot(&group, is_fresh)
                     });
-                    answer(done, durable);
+                    send_result(done, checkpoint);
                 }
                 Job::Clear { extent, done } => {
                     self.apply_all(std::mem::take(&mut applications));
                     let cleared =
                         self.guarded("removing a replica", |applier| applier.clear(&extent));
-                    answer(done, cleared);
+                    send_result(done, cleared);
                 }
                 Job::Install {
                     group,
@@ -140,7 +140,7 @@ impl Applier {
                     });
                     match begun {
                         Ok(installing) => self.installs.push((installing, done)),
-                        Err(error) => answer(done, Err(error)),
+                        Err(error) => send_result(done, Err(error)),
                     }
                 }
             }
@@ -174,7 +174,7 @@ impl Applier {
             Ok(replies) => finish(applications, replies),
             Err(error) => {
                 for application in applications {
-                    answer(application.done, Err(error.clone()));
+                    send_result(application.done, Err(error.clone()));
                 }
             }
         }
@@ -224,24 +224,24 @@ impl Applier {
         let groups: Vec<_> = self.shared.groups.lock().clone();
         // Drop the old read transactions first, so that this commit can free their pages.
         for group in &groups {
-            group.durable.lock().take();
+            group.checkpoint.lock().take();
         }
         make_durable(&*self.shared.database.get_open()?)?;
         self.dirty_bytes = 0;
         self.dirty_since = None;
         let txn = self.shared.begin_read()?;
         for group in &groups {
-            group.set_durable(Arc::clone(&txn));
+            group.set_checkpoint(Arc::clone(&txn));
         }
         self.shared.checkpointed.notify_one();
         Ok(())
     }
 
-    fn snapshot(&mut self, group: &Group, is_fresh: bool) -> Result<Option<Durable>, RowError> {
+    fn snapshot(&mut self, group: &Group, is_fresh: bool) -> Result<Option<Checkpoint>, RowError> {
         if is_fresh && self.dirty_since.is_some() {
             self.checkpoint()?;
         }
-        Ok(group.durable.lock().clone())
+        Ok(group.checkpoint.lock().clone())
     }
 
     fn clear(&mut self, extent: &Extent) -> Result<(), RowError> {
@@ -262,9 +262,9 @@ impl Applier {
                 Ok(true) => {
                     let adopted =
                         self.guarded("installing a snapshot", |applier| applier.adopt(installing));
-                    answer(done, adopted);
+                    send_result(done, adopted);
                 }
-                Err(error) => answer(done, Err(error)),
+                Err(error) => send_result(done, Err(error)),
             }
         }
     }
@@ -288,6 +288,6 @@ fn finish(applications: Vec<Application>, replies: Vec<Vec<BatchReply>>) {
                 responder.send(reply);
             }
         }
-        answer(application.done, Ok(()));
+        send_result(application.done, Ok(()));
     }
 }

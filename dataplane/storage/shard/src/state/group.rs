@@ -29,7 +29,7 @@ pub(crate) struct Group {
     /// Changed only by the stripe's writer.
     meta: Mutex<GroupMeta>,
     /// The last checkpoint. It keeps a read transaction open, which can be used as a snapshot.
-    pub(super) durable: Mutex<Option<Durable>>,
+    pub(super) checkpoint: Mutex<Option<Checkpoint>>,
     /// Increased when a snapshot starts to replace the rows, and again when it has finished. So it
     /// is odd while the rows cannot be read.
     replacements: AtomicU64,
@@ -39,7 +39,7 @@ pub(crate) struct Group {
 
 /// The state of a group at a checkpoint.
 #[derive(Clone)]
-pub(super) struct Durable {
+pub(super) struct Checkpoint {
     pub(super) applied: Option<LogId>,
     pub(super) membership: StoredMembership,
     pub(super) extent: Extent,
@@ -47,7 +47,7 @@ pub(super) struct Durable {
     pub(super) txn: Arc<ReadTransaction>,
 }
 
-impl Durable {
+impl Checkpoint {
     fn new(meta: &GroupMeta, txn: Arc<ReadTransaction>) -> Self {
         Self {
             applied: meta.applied,
@@ -77,13 +77,13 @@ impl Group {
         let shard = extent.shard;
         let view = View::at(&txn, extent)?;
         let meta = GroupMeta::load(&view)?;
-        let durable = Durable::new(&meta, txn);
+        let checkpoint = Checkpoint::new(&meta, txn);
         Ok(Self {
             shard,
             extent: RwLock::new(meta.extent.clone()),
             machine,
             meta: Mutex::new(meta),
-            durable: Mutex::new(Some(durable)),
+            checkpoint: Mutex::new(Some(checkpoint)),
             replacements: AtomicU64::new(0),
             is_removed: AtomicBool::new(false),
         })
@@ -177,7 +177,7 @@ impl Group {
 
     /// The last log index that is durable in the state.
     pub(crate) fn durable_index(&self) -> Option<u64> {
-        self.durable.lock().as_ref()?.applied.map(|id| id.index)
+        self.checkpoint.lock().as_ref()?.applied.map(|id| id.index)
     }
 
     /// Applies committed entries in order, and returns a reply for each. An error fences the node,
@@ -211,9 +211,9 @@ impl Group {
     }
 
     /// Remembers a checkpoint, unless a snapshot is replacing the rows.
-    pub(super) fn set_durable(&self, txn: Arc<ReadTransaction>) {
-        let durable = (!self.is_installing()).then(|| Durable::new(&self.meta.lock(), txn));
-        *self.durable.lock() = durable;
+    pub(super) fn set_checkpoint(&self, txn: Arc<ReadTransaction>) {
+        let checkpoint = (!self.is_installing()).then(|| Checkpoint::new(&self.meta.lock(), txn));
+        *self.checkpoint.lock() = checkpoint;
     }
 
     fn apply_entry(

@@ -17,7 +17,7 @@ use crate::fence::Fence;
 use crate::raft_types::{SnapshotMeta, Types};
 use crate::range::{KeyRange, ShardId};
 use crate::state::extent::{Extent, SplitChild};
-use crate::state::group::{Durable, Group};
+use crate::state::group::{Checkpoint, Group};
 use crate::state::snapshot_file::SnapshotFile;
 use crate::workers::Workers;
 
@@ -28,32 +28,37 @@ pub(crate) struct CheckpointPolicy {
     pub(crate) bytes: usize,
 }
 
-pub(super) type Answer<T> = oneshot::Sender<io::Result<T>>;
+/// Sends the result of a job back to its caller.
+pub(super) type ResultSender<T> = oneshot::Sender<io::Result<T>>;
 
 /// A job for the stripe's writer. Jobs are done in order.
 pub(super) enum Job {
     Apply {
         group: Arc<Group>,
         entries: Vec<EntryResponder<Types>>,
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Returns the last checkpoint. If `is_fresh`, first makes a new one.
     Snapshot {
         group: Arc<Group>,
         is_fresh: bool,
-        done: Answer<Option<Durable>>,
+        done: ResultSender<Option<Checkpoint>>,
     },
     Install {
         group: Arc<Group>,
         meta: SnapshotMeta,
         snapshot_file: SnapshotFile,
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Deletes all rows of a group that is not in this file, or no longer.
-    Clear { extent: Extent, done: Answer<()> },
+    Clear {
+        extent: Extent,
+        done: ResultSender<()>,
+    },
 }
 
-pub(super) struct StripeShared {
+/// What a stripe and its writer both use.
+pub(super) struct StripeState {
     pub(super) database: SharedDatabase,
     pub(super) storage: Storage,
     /// The folder for the files of received snapshots.
@@ -67,7 +72,7 @@ pub(super) struct StripeShared {
     pub(super) checkpointed: Arc<Notify>,
 }
 
-impl StripeShared {
+impl StripeState {
     pub(super) fn snapshot_path(&self, shard: ShardId) -> PathBuf {
         self.folder.join(format!("spool-{shard}"))
     }
@@ -90,14 +95,14 @@ impl Job {
         let error = RowError::Storage(text.into());
         match self {
             Self::Apply { done, .. } | Self::Install { done, .. } | Self::Clear { done, .. } => {
-                answer(done, Err(error));
+                send_result(done, Err(error));
             }
-            Self::Snapshot { done, .. } => answer(done, Err(error)),
+            Self::Snapshot { done, .. } => send_result(done, Err(error)),
         }
     }
 }
 
 /// Sends the result. Nobody waits for it any more if that fails.
-pub(super) fn answer<T>(done: Answer<T>, result: Result<T, RowError>) {
+pub(super) fn send_result<T>(done: ResultSender<T>, result: Result<T, RowError>) {
     drop(done.send(result.map_err(io::Error::other)));
 }

@@ -13,7 +13,7 @@ use crate::error::{ReadError, RowError};
 use crate::log::GroupLog;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Types};
 use crate::state::extent::Extent;
-use crate::state::group::{Durable, Group};
+use crate::state::group::{Checkpoint, Group};
 use crate::state::jobs::Job;
 use crate::state::rows::View;
 use crate::state::snapshot_file::{SnapshotFile, SnapshotRecords};
@@ -79,7 +79,7 @@ impl StateHandle {
 
     async fn snapshot(&self, is_fresh: bool) -> io::Result<Option<SnapshotOf>> {
         let group = Arc::clone(&self.group);
-        let durable = self
+        let checkpoint = self
             .stripe
             .ask(|done| Job::Snapshot {
                 group,
@@ -87,7 +87,7 @@ impl StateHandle {
                 done,
             })
             .await?;
-        Ok(durable.map(handle))
+        Ok(checkpoint.map(handle))
     }
 
     /// Writes a view to a file, as if the snapshot had been received.
@@ -110,16 +110,16 @@ impl StateHandle {
     }
 }
 
-fn handle(durable: Durable) -> SnapshotOf {
+fn handle(checkpoint: Checkpoint) -> SnapshotOf {
     Snapshot {
         meta: SnapshotMeta {
-            last_log_id: durable.applied,
-            last_membership: durable.membership,
+            last_log_id: checkpoint.applied,
+            last_membership: checkpoint.membership,
         },
         snapshot: SnapshotData::View(SnapshotView {
-            extent: durable.extent,
-            time_ms: durable.time_ms,
-            txn: durable.txn,
+            extent: checkpoint.extent,
+            time_ms: checkpoint.time_ms,
+            txn: checkpoint.txn,
         }),
     }
 }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use crate::batch::BatchHeader;
 use crate::bytes_io::Reader;
-use crate::dedupe::{AnswerRow, Proposers};
+use crate::dedupe::{OutcomeRow, Proposers};
 use crate::error::RowError;
 use crate::raft_types::{BatchReply, LogId, Membership, StoredMembership, log_id};
 use crate::range::{RangeRecord, ShardId};
@@ -177,7 +177,7 @@ impl GroupMeta {
     pub(super) fn save_row(
         &self,
         tables: &mut Tables<'_>,
-        row: &AnswerRow,
+        row: &OutcomeRow,
     ) -> Result<(), RowError> {
         let key = [KEY_ANSWERS, &row.key].concat();
         tables.put_engine(&self.extent, &key, &row.value)

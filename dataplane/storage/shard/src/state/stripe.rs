@@ -20,7 +20,7 @@ use crate::state::extent::{Extent, SplitChild};
 use crate::state::extents::stored_extents;
 use crate::state::group::Group;
 use crate::state::install::{InstallMark, Installing};
-use crate::state::jobs::{Answer, CheckpointPolicy, Job, StripeShared};
+use crate::state::jobs::{CheckpointPolicy, Job, ResultSender, StripeState};
 use crate::state::rows::{LOCAL, ROWS};
 use crate::state::snapshot_file::{SnapshotFile, SnapshotWriter};
 use crate::workers::{WorkQueue, Worker, Workers};
@@ -28,7 +28,7 @@ use crate::workers::{WorkQueue, Worker, Workers};
 /// A state file. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Stripe {
-    shared: Arc<StripeShared>,
+    shared: Arc<StripeState>,
     /// Its length is limited, because each group sends one job at a time.
     queue: WorkQueue<Job>,
     worker: Arc<Worker>,
@@ -52,7 +52,7 @@ impl Stripe {
         checkpointed: Arc<Notify>,
     ) -> Result<Self, OpenError> {
         let database = SharedDatabase::open(storage, path, cache_bytes, make_tables)?;
-        let shared = Arc::new(StripeShared {
+        let shared = Arc::new(StripeState {
             database,
             storage: storage.clone(),
             folder: path.parent().unwrap_or_else(|| Path::new("")).to_owned(),
@@ -157,7 +157,7 @@ impl Stripe {
     }
 
     /// Sends a job to the writer, and waits for the answer.
-    pub(super) async fn ask<T>(&self, job: impl FnOnce(Answer<T>) -> Job) -> io::Result<T> {
+    pub(super) async fn ask<T>(&self, job: impl FnOnce(ResultSender<T>) -> Job) -> io::Result<T> {
         let (done, answer) = oneshot::channel();
         self.push(job(done));
         answer
@@ -185,7 +185,7 @@ impl Stripe {
                 .trip("ending the state's writer", &panicked);
         }
         for group in self.shared.groups.lock().drain(..) {
-            group.durable.lock().take();
+            group.checkpoint.lock().take();
         }
         self.shared.database.close();
     }

@@ -21,12 +21,12 @@ fn flip(path: &Path, what: &[u8]) -> usize {
         .windows(what.len())
         .enumerate()
         .filter(|(_, window)| *window == what);
-    let places: Vec<usize> = found.map(|(at, _)| at).collect();
-    for at in &places {
+    let offsets: Vec<usize> = found.map(|(at, _)| at).collect();
+    for at in &offsets {
         bytes[at + what.len() / 2] ^= 0x10;
     }
     std::fs::write(path, bytes).unwrap();
-    places.len()
+    offsets.len()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -24,12 +24,12 @@ const TENANTS: [u8; 4] = [7, 70, 140, 210];
 const RANGES: usize = 4;
 
 /// Nodes that keep their ranges placed.
-struct Placed {
+struct PlacedCluster {
     cluster: Cluster,
-    places: watch::Sender<Arc<Layout>>,
+    layout: watch::Sender<Arc<Layout>>,
 }
 
-impl Deref for Placed {
+impl Deref for PlacedCluster {
     type Target = Cluster;
 
     fn deref(&self) -> &Cluster {
@@ -37,18 +37,18 @@ impl Deref for Placed {
     }
 }
 
-impl DerefMut for Placed {
+impl DerefMut for PlacedCluster {
     fn deref_mut(&mut self) -> &mut Cluster {
         &mut self.cluster
     }
 }
 
-impl Placed {
+impl PlacedCluster {
     /// Node 1, with one counter for each tenant.
     async fn begin(seed: u64) -> Self {
         let mut placed = Self {
             cluster: Cluster::simulated(seed),
-            places: watch::Sender::default(),
+            layout: watch::Sender::default(),
         };
         placed.cluster.begin(&[1], RANGES).await;
         placed.keep(1);
@@ -67,17 +67,17 @@ impl Placed {
     fn keep(&self, node: u64) {
         self.nodes[&node]
             .engine
-            .keep_placed(self.places.subscribe());
+            .keep_placed(self.layout.subscribe());
         self.set(node, PlaceState::Active);
     }
 
     fn set(&self, node: u64, state: PlaceState) {
         let node = NodeId(node);
-        self.places.send_modify(|layout| {
+        self.layout.send_modify(|layout| {
             let others = layout
                 .places()
                 .iter()
-                .filter(|place| place.node != node)
+                .filter(|placement| placement.node != node)
                 .cloned();
             let changed = NodePlacement {
                 state,
@@ -116,7 +116,7 @@ impl Placed {
     /// Waits until each of these ranges has its three replicas, and no node has another one.
     async fn until_sliced(&self, ranges: usize) {
         until(|| {
-            let (layout, led) = (self.places.borrow(), self.led());
+            let (layout, led) = (self.layout.borrow(), self.led());
             let replicas = self.nodes.values().flat_map(|node| node.store.shards());
             let is_placed = led.len() == ranges && led.iter().all(|range| layout.is_placed(range));
             (is_placed && replicas.count() == 3 * ranges).then_some(())
@@ -152,7 +152,7 @@ impl Placed {
 #[test]
 fn a_node_with_data_becomes_three_and_a_lost_one_is_replaced() {
     simulate(async {
-        let mut cluster = Placed::begin(61).await;
+        let mut cluster = PlacedCluster::begin(61).await;
         cluster.join(2).await;
         cluster.until_members(&[1], &[2]).await;
         cluster.join(3).await;
@@ -176,7 +176,7 @@ fn a_node_with_data_becomes_three_and_a_lost_one_is_replaced() {
 #[test]
 fn a_node_that_leaves_gives_everything_away_also_if_it_voted_alone() {
     simulate(async {
-        let mut cluster = Placed::begin(62).await;
+        let mut cluster = PlacedCluster::begin(62).await;
         cluster.join(2).await;
         cluster.until_members(&[1], &[2]).await;
         cluster.set(1, PlaceState::Leaving);
@@ -192,7 +192,7 @@ fn a_node_that_leaves_gives_everything_away_also_if_it_voted_alone() {
 #[test]
 fn with_more_nodes_each_has_fewer_ranges_also_one_that_was_down_meanwhile() {
     simulate(async {
-        let mut cluster = Placed::begin(68).await;
+        let mut cluster = PlacedCluster::begin(68).await;
         for node in 2..=3 {
             cluster.join(node).await;
         }
@@ -206,7 +206,7 @@ fn with_more_nodes_each_has_fewer_ranges_also_one_that_was_down_meanwhile() {
         cluster.join(3).await;
         cluster.until_sliced(8).await;
         for tenant in TENANTS {
-            let servers = cluster.places.borrow().servers(Slot(tenant));
+            let servers = cluster.layout.borrow().servers(Slot(tenant));
             for node in servers {
                 assert_eq!(cluster.count(node.0, tenant, b"a").await, 1);
             }
@@ -248,7 +248,7 @@ fn a_replica_is_created_whole_also_if_the_leader_does_not_wait_for_it() {
 #[test]
 fn ranges_that_splits_create_are_placed_too() {
     simulate(async {
-        let mut cluster = Placed::begin(63).await;
+        let mut cluster = PlacedCluster::begin(63).await;
         let shard = cluster.shard(1, 7).await;
         shard.split(b"\x08").await.unwrap();
         cluster.join(2).await;
@@ -267,9 +267,9 @@ fn ranges_that_splits_create_are_placed_too() {
 #[test]
 fn a_node_that_was_alone_does_not_lead_alone_after_the_group_has_grown() {
     simulate(async {
-        let mut cluster = Placed {
+        let mut cluster = PlacedCluster {
             cluster: Cluster::simulated(64),
-            places: watch::Sender::default(),
+            layout: watch::Sender::default(),
         };
         cluster.prepare(1);
         let alone = Engine::open(EngineOptions {
@@ -367,7 +367,7 @@ fn a_founder_that_was_removed_and_added_again_does_not_elect_itself_with_the_fir
 #[test]
 fn a_node_that_is_shut_down_hands_over_its_ranges_without_an_election() {
     simulate(async {
-        let mut cluster = Placed::begin(66).await;
+        let mut cluster = PlacedCluster::begin(66).await;
         cluster.join(2).await;
         cluster.join(3).await;
         cluster.until_members(&[1, 2, 3], &[]).await;

@@ -51,7 +51,7 @@ async fn steps_beside(walks: &Walks, of: TenantId, own_steps: usize, beside: &En
 async fn endless_reads_of_one_tenant_run_one_step_for_each_step_of_another() {
     let walks = Walks::on_threads(Workers::Tasks, 1);
     let endless = Endless::default();
-    // More than find a place at once.
+    // There are more walks than permits.
     let running: Vec<_> = (0..WALKS_OF_TENANT_MAX * 3)
         .map(|_| endless.spawn(&walks, tenant(1)))
         .collect();
@@ -68,7 +68,10 @@ async fn endless_reads_of_one_tenant_run_one_step_for_each_step_of_another() {
     for walk in running {
         assert_eq!(walk.await.unwrap(), Some(()));
     }
-    assert!(walks.0.line.lock().places.is_empty(), "nothing is kept");
+    assert!(
+        walks.0.queue.lock().semaphores.is_empty(),
+        "nothing is kept"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -79,12 +82,12 @@ async fn threads_end_when_no_step_is_queued_and_start_again() {
         endless.is_over.store(false, Ordering::Relaxed);
         let running: Vec<_> = (1..6).map(|of| endless.spawn(&walks, tenant(of))).collect();
         steps_beside(&walks, tenant(9), 100, &endless).await;
-        assert!(walks.0.line.lock().threads <= 2);
+        assert!(walks.0.queue.lock().threads <= 2);
         endless.is_over.store(true, Ordering::Relaxed);
         for walk in running {
             assert_eq!(walk.await.unwrap(), Some(()));
         }
-        while walks.0.line.lock().threads > 0 {
+        while walks.0.queue.lock().threads > 0 {
             tokio::task::yield_now().await;
         }
     }
@@ -102,7 +105,7 @@ async fn a_long_read_ends_if_it_panics_or_its_caller_is_gone() {
     }
     running.abort();
     assert!(running.await.unwrap_err().is_cancelled());
-    while walks.0.line.lock().threads > 0 {
+    while walks.0.queue.lock().threads > 0 {
         tokio::task::yield_now().await;
     }
     assert_eq!(

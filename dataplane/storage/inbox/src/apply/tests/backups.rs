@@ -12,11 +12,11 @@ impl World {
         for whose in tenants {
             let pages = self.backup(whose);
             assert_eq!(check(&pages), Ok(()));
-            while matches!(self.apply(whose, &Command::Erase), Answer::Erased(step) if step.more) {}
+            while matches!(self.apply(whose, &Command::Erase), Reply::Erased(step) if step.more) {}
             for page in &pages {
-                assert_eq!(self.apply(whose, &Command::Load { page }), Answer::Done);
+                assert_eq!(self.apply(whose, &Command::Load { page }), Reply::Done);
             }
-            assert_eq!(self.apply(whose, &Command::FinishLoad), Answer::Done);
+            assert_eq!(self.apply(whose, &Command::FinishLoad), Reply::Done);
         }
         self.index = 1;
     }
@@ -90,15 +90,15 @@ fn pages_become_rows_of_the_tenant_of_the_command_and_only_while_it_is_loaded() 
     let mut world = World::with_message();
     let (pages, before) = (world.backup(tenant(1)), world.rows.0.clone());
     let mut load = |whose, page: &[u8]| world.apply(tenant(whose), &Command::Load { page });
-    assert_eq!(load(1, &pages[0]), Answer::Stale, "it is in use");
+    assert_eq!(load(1, &pages[0]), Reply::Stale, "it is in use");
     assert_eq!(
         load(2, &pages[1]),
-        Answer::Stale,
+        Reply::Stale,
         "the first page is missing"
     );
-    assert!(pages.iter().all(|page| load(2, page) == Answer::Done));
+    assert!(pages.iter().all(|page| load(2, page) == Reply::Done));
     let expire = Command::Expire { client: b"c" };
-    assert_eq!(world.apply(tenant(2), &expire), Answer::Malformed);
+    assert_eq!(world.apply(tenant(2), &expire), Reply::Malformed);
     world.apply(tenant(2), &Command::FinishLoad);
     assert!(world.attach(tenant(2), "c", false).1);
     world

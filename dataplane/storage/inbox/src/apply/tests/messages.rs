@@ -56,9 +56,9 @@ fn a_body_is_removed_with_the_last_batch_that_refers_to_it() {
             },
         )
     };
-    assert_eq!(acknowledge(&mut world, &a), Answer::Done);
+    assert_eq!(acknowledge(&mut world, &a), Reply::Done);
     assert_eq!(blocks(&world), 1);
-    assert_eq!(acknowledge(&mut world, &b), Answer::Done);
+    assert_eq!(acknowledge(&mut world, &b), Reply::Done);
     assert_eq!(blocks(&world), 0);
     invariants::check(&world.rows);
 }
@@ -102,10 +102,10 @@ fn an_expired_message_is_not_stored_and_is_skipped_if_it_expires_later() {
     };
     assert_eq!(
         insert(&mut world, Some(0)),
-        Answer::Inserted(vec![InsertOutcome::Expired])
+        Reply::Inserted(vec![InsertOutcome::Expired])
     );
     for expiry_seconds in [Some(1), Some(1), None, Some(3)] {
-        let stored = Answer::Inserted(vec![InsertOutcome::Stored]);
+        let stored = Reply::Inserted(vec![InsertOutcome::Stored]);
         assert_eq!(insert(&mut world, expiry_seconds), stored);
     }
     world.time_ms += 1_500;
@@ -162,7 +162,7 @@ fn a_dropped_message_that_the_client_may_have_still_gets_its_pubrel() {
         fence: a.fence(),
         below: 2,
     };
-    assert_eq!(world.apply(tenant(1), &acknowledge), Answer::Done);
+    assert_eq!(world.apply(tenant(1), &acknowledge), Reply::Done);
     assert!(
         query::marks(&world.rows, tenant(1), a.prefix(), 0..u64::MAX)
             .unwrap()
@@ -184,7 +184,7 @@ fn many_acknowledgements_go_in_steps() {
         below,
     };
     let mut steps = 1;
-    while world.apply(tenant(1), &acknowledge) == Answer::More {
+    while world.apply(tenant(1), &acknowledge) == Reply::More {
         invariants::check(&world.rows);
         steps += 1;
     }
@@ -208,21 +208,21 @@ fn a_qos_2_publish_has_one_number_until_it_is_released() {
     };
     assert_eq!(
         publishing(&mut world, 7),
-        Answer::Number {
+        Reply::Number {
             number: 0,
             floor: 0
         }
     );
     assert_eq!(
         publishing(&mut world, 8),
-        Answer::Number {
+        Reply::Number {
             number: 1,
             floor: 0
         }
     );
     assert_eq!(
         publishing(&mut world, 7),
-        Answer::Number {
+        Reply::Number {
             number: 0,
             floor: 0
         }
@@ -236,12 +236,12 @@ fn a_qos_2_publish_has_one_number_until_it_is_released() {
         fence: p.fence(),
         id: 7,
     };
-    assert_eq!(world.apply(tenant(1), &received), Answer::Done);
+    assert_eq!(world.apply(tenant(1), &received), Reply::Done);
     let done = query::received_qos2(&world.rows, tenant(1), SessionPrefix::Incarnation(1)).unwrap();
     assert_eq!(done.iter().map(|id| id.get()).collect::<Vec<_>>(), [7]);
     assert_eq!(
         publishing(&mut world, 9),
-        Answer::Number {
+        Reply::Number {
             number: 2,
             floor: 1
         }
@@ -250,12 +250,12 @@ fn a_qos_2_publish_has_one_number_until_it_is_released() {
         fence: p.fence(),
         id: 7,
     };
-    assert_eq!(world.apply(tenant(1), &released), Answer::Done);
-    assert_eq!(world.apply(tenant(1), &released), Answer::Done);
-    assert_eq!(world.apply(tenant(1), &received), Answer::Unknown);
+    assert_eq!(world.apply(tenant(1), &released), Reply::Done);
+    assert_eq!(world.apply(tenant(1), &released), Reply::Done);
+    assert_eq!(world.apply(tenant(1), &received), Reply::Unknown);
     assert_eq!(
         publishing(&mut world, 7),
-        Answer::Number {
+        Reply::Number {
             number: 3,
             floor: 1
         }
@@ -277,9 +277,9 @@ fn a_session_holds_so_many_packet_identifiers() {
     };
     let max = u16::try_from(PACKET_IDS_MAX).unwrap();
     for id in 1..=max {
-        assert!(matches!(publishing(&mut world, id), Answer::Number { .. }));
+        assert!(matches!(publishing(&mut world, id), Reply::Number { .. }));
     }
-    assert_eq!(publishing(&mut world, max + 1), Answer::Full);
+    assert_eq!(publishing(&mut world, max + 1), Reply::Full);
 }
 
 fn publish(
@@ -308,9 +308,9 @@ fn publish(
         origin: Some(origin),
         targets,
     };
-    let answer = world.apply(tenant(1), &Command::Insert(insert));
-    let Answer::Inserted(outcomes) = answer else {
-        panic!("{answer:?}")
+    let reply = world.apply(tenant(1), &Command::Insert(insert));
+    let Reply::Inserted(outcomes) = reply else {
+        panic!("{reply:?}")
     };
     outcomes
 }
@@ -392,7 +392,7 @@ fn steps_are_bounded_by_blocks_too() {
         fence: a.fence(),
         below: u64::MAX,
     };
-    assert_eq!(world.apply(tenant(1), &acknowledge), Answer::More);
+    assert_eq!(world.apply(tenant(1), &acknowledge), Reply::More);
     invariants::check(&world.rows);
     let outcome = world.attach_as(tenant(1), "a", OWN, true, 60);
     assert!(

@@ -216,7 +216,7 @@ fn step(world: &mut World, model: &mut Model, op: Op) {
                 sent_below: 0,
                 will: WillEnd::Dropped,
             };
-            let expected = Answer::Offline { done: true };
+            let expected = Reply::Offline { done: true };
             assert_eq!(world.apply(owned.tenant, &detach), expected);
             session.online = false;
         }
@@ -310,11 +310,11 @@ fn insert(
         [insert] => Command::Insert(insert.clone()),
         _ => Command::InsertAll(inserts),
     };
-    let answer = match same_entry {
+    let reply = match same_entry {
         true => world.apply_in_same_entry(tenant(of), &command),
         false => world.apply(tenant(of), &command),
     };
-    assert_eq!(answer, Answer::Inserted(expected));
+    assert_eq!(reply, Reply::Inserted(expected));
 }
 
 fn acknowledge(world: &mut World, model: &mut Model, who: (u8, usize), ahead: u64) {
@@ -328,7 +328,7 @@ fn acknowledge(world: &mut World, model: &mut Model, who: (u8, usize), ahead: u6
         below,
     };
     for _ in 0..2 {
-        assert_eq!(world.apply(owned.tenant, &command), Answer::Done);
+        assert_eq!(world.apply(owned.tenant, &command), Reply::Done);
         session.queue.retain(|entry| entry.sequence >= below);
         let next = session.next;
         session
@@ -354,12 +354,12 @@ fn mark(world: &mut World, model: &mut Model, who: (u8, usize), ahead: u64, comp
         sequence,
         mark,
     };
-    let answer = world.apply(owned.tenant, &command);
+    let reply = world.apply(owned.tenant, &command);
     if sequence >= session.next {
-        assert_eq!(answer, Answer::Unknown);
+        assert_eq!(reply, Reply::Unknown);
         return;
     }
-    assert_eq!(answer, Answer::Done);
+    assert_eq!(reply, Reply::Done);
     let known = session.marks.entry(sequence).or_insert(mark);
     if mark == Mark::Completed {
         *known = mark;
@@ -404,7 +404,7 @@ fn stale(world: &mut World, model: &Model, who: (u8, usize)) {
     for command in commands {
         assert_eq!(
             world.apply(former.tenant, &command),
-            Answer::Stale,
+            Reply::Stale,
             "{command:?}"
         );
     }

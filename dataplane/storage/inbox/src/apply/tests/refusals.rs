@@ -43,9 +43,9 @@ fn part(
         origin: Some(origin),
         targets: targets.collect(),
     };
-    let answer = world.apply(tenant(1), &Command::Insert(insert));
-    let Answer::Inserted(outcomes) = answer else {
-        panic!("{answer:?}")
+    let reply = world.apply(tenant(1), &Command::Insert(insert));
+    let Reply::Inserted(outcomes) = reply else {
+        panic!("{reply:?}")
     };
     outcomes
 }
@@ -65,7 +65,7 @@ fn acknowledge(world: &mut World, owned: &Owned, below: u64) {
         fence: owned.fence(),
         below,
     };
-    assert_eq!(world.apply(owned.tenant, &command), Answer::Done);
+    assert_eq!(world.apply(owned.tenant, &command), Reply::Done);
 }
 
 fn payloads(world: &World, owned: &Owned) -> Vec<String> {
@@ -120,8 +120,8 @@ fn without_an_origin_only_the_full_queue_refuses() {
         origin: None,
         targets: targets.to_vec(),
     };
-    let answer = world.apply(tenant(1), &Command::Insert(insert));
-    assert_eq!(answer, Answer::Inserted(vec![FULL, InsertOutcome::Stored]));
+    let reply = world.apply(tenant(1), &Command::Insert(insert));
+    assert_eq!(reply, Reply::Inserted(vec![FULL, InsertOutcome::Stored]));
     assert_eq!(payloads(&world, &a), ["before"]);
     assert_eq!(payloads(&world, &b), ["next"]);
     invariants::check(&world.rows);
@@ -206,13 +206,13 @@ proptest! {
                 let mut outcomes = Vec::new();
                 if !first.is_empty() {
                     let targets: Vec<_> = first.iter().collect();
-                    let place = (None, second.is_empty());
-                    outcomes.extend(part(&mut world, number, up_to(bound), place, &targets));
+                    let position = (None, second.is_empty());
+                    outcomes.extend(part(&mut world, number, up_to(bound), position, &targets));
                 }
                 if !second.is_empty() {
                     let targets: Vec<_> = second.iter().collect();
-                    let place = (first.last(), true);
-                    outcomes.extend(part(&mut world, number, up_to(bound), place, &targets));
+                    let position = (first.last(), true);
+                    outcomes.extend(part(&mut world, number, up_to(bound), position, &targets));
                 }
                 let is_in = |outcome: &InsertOutcome| {
                     matches!(outcome, InsertOutcome::Stored | InsertOutcome::Duplicate)

@@ -4,7 +4,7 @@ use tessera_store_base::NodeSession;
 use tessera_tenancy::NodeId;
 
 use super::*;
-use crate::answer::Attachment;
+use crate::reply::Attachment;
 
 const fn node(node: u64, number: u64) -> NodeSession {
     NodeSession {
@@ -50,23 +50,23 @@ impl World {
             latest: None,
             takes_over: true,
         };
-        let answer = self.apply(tenant(1), &Command::Attach(attach));
+        let reply = self.apply(tenant(1), &Command::Attach(attach));
         invariants::check(&self.rows);
-        let Answer::Attach {
+        let Reply::Attach {
             outcome,
             registration,
             ..
-        } = answer
+        } = reply
         else {
-            panic!("{answer:?}")
+            panic!("{reply:?}")
         };
         (outcome, registration)
     }
 
-    fn end_registration(&mut self, command: &Command<'_>) -> Answer {
-        let answer = self.apply(tenant(1), command);
+    fn end_registration(&mut self, command: &Command<'_>) -> Reply {
+        let reply = self.apply(tenant(1), command);
         invariants::check(&self.rows);
-        answer
+        reply
     }
 
     fn registered_with(&self, client: &str) -> Option<NodeSession> {
@@ -133,12 +133,12 @@ fn commands_with_an_old_registration_change_nothing() {
         registration: Some(registration),
         will: WillEnd::PublishedUnlessBack,
     };
-    assert_eq!(world.end_registration(&leave(old)), Answer::Stale);
-    assert_eq!(world.end_registration(&release(old)), Answer::Done);
+    assert_eq!(world.end_registration(&leave(old)), Reply::Stale);
+    assert_eq!(world.end_registration(&release(old)), Reply::Done);
     assert_eq!(world.registered_with("a"), Some(node(2, 1)));
-    assert_eq!(world.end_registration(&leave(new)), Answer::Done);
+    assert_eq!(world.end_registration(&leave(new)), Reply::Done);
     assert_eq!(world.registered_with("a"), None);
-    assert_eq!(world.end_registration(&leave(new)), Answer::Stale);
+    assert_eq!(world.end_registration(&leave(new)), Reply::Stale);
 }
 
 #[test]
@@ -205,9 +205,9 @@ fn an_attach_that_comes_after_a_later_one_has_to_ask_whether_its_connection_is_s
             latest: Some(latest),
             takes_over: true,
         };
-        let answer = world.apply(tenant(1), &Command::Attach(attach));
-        let Answer::Attach { outcome, .. } = answer else {
-            panic!("{answer:?}")
+        let reply = world.apply(tenant(1), &Command::Attach(attach));
+        let Reply::Attach { outcome, .. } = reply else {
+            panic!("{reply:?}")
         };
         outcome
     };

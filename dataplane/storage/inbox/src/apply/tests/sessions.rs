@@ -51,7 +51,7 @@ fn an_expired_session_has_no_owner() {
     assert_eq!(world.insert(&a, "in time"), InsertOutcome::Stored);
     assert_eq!(
         world.apply(tenant(1), &Command::Expire { client: b"a" }),
-        Answer::Done
+        Reply::Done
     );
     world.time_ms += 1;
     assert_eq!(world.insert(&a, "too late"), InsertOutcome::NoSubscription);
@@ -102,8 +102,8 @@ fn expiry_removes_all_rows_and_names_the_routes() {
     };
     world.apply(tenant(1), &detach);
     world.time_ms += 1_000;
-    let answer = world.apply(tenant(1), &Command::Expire { client: b"a" });
-    assert_eq!(answer, Answer::Ended);
+    let reply = world.apply(tenant(1), &Command::Expire { client: b"a" });
+    assert_eq!(reply, Reply::Ended);
     invariants::check(&world.rows);
     assert_eq!(world.remove_ended(tenant(1)), ["x/#"]);
     assert_eq!(world.rows.0.len(), 1, "only the figures are left");
@@ -135,10 +135,10 @@ fn a_large_session_ends_at_once_and_its_rows_go_once_their_routes_are_gone() {
             through: None,
         };
         let before = world.rows.clone();
-        assert_eq!(world.apply(tenant(1), &not_yet), Answer::More);
+        assert_eq!(world.apply(tenant(1), &not_yet), Reply::More);
         assert_eq!(world.rows, before, "its routes are still there");
         assert_eq!(world.remove_ended(tenant(1)).len(), filters);
-        assert_eq!(world.apply(tenant(1), &not_yet), Answer::Done, "again");
+        assert_eq!(world.apply(tenant(1), &not_yet), Reply::Done, "again");
         assert_eq!(world.queue(&again), [(0, "stays".to_owned())]);
         assert_eq!((blocks(&world), batches(&world)), (1, 1));
         let (_, resumed) = world.attach(tenant(1), "a", false);
@@ -177,7 +177,7 @@ fn what_an_earlier_version_was_removing_is_found_and_removed() {
             assert!(!resumed);
         } else {
             let expire = Command::Expire { client: b"a" };
-            assert_eq!(world.apply(tenant(1), &expire), Answer::Ended);
+            assert_eq!(world.apply(tenant(1), &expire), Reply::Ended);
         }
         invariants::check(&world.rows);
         assert_eq!(world.remove_ended(tenant(1)), ["x/#"]);
@@ -202,16 +202,16 @@ fn subscriptions_are_recorded_confirmed_and_removed() {
     let confirm = Command::Confirm { fence, filters };
     assert_eq!(subscribe(&mut world, &a, "x"), intended(Intent::New));
     assert_eq!(state(&world), Some(SubscriptionState::Intended));
-    assert_eq!(world.apply(tenant(1), &confirm), Answer::Done);
+    assert_eq!(world.apply(tenant(1), &confirm), Reply::Done);
     assert_eq!(state(&world), Some(SubscriptionState::Confirmed));
     assert_eq!(subscribe(&mut world, &a, "x"), intended(Intent::Known));
-    assert_eq!(world.apply(tenant(1), &confirm), Answer::Done);
-    assert_eq!(world.apply(tenant(1), &unsubscribe), Answer::Done);
+    assert_eq!(world.apply(tenant(1), &confirm), Reply::Done);
+    assert_eq!(world.apply(tenant(1), &unsubscribe), Reply::Done);
     assert_eq!(state(&world), Some(SubscriptionState::Leaving));
-    assert_eq!(world.apply(tenant(1), &confirm), Answer::Done);
+    assert_eq!(world.apply(tenant(1), &confirm), Reply::Done);
     assert_eq!(state(&world), None);
-    assert_eq!(world.apply(tenant(1), &unsubscribe), Answer::Done);
-    assert_eq!(world.apply(tenant(1), &confirm), Answer::Done);
+    assert_eq!(world.apply(tenant(1), &unsubscribe), Reply::Done);
+    assert_eq!(world.apply(tenant(1), &confirm), Reply::Done);
     invariants::check(&world.rows);
 }
 
@@ -233,8 +233,8 @@ fn a_session_has_so_many_subscriptions() {
         subscriptions: subscriptions.to_vec(),
     };
     let intents = [Intent::Known, Intent::New, Intent::Full, Intent::Known];
-    let answer = world.apply(tenant(1), &command);
-    assert_eq!(answer, Answer::Intended(intents.to_vec()));
+    let reply = world.apply(tenant(1), &command);
+    assert_eq!(reply, Reply::Intended(intents.to_vec()));
     invariants::check(&world.rows);
 }
 
@@ -252,7 +252,7 @@ fn after_a_crash_every_message_in_the_window_counts_as_sent() {
                 will: WillEnd::PublishedUnlessBack,
             }
         ),
-        Answer::Offline { done: true }
+        Reply::Offline { done: true }
     ));
     let row = query::session(&world.rows, tenant(1), b"a")
         .unwrap()
@@ -267,7 +267,7 @@ fn after_a_crash_every_message_in_the_window_counts_as_sent() {
                 will: WillEnd::PublishedUnlessBack,
             }
         ),
-        Answer::Done
+        Reply::Done
     );
     invariants::check(&world.rows);
 }
@@ -307,7 +307,7 @@ fn tenants_with_the_same_names_never_meet() {
 }
 
 #[test]
-fn a_command_that_cannot_be_applied_is_answered_and_changes_nothing() {
+fn a_command_that_cannot_be_applied_gets_a_reply_and_changes_nothing() {
     let mut world = World::new();
     let (a, _) = world.attach(tenant(1), "a", false);
     let before = world.rows.clone();
@@ -321,7 +321,7 @@ fn a_command_that_cannot_be_applied_is_answered_and_changes_nothing() {
     };
     assert_eq!(
         world.apply(tenant(1), &Command::Insert(insert)),
-        Answer::Malformed
+        Reply::Malformed
     );
     let insert = Insert {
         body: b"",
@@ -331,10 +331,10 @@ fn a_command_that_cannot_be_applied_is_answered_and_changes_nothing() {
     };
     assert_eq!(
         world.apply(tenant(1), &Command::Insert(insert)),
-        Answer::Malformed
+        Reply::Malformed
     );
     let machine = Machine::new(
-        Arc::new(Registry::new()),
+        Arc::new(Owners::new()),
         Arc::default(),
         <[Arc<DueTenants>; 3]>::default(),
         Arc::default(),
@@ -352,8 +352,8 @@ fn a_command_that_cannot_be_applied_is_answered_and_changes_nothing() {
         (Scope::Group, &Command::Expire { client: b"a" }.encode()),
     ];
     for (scope, command) in commands {
-        let answer = machine.apply(&cx, &mut world.rows, scope, command).unwrap();
-        assert_eq!(Answer::decode(&answer), Some(Answer::Malformed));
+        let reply = machine.apply(&cx, &mut world.rows, scope, command).unwrap();
+        assert_eq!(Reply::decode(&reply), Some(Reply::Malformed));
     }
     assert_eq!(world.rows, before);
 }
@@ -386,17 +386,17 @@ fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
     let mut world = World::new();
     let (a, _) = world.attach(tenant(1), "a", false);
     let (b, _) = world.attach(tenant(2), "b", false);
-    let (registry, due) = (Arc::new(Registry::new()), Arc::new(DueTenants::default()));
+    let (owners, due) = (Arc::new(Owners::new()), Arc::new(DueTenants::default()));
     let full_scan_due = Arc::<AtomicBool>::default();
     let ended = Arc::<DueTenants>::default();
     let machine = Machine::new(
-        Arc::clone(&registry),
+        Arc::clone(&owners),
         Arc::default(),
         [Arc::clone(&due), Arc::default(), Arc::clone(&ended)],
         Arc::clone(&full_scan_due),
     );
     let owner = Arc::new(Woken::default());
-    registry.insert(
+    owners.insert(
         tenant(1),
         Arc::new(ClientId::try_from("a").unwrap()),
         Registered {

@@ -21,7 +21,7 @@ fn member(world: &mut World, client: &str) -> Owned {
 fn join(world: &mut World, owned: &Owned) {
     assert!(matches!(
         subscribe(world, owned, FILTER),
-        Answer::Intended(_)
+        Reply::Intended(_)
     ));
 }
 
@@ -60,14 +60,14 @@ fn publish_within(
         origin,
         targets: vec![target],
     };
-    let answer = world.apply(turn.tenant, &Command::Insert(insert));
-    let Answer::Inserted(outcomes) = answer else {
-        panic!("{answer:?}")
+    let reply = world.apply(turn.tenant, &Command::Insert(insert));
+    let Reply::Inserted(outcomes) = reply else {
+        panic!("{reply:?}")
     };
     outcomes[0]
 }
 
-fn take(world: &mut World, owned: &Owned, messages_max: u16) -> Answer {
+fn take(world: &mut World, owned: &Owned, messages_max: u16) -> Reply {
     let take = Command::TakeShared(TakeShared {
         fence: owned.fence(),
         filter: FILTER.as_bytes(),
@@ -84,15 +84,15 @@ fn detach(world: &mut World, owned: &Owned, sent_below: u64, expiry_seconds: Opt
         sent_below,
         will: WillEnd::Dropped,
     };
-    let answer = world.apply(owned.tenant, &detach);
-    finish(world, owned, answer);
+    let reply = world.apply(owned.tenant, &detach);
+    finish(world, owned, reply);
 }
 
-fn finish(world: &mut World, owned: &Owned, mut answer: Answer) -> usize {
+fn finish(world: &mut World, owned: &Owned, mut reply: Reply) -> usize {
     let client = owned.client.as_bytes();
     let mut steps = 0;
-    while answer == (Answer::Offline { done: false }) {
-        answer = world.apply(owned.tenant, &Command::Expire { client });
+    while reply == (Reply::Offline { done: false }) {
+        reply = world.apply(owned.tenant, &Command::Expire { client });
         steps += 1;
     }
     world.remove_ended(owned.tenant);
@@ -102,7 +102,7 @@ fn finish(world: &mut World, owned: &Owned, mut answer: Answer) -> usize {
 fn acknowledge(world: &mut World, owned: &Owned, below: u64) {
     let fence = owned.fence();
     let acknowledge = Command::Acknowledge { fence, below };
-    assert_eq!(world.apply(owned.tenant, &acknowledge), Answer::Done);
+    assert_eq!(world.apply(owned.tenant, &acknowledge), Reply::Done);
 }
 
 /// All messages in a member's queue that are not completed.
@@ -150,10 +150,10 @@ fn a_message_goes_to_the_member_whose_turn_it_is_or_waits_for_the_first_with_roo
     assert_eq!(publish(&mut world, &b, "4", qos), InsertOutcome::Stored);
     assert_eq!((waiting(&world), payloads(&world, &b)), (3, vec![]));
 
-    assert_eq!(take(&mut world, &b, 2), Answer::More);
+    assert_eq!(take(&mut world, &b, 2), Reply::More);
     assert_eq!(payloads(&world, &b), ["2", "3"]);
     invariants::check(&world.rows);
-    assert_eq!(take(&mut world, &b, 2), Answer::Done);
+    assert_eq!(take(&mut world, &b, 2), Reply::Done);
     assert_eq!(publish(&mut world, &b, "5", qos), InsertOutcome::Stored);
     assert_eq!(payloads(&world, &b), ["2", "3", "4", "5"]);
     let (back, _) = world.attach(tenant(1), "a", false);
@@ -208,7 +208,7 @@ fn a_member_gets_a_message_with_its_own_options() {
     detach(&mut world, &first, 0, None);
     let (second, _) = world.attach(tenant(1), "second", false);
     subscribe(&mut world, &second, terms[1]);
-    assert_eq!(take(&mut world, &second, 9), Answer::Done);
+    assert_eq!(take(&mut world, &second, 9), Reply::Done);
     let queued = &world.fetch(&second, 0).messages[0];
     let ids: Vec<u32> = queued.subscription_ids.iter().map(|id| id.get()).collect();
     assert_eq!((queued.qos, ids), (Qos::ExactlyOnce, vec![9]));
@@ -217,7 +217,7 @@ fn a_member_gets_a_message_with_its_own_options() {
     subscribe(&mut world, &none, (0, 0));
     assert_eq!(
         take(&mut world, &none, 9),
-        Answer::Unknown,
+        Reply::Unknown,
         "QoS 0 is not queued"
     );
 }
@@ -245,8 +245,8 @@ fn when_a_session_ends_its_unacknowledged_messages_go_to_other_members() {
                 assert_eq!(waiting(&world), 2, "others are given what it was not sent");
                 world.time_ms += 1_000;
                 let client = a.client.as_bytes();
-                let answer = world.apply(a.tenant, &Command::Expire { client });
-                finish(&mut world, &a, answer);
+                let reply = world.apply(a.tenant, &Command::Expire { client });
+                finish(&mut world, &a, reply);
             }
             _ => {
                 detach(&mut world, &a, 3, None);
@@ -274,9 +274,9 @@ fn a_connection_that_is_taken_over_or_lost_with_its_node_may_have_sent_all_of_qo
         registration: None,
         will: WillEnd::PublishedUnlessBack,
     };
-    let answer = world.apply(a.tenant, &release);
-    finish(&mut world, &a, answer);
-    assert_eq!(take(&mut world, &b, 9), Answer::Done);
+    let reply = world.apply(a.tenant, &release);
+    finish(&mut world, &a, reply);
+    assert_eq!(take(&mut world, &b, 9), Reply::Done);
     assert_eq!(payloads(&world, &b), ["at least once"]);
     let (back, _) = world.attach(tenant(1), "a", false);
     assert_eq!(payloads(&world, &back), ["once"]);
@@ -300,7 +300,7 @@ fn a_long_queue_is_returned_in_steps_until_the_client_is_back() {
             sent_below: 5,
             will: WillEnd::Dropped,
         };
-        let answer = world.apply(a.tenant, &detach);
+        let reply = world.apply(a.tenant, &detach);
         invariants::check(&world.rows);
         assert_eq!(waiting(&world), u64::try_from(MOVED_MAX).unwrap());
         if is_back {
@@ -308,15 +308,15 @@ fn a_long_queue_is_returned_in_steps_until_the_client_is_back() {
             let client = a.client.as_bytes();
             assert_eq!(
                 world.apply(a.tenant, &Command::Expire { client }),
-                Answer::Done
+                Reply::Done
             );
             let mut kept = payloads(&world, &back);
             assert_eq!(kept.len(), count - MOVED_MAX);
             assert_eq!(kept.split_off(5)[0], (MOVED_MAX + 5).to_string());
         } else {
-            assert_eq!(finish(&mut world, &a, answer), 2);
+            assert_eq!(finish(&mut world, &a, reply), 2);
             assert_eq!(waiting(&world), u64::try_from(count - 5).unwrap());
-            while take(&mut world, &b, u16::MAX) == Answer::More {}
+            while take(&mut world, &b, u16::MAX) == Reply::More {}
             let taken = payloads(&world, &b);
             let expected: Vec<_> = (5..count).map(|number| number.to_string()).collect();
             assert_eq!(taken, expected, "in their order");
@@ -393,7 +393,7 @@ fn a_session_that_is_kept_for_its_connection_ends_with_it() {
         });
         world.apply(tenant(1), &keep)
     };
-    let Answer::Attach {
+    let Reply::Attach {
         outcome: AttachOutcome::Owned {
             incarnation, epoch, ..
         },
@@ -402,7 +402,7 @@ fn a_session_that_is_kept_for_its_connection_ends_with_it() {
     else {
         panic!("it is kept")
     };
-    assert_eq!(keep(&mut world), Answer::Stale, "once");
+    assert_eq!(keep(&mut world), Reply::Stale, "once");
     let a = Owned {
         client: "a".into(),
         incarnation,
@@ -470,7 +470,7 @@ proptest! {
             members[who] = Some(owned);
         }
         world.remove_ended(tenant(1));
-        while take(&mut world, &stays, 50) == Answer::More {}
+        while take(&mut world, &stays, 50) == Reply::More {}
         let mut found: Vec<String> = payloads(&world, &stays);
         for owned in members.iter().flatten() {
             found.extend(payloads(&world, owned));
@@ -518,8 +518,8 @@ fn step(
                     registration: None,
                     will: WillEnd::PublishedUnlessBack,
                 };
-                let answer = world.apply(tenant(1), &release);
-                finish(world, &owned, answer);
+                let reply = world.apply(tenant(1), &release);
+                finish(world, &owned, reply);
             }
         }
         Op::TakeShared { who, max } => {

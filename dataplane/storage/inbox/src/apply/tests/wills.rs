@@ -57,10 +57,10 @@ impl World {
     }
 
     fn attach_by(&mut self, attach: Attach<'_>) -> (AttachOutcome, Option<u64>) {
-        let answer = self.apply(tenant(ACME), &Command::Attach(attach));
+        let reply = self.apply(tenant(ACME), &Command::Attach(attach));
         invariants::check(&self.rows);
-        let Answer::Attach { outcome, will, .. } = answer else {
-            panic!("{answer:?}")
+        let Reply::Attach { outcome, will, .. } = reply else {
+            panic!("{reply:?}")
         };
         (outcome, will)
     }
@@ -138,7 +138,7 @@ fn a_will_waits_for_its_delay_or_the_end_of_its_session() {
             number,
         };
         for _ in 0..2 {
-            assert_eq!(world.apply(tenant(ACME), &forget), Answer::Done);
+            assert_eq!(world.apply(tenant(ACME), &forget), Reply::Done);
             invariants::check(&world.rows);
             assert_eq!((world.wills(), world.due_in()), (0, None));
         }
@@ -431,7 +431,7 @@ fn a_will_that_is_published_again_is_queued_once() {
     world.apply(tenant(ACME), &forget);
     // Another node may not have heard that it was forgotten.
     let again = world.apply(tenant(ACME), &insert);
-    assert_eq!(again, Answer::Inserted(vec![InsertOutcome::Duplicate]));
+    assert_eq!(again, Reply::Inserted(vec![InsertOutcome::Duplicate]));
     assert_eq!((world.queue(&reader).len(), publishers(&world)), (1, 0));
 }
 

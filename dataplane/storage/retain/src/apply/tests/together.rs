@@ -26,8 +26,8 @@ proptest! {
         let encoded: Vec<_> = messages.iter().map(encode).collect();
         let messages = encoded.iter().map(|(path, body)| (&path[..], &body[..])).collect();
         let command = Command::PutAll { bounds, messages };
-        let (answer, _) = apply_command(&cx(1_000), &mut at_once, tenant(1), &command).unwrap();
-        prop_assert_eq!(answer, Answer::PutAll(expected));
+        let (reply, _) = apply_command(&cx(1_000), &mut at_once, tenant(1), &command).unwrap();
+        prop_assert_eq!(reply, Reply::PutAll(expected));
         // The figures of nothing may be stored or not.
         let figures = [&at_once, &one_by_one].map(|rows| query::figures(rows, tenant(1)).unwrap());
         prop_assert_eq!(figures[0], figures[1]);
@@ -47,7 +47,7 @@ fn if_one_message_cannot_be_read_none_is_stored() {
         bounds: UNBOUNDED,
         messages: vec![(&path, &body), (&path, b"")],
     };
-    let (answer, _) = apply_command(&cx(0), &mut rows, tenant(1), &command).unwrap();
-    assert_eq!(answer, Answer::Malformed);
+    let (reply, _) = apply_command(&cx(0), &mut rows, tenant(1), &command).unwrap();
+    assert_eq!(reply, Reply::Malformed);
     assert!(rows.0.is_empty());
 }

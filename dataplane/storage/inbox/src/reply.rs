@@ -1,4 +1,4 @@
-//! The answers of commands. They are not stored: the process that sent the command reads them.
+//! The replies to commands. They are not stored: the process that sent the command reads them.
 
 use bytes::Bytes;
 use tessera_store_base::{Erased, NodeSession, Reader, Writer};
@@ -12,7 +12,7 @@ const FORM: u8 = 1;
 
 /// The result of a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Answer {
+pub(crate) enum Reply {
     /// The command cannot be read. It changed nothing.
     Malformed,
     /// Done now, or by an earlier command.
@@ -102,7 +102,7 @@ impl Attachment {
     }
 }
 
-impl Answer {
+impl Reply {
     pub(crate) fn encode(&self) -> Bytes {
         let mut out = Writer::with_capacity(16);
         out.u8(FORM);
@@ -168,7 +168,7 @@ impl Answer {
         if reader.u8()? != FORM {
             return None;
         }
-        let answer = match reader.u8()? {
+        let reply = match reader.u8()? {
             0 => Self::Malformed,
             1 => Self::Done,
             2 => Self::More,
@@ -208,7 +208,7 @@ impl Answer {
             }),
             _ => return None,
         };
-        reader.end(answer)
+        reader.end(reply)
     }
 }
 
@@ -357,7 +357,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_read_back() {
+    fn replies_read_back() {
         let owned = AttachOutcome::Owned {
             incarnation: 1,
             epoch: 300,
@@ -388,21 +388,21 @@ mod tests {
             InsertOutcome::Withheld,
             InsertOutcome::StoredForShare,
         ];
-        let mut answers = vec![
-            Answer::Malformed,
-            Answer::Done,
-            Answer::More,
-            Answer::Stale,
-            Answer::Unknown,
-            Answer::Full,
-            Answer::Intended(vec![Intent::New, Intent::Known, Intent::Full]),
-            Answer::Ended,
-            Answer::Offline { done: true },
-            Answer::Number {
+        let mut replies = vec![
+            Reply::Malformed,
+            Reply::Done,
+            Reply::More,
+            Reply::Stale,
+            Reply::Unknown,
+            Reply::Full,
+            Reply::Intended(vec![Intent::New, Intent::Known, Intent::Full]),
+            Reply::Ended,
+            Reply::Offline { done: true },
+            Reply::Number {
                 number: 500,
                 floor: 2,
             },
-            Answer::Inserted(outcomes),
+            Reply::Inserted(outcomes),
         ];
         for outcome in [
             AttachOutcome::Changed(Attachment {
@@ -415,7 +415,7 @@ mod tests {
             elsewhere,
         ] {
             for will in [None, Some(300)] {
-                answers.push(Answer::Attach {
+                replies.push(Reply::Attach {
                     outcome,
                     ended: will.map(|_| SessionEnd::CleanStart),
                     will,
@@ -423,8 +423,8 @@ mod tests {
                 });
             }
         }
-        for answer in answers {
-            assert_eq!(Answer::decode(&answer.encode()), Some(answer));
+        for reply in replies {
+            assert_eq!(Reply::decode(&reply.encode()), Some(reply));
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::progress::OwnerProgress;
 use crate::registration::Registration;
 use crate::session::Owner;
 
-/// The registry has so many parts, each with its own lock. A power of two.
+/// [`Owners`] is divided into this many parts, each with its own lock. A power of two.
 const PARTS: usize = 64;
 
 /// A client of a tenant.
@@ -98,19 +98,19 @@ impl Entry {
 
 /// All owners that are connected to this process.
 #[derive(Debug)]
-pub(crate) struct Registry {
+pub(crate) struct Owners {
     hasher: RandomState,
     parts: Box<[Part]>,
     len: AtomicUsize,
 }
 
-impl Default for Registry {
+impl Default for Owners {
     fn default() -> Self {
         Self::new()
     }
 }
 
-impl Registry {
+impl Owners {
     pub(crate) fn new() -> Self {
         Self {
             hasher: RandomState::new(),
@@ -195,17 +195,17 @@ impl Registry {
     }
 
     /// All owners, in the order of their clients.
-    pub(crate) fn owners(&self) -> Vec<Arc<dyn Owner>> {
-        let mut owners = Vec::new();
+    pub(crate) fn all(&self) -> Vec<Arc<dyn Owner>> {
+        let mut all = Vec::new();
         for part in &self.parts {
             let part = part.read();
-            owners.extend(part.iter().map(|entry| {
+            all.extend(part.iter().map(|entry| {
                 let client = (entry.tenant, Arc::clone(&entry.client));
                 (client, Arc::clone(&entry.registered.owner))
             }));
         }
-        owners.sort_by(|(a, _), (b, _)| a.cmp(b));
-        owners.into_iter().map(|(_, owner)| owner).collect()
+        all.sort_by(|(a, _), (b, _)| a.cmp(b));
+        all.into_iter().map(|(_, owner)| owner).collect()
     }
 
     /// The owner, if it has this registration or an earlier one.
@@ -278,14 +278,14 @@ mod tests {
 
     #[test]
     fn the_same_client_of_two_tenants_has_two_owners() {
-        let registry = Registry::new();
+        let owners = Owners::new();
         let client = ClientId::try_from("c").unwrap();
         let [a, b] = [1, 2].map(|byte| TenantId::from_bytes([byte; 16]));
         for (tenant, epoch) in [(a, 1), (b, 2)] {
-            let former = registry.insert(tenant, client.clone().into(), registered(epoch));
+            let former = owners.insert(tenant, client.clone().into(), registered(epoch));
             assert!(former.is_none());
         }
-        let owner = |tenant| registry.with(tenant, b"c", |found| found.ownership);
+        let owner = |tenant| owners.with(tenant, b"c", |found| found.ownership);
         assert_eq!(
             (owner(a), owner(b)),
             (Some(ownership(1)), Some(ownership(2)))
@@ -294,16 +294,16 @@ mod tests {
 
     #[test]
     fn a_former_owner_does_not_remove_the_new_one() {
-        let registry = Registry::new();
+        let owners = Owners::new();
         let tenant = TenantId::from_bytes([1; 16]);
         let client = Arc::new(ClientId::try_from("c").unwrap());
         let key = SessionKey::new(tenant, &client);
-        registry.insert(tenant, Arc::clone(&client), registered(1));
-        let old = registry.insert(tenant, client, registered(2));
+        owners.insert(tenant, Arc::clone(&client), registered(1));
+        let old = owners.insert(tenant, client, registered(2));
         assert_eq!(old.unwrap().ownership, ownership(1));
-        assert!(!registry.remove(&key, ownership(1)));
-        assert!(!registry.is_empty());
-        assert!(registry.remove(&key, ownership(2)));
-        assert!(registry.is_empty());
+        assert!(!owners.remove(&key, ownership(1)));
+        assert!(!owners.is_empty());
+        assert!(owners.remove(&key, ownership(2)));
+        assert!(owners.is_empty());
     }
 }

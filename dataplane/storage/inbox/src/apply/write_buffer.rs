@@ -10,9 +10,9 @@ use crate::batch::BatchBytes;
 use crate::keys::{BlockId, Row, SessionPrefix};
 use crate::rows::SessionRow;
 
-/// See the module.
+/// The rows that the current command has changed and not written yet, so that each is written only once.
 #[derive(Debug, Default)]
-pub(super) struct Unwritten {
+pub(super) struct WriteBuffer {
     /// By client identifier or name of a shared queue.
     sessions: BTreeMap<Vec<u8>, SessionRow>,
     /// By the same names.
@@ -39,7 +39,7 @@ pub(super) struct OpenBlock {
     pub(super) bytes: Vec<u8>,
 }
 
-impl Unwritten {
+impl WriteBuffer {
     pub(super) fn session(&self, name: &[u8]) -> Option<&SessionRow> {
         self.sessions.get(name)
     }
