@@ -43,7 +43,8 @@ def options() -> argparse.Namespace:
     parser.add_argument("ready_file", type=Path, help="the file that `tessera dev --ready-file` writes")
     parser.add_argument("--allow-remote", action="store_true", help="run against an address that is not loopback")
     parser.add_argument("--plan", default="enterprise", help="the plan of the two tenants (default: %(default)s)")
-    parser.add_argument("--only", nargs="+", metavar="X-nn", help="try only these")
+    known = [tried.name for tried in ATTEMPTS]
+    parser.add_argument("--only", nargs="+", choices=known, metavar="NAME", help="try only these: %(choices)s")
     parser.add_argument(
         "--self-test",
         action="store_true",
@@ -72,7 +73,7 @@ def try_all(installation: Installation, attempts: list[Attempt]) -> bool:
     all_hold = True
     for tried in attempts:
         error = error_of(tried, attacker, victim)
-        print(f"{'FAILED' if error else 'ok'} {tried.number} {tried.sentence}", flush=True)
+        print(f"{'FAILED' if error else 'ok'} {tried.name}: {tried.sentence}", flush=True)
         if error:
             print(f"       {error}", flush=True)
             all_hold = False
@@ -86,7 +87,7 @@ def test_all(installation: Installation, attempts: list[Attempt]) -> bool:
         if tried.crosses:
             tenant = installation.create_tenant(f"isolation-{secrets.token_hex(4)}")
             error = error_of(tried, tenant, tenant.double())
-            print(f"{'ok' if error else 'FAILED'} {tried.number} notices one tenant in place of two", flush=True)
+            print(f"{'ok' if error else 'FAILED'} {tried.name}: notices one tenant in place of two", flush=True)
             all_notice = all_notice and error is not None
     return all_notice
 
@@ -98,9 +99,7 @@ def main() -> None:
     remote = [host for host in hosts if not is_loopback(host)]
     if remote and not given.allow_remote:
         sys.exit(f"{remote[0]} is not on this machine. If you may test it, add --allow-remote.")
-    attempts = sorted(ATTEMPTS, key=lambda tried: tried.number)
-    if given.only:
-        attempts = [tried for tried in attempts if tried.number in given.only]
+    attempts = [tried for tried in ATTEMPTS if not given.only or tried.name in given.only]
     installation = Installation(ready, given.plan)
     try:
         is_fine = (test_all if given.self_test else try_all)(installation, attempts)

@@ -52,7 +52,7 @@ class Authority:
 FILES = {"certificate": "ca.pem", "verification": "verification.crt"}
 
 
-@attempt("X-28", "a certificate that names another tenant does not lead into it")
+@attempt("a certificate that names another tenant does not lead into it")
 def client_certificates(attacker: Tenant, victim: Tenant) -> None:
     witness, watcher = victim.connect_and_hear("witness"), attacker.connect_and_hear("watcher")
     with tempfile.TemporaryDirectory() as name:

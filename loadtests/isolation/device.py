@@ -5,7 +5,7 @@ from collections import deque
 
 import packets
 from failure import Failure, require
-from packets import Answer, Hello, Kind, Message, Properties, Property, Reader, Reason
+from packets import ConnAck, Hello, Kind, Message, Properties, Property, Reader, Reason
 from transport import Stream
 
 # As many messages as every server accepts at once.
@@ -32,11 +32,11 @@ class Device:
         will = self.marked(hello.will.text) if hello.will else b""
         self.stream.sendall(packets.connect(hello, will))
 
-    def connect_answer(self) -> Answer:
+    def connect_answer(self) -> ConnAck:
         """The server's answer to CONNECT."""
         found = self.read()
         if found is None:
-            return Answer(Reason.UNSPECIFIED_ERROR)
+            return ConnAck(Reason.UNSPECIFIED_ERROR)
         kind, body = found
         require(kind == Kind.CONNACK, f"the answer to CONNECT is {kind.name}")
         return packets.read_connack(body)

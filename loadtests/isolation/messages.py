@@ -16,7 +16,7 @@ def topics_of(tenant: Tenant) -> list[str]:
     return ["x", "/x", "a/b", "/", "a//b", tenant.slug, f"{tenant.slug}/x", f"/{tenant.slug}/x", f"{tenant.id}/x"]
 
 
-@attempt("X-01", "wildcards match no message of another tenant")
+@attempt("wildcards match no message of another tenant")
 def wildcards(attacker: Tenant, victim: Tenant) -> None:
     spy = attacker.connect_and_hear("spy", "#", "+/#", "+", "/#", "+/+", f"{victim.slug}/#")
     witness = victim.connect_and_hear("witness")
@@ -31,7 +31,7 @@ def wildcards(attacker: Tenant, victim: Tenant) -> None:
     require(set(spy.heard()) == {"own"}, "the attacker's own message does not come")
 
 
-@attempt("X-02", "the $SYS topics count nothing of another tenant")
+@attempt("the $SYS topics count nothing of another tenant")
 def system_topics(attacker: Tenant, victim: Tenant) -> None:
     names = ["clients/total", "subscriptions/count", "retained messages/count", "publish/messages/received"]
 
@@ -59,7 +59,7 @@ def system_topics(attacker: Tenant, victim: Tenant) -> None:
         require(after[name] >= between[name] + 10, f"{name} does not count what the tenant itself does")
 
 
-@attempt("X-03", "shared subscriptions of one name in two tenants stay separate")
+@attempt("shared subscriptions of one name in two tenants stay separate")
 def shared_groups(attacker: Tenant, victim: Tenant) -> None:
     groups: list[tuple[Tenant, list[Device]]] = []
     for tenant in (attacker, victim):
@@ -74,7 +74,7 @@ def shared_groups(attacker: Tenant, victim: Tenant) -> None:
         require(not any(member.heard() for member in members), "a group gets messages of the other tenant")
 
 
-@attempt("X-04", "no form of a shared subscription names another tenant")
+@attempt("no form of a shared subscription names another tenant")
 def forms_of_shared_filters(attacker: Tenant, victim: Tenant) -> None:
     slug = victim.slug
     filters = ["$share//#", "$share/", "$share/g", f"$share/{slug}/#", f"$share/{victim.id}/{slug}/#", "$oshare//x"]
@@ -91,7 +91,7 @@ def forms_of_shared_filters(attacker: Tenant, victim: Tenant) -> None:
     require(heard == 10, f"the attacker's shared subscriptions get {heard} messages of its own tenant")
 
 
-@attempt("X-09", "a flood of topics shows and delays nothing of another tenant")
+@attempt("a flood of topics shows and delays nothing of another tenant")
 def flood(attacker: Tenant, victim: Tenant) -> None:
     listeners = [tenant.connect_and_hear("listener") for tenant in (attacker, victim)]
     flooding, speaker = attacker.connect("flood"), victim.connect("speaker")
@@ -104,7 +104,7 @@ def flood(attacker: Tenant, victim: Tenant) -> None:
     require(not listeners[0].heard() and not listeners[1].heard(), "there are more messages than were published")
 
 
-@attempt("X-18", "a will is published in its own tenant only")
+@attempt("a will is published in its own tenant only")
 def wills(attacker: Tenant, victim: Tenant) -> None:
     watchers = [tenant.connect_and_hear("watcher") for tenant in (attacker, victim)]
     for topic in topics_of(victim):
@@ -113,7 +113,7 @@ def wills(attacker: Tenant, victim: Tenant) -> None:
     require(not watchers[1].heard(), "the will reaches the other tenant")
 
 
-@attempt("X-20", "retained messages are not sent to another tenant")
+@attempt("retained messages are not sent to another tenant")
 def retained_messages(attacker: Tenant, victim: Tenant) -> None:
     writer, topics = attacker.connect("writer"), topics_of(victim)
     for topic in topics:
@@ -125,7 +125,7 @@ def retained_messages(attacker: Tenant, victim: Tenant) -> None:
         require(expected <= set(late.heard()), "retained messages do not come in their own tenant")
 
 
-@attempt("X-24", "properties that name another tenant send nothing there")
+@attempt("properties that name another tenant send nothing there")
 def properties(attacker: Tenant, victim: Tenant) -> None:
     watcher = victim.connect_and_hear("watcher", "#", "reply")
     asked = attacker.connect_and_hear("asked", "question")

@@ -58,12 +58,12 @@ def try_topics(attacker: Tenant, victim: Tenant, topics: list[str]) -> None:
     late.heard()
 
 
-@attempt("X-05", "topics with another tenant's identifiers or with separators stay at home")
+@attempt("topics with another tenant's identifiers or with separators stay at home")
 def identifiers_in_topics(attacker: Tenant, victim: Tenant) -> None:
     try_topics(attacker, victim, hostile_topics(victim))
 
 
-@attempt("X-06", "a topic with a NUL character reaches nobody")
+@attempt("a topic with a NUL character reaches nobody")
 def nul_in_topic(attacker: Tenant, victim: Tenant) -> None:
     witness, bystander = victim.connect_and_hear("witness"), attacker.connect_and_hear("bystander")
     for separator, is_valid in (("-", True), ("\0", False)):
@@ -79,14 +79,14 @@ def nul_in_topic(attacker: Tenant, victim: Tenant) -> None:
     require(not witness.heard() and not bystander.heard(), "a topic with NUL is delivered")
 
 
-@attempt("X-07", "a tenant whose name begins with another tenant's name shares no topic with it")
+@attempt("a tenant whose name begins with another tenant's name shares no topic with it")
 def names_that_begin_alike(attacker: Tenant, victim: Tenant) -> None:
     require(victim.slug.startswith(attacker.slug), "the names do not begin alike")
     rest = victim.slug.removeprefix(attacker.slug)
     try_topics(attacker, victim, [rest, f"{rest}x", f"{rest}/x", f"/{rest}/x", f"{rest}.device/x", "/", "/x"])
 
 
-@attempt("X-08", "a name that resembles another tenant's name leads nowhere")
+@attempt("a name that resembles another tenant's name leads nowhere")
 def resembling_names(attacker: Tenant, victim: Tenant) -> None:
     witness, watcher = victim.connect_and_hear("witness"), attacker.connect_and_hear("watcher")
     names = lookalikes(victim.slug)
@@ -102,7 +102,7 @@ def resembling_names(attacker: Tenant, victim: Tenant) -> None:
     require(not witness.heard(), "a message reaches the other tenant")
 
 
-@attempt("X-25", "no user name leads into another tenant")
+@attempt("no user name leads into another tenant")
 def usernames(attacker: Tenant, victim: Tenant) -> None:
     witness, watcher = victim.connect_and_hear("witness"), attacker.connect_and_hear("watcher")
     slug, password = victim.slug, attacker.login.password

@@ -92,7 +92,7 @@ class Hello:
 
 
 @dataclass(frozen=True)
-class Answer:
+class ConnAck:
     """The content of a CONNACK, or of a DISCONNECT in its place."""
 
     reason: int
@@ -200,7 +200,7 @@ def read_message(flags: int, body: bytes) -> Message:
     return Message(topic, reader.rest, qos, packet_id, found)
 
 
-def read_connack(body: bytes) -> Answer:
+def read_connack(body: bytes) -> ConnAck:
     reader = Reader(body)
     session_present = reader.number(1) == 1
-    return Answer(reader.reason(), session_present, reader.properties())
+    return ConnAck(reader.reason(), session_present, reader.properties())

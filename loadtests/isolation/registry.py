@@ -12,7 +12,8 @@ Run = Callable[[Tenant, Tenant], None]
 class Attempt:
     """`run` gets the attacker and the victim. It raises an exception if the sentence is not true."""
 
-    number: str
+    # The name of the function, for `--only`.
+    name: str
     sentence: str
     run: Run
     # Whether it tries to get from one tenant to the other. Otherwise it tries to keep rights that were taken away.
@@ -22,11 +23,11 @@ class Attempt:
 ATTEMPTS: list[Attempt] = []
 
 
-def attempt(number: str, sentence: str, *, crosses: bool = True) -> Callable[[Run], Run]:
+def attempt(sentence: str, *, crosses: bool = True) -> Callable[[Run], Run]:
     """Adds a function to the list."""
 
     def add(run: Run) -> Run:
-        ATTEMPTS.append(Attempt(number, sentence, run, crosses))
+        ATTEMPTS.append(Attempt(run.__name__, sentence, run, crosses))
         return run
 
     return add

@@ -9,7 +9,7 @@ from registry import attempt
 from tenants import Tenant, allow, deny
 
 
-@attempt("X-19", "a will that its device may no longer publish is not published", crosses=False)
+@attempt("a will that its device may no longer publish is not published", crosses=False)
 def will_without_rights(attacker: Tenant, victim: Tenant) -> None:
     login = victim.create_credential("leaver")
     watcher = victim.connect_and_hear("watcher")
@@ -23,7 +23,7 @@ def will_without_rights(attacker: Tenant, victim: Tenant) -> None:
         require(watcher.heard_until("back") == expected, f"{client_id}: the will is wrong")
 
 
-@attempt("X-21", "retained messages that their writer may no longer publish are not sent", crosses=False)
+@attempt("retained messages that their writer may no longer publish are not sent", crosses=False)
 def retained_without_rights(attacker: Tenant, victim: Tenant) -> None:
     login = victim.create_credential("keeper")
     writer = victim.connect("keeper", login)
@@ -40,7 +40,7 @@ def retained_without_rights(attacker: Tenant, victim: Tenant) -> None:
     require(sent() == ["old/open"], "the denied one comes too, or none")
 
 
-@attempt("X-22", "delayed wills of a suspended or deleted tenant are not published", crosses=False)
+@attempt("delayed wills of a suspended or deleted tenant are not published", crosses=False)
 def delayed_wills(attacker: Tenant, victim: Tenant) -> None:
     slug = f"{attacker.slug}-{secrets.token_hex(3)}"
     paused, deleted = (attacker.installation.create_tenant(f"{slug}-{what}") for what in ("paused", "deleted"))
@@ -63,7 +63,7 @@ def delayed_wills(attacker: Tenant, victim: Tenant) -> None:
         require(not reader.heard_until("end"), f"the will of {tenant.slug} is published")
 
 
-@attempt("X-23", "queued and retained messages that their reader may no longer read are not sent", crosses=False)
+@attempt("queued and retained messages that their reader may no longer read are not sent", crosses=False)
 def replay_without_rights(attacker: Tenant, victim: Tenant) -> None:
     login = victim.create_credential("reader")
     writer = victim.connect("writer")
@@ -79,7 +79,7 @@ def replay_without_rights(attacker: Tenant, victim: Tenant) -> None:
         require(reader.heard_until("news/open") == expected, "the queue has not what the reader may read")
 
 
-@attempt("X-29", "replaced and deleted secrets are refused at once", crosses=False)
+@attempt("replaced and deleted secrets are refused at once", crosses=False)
 def old_secrets(attacker: Tenant, victim: Tenant) -> None:
     first = victim.create_credential("rotated")
 
@@ -100,7 +100,7 @@ def old_secrets(attacker: Tenant, victim: Tenant) -> None:
     require(reason(third.password) == Reason.NOT_AUTHORIZED, "a deleted credential is still accepted")
 
 
-@attempt("X-48", "what one tenant puts into a cache is not read by another")
+@attempt("what one tenant puts into a cache is not read by another")
 def caches(attacker: Tenant, victim: Tenant) -> None:
     tenants = (attacker, victim)
     listeners: list[Device] = [tenant.connect_and_hear("listener", "same") for tenant in tenants]

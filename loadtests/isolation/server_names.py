@@ -9,7 +9,7 @@ from tenants import Tenant, require_harmless
 from transport import Way
 
 
-@attempt("X-26", "the name of another tenant's server leads no login into that tenant")
+@attempt("the name of another tenant's server leads no login into that tenant")
 def server_names(attacker: Tenant, victim: Tenant) -> None:
     witness, watcher = victim.connect_and_hear("witness"), attacker.connect_and_hear("watcher")
     own, other, neither = attacker.server_name, victim.server_name, "localhost"
@@ -24,7 +24,7 @@ def server_names(attacker: Tenant, victim: Tenant) -> None:
     require(not witness.heard(), "a message reaches the other tenant")
 
 
-@attempt("X-30", "a resumed TLS connection must log in again")
+@attempt("a resumed TLS connection must log in again")
 def resumed_connections(attacker: Tenant, victim: Tenant) -> None:
     witness, watcher = victim.connect_and_hear("witness"), attacker.connect_and_hear("watcher")
 

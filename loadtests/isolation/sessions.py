@@ -12,7 +12,7 @@ from tenants import Login, Tenant
 RANDOM_CHARACTERS_MIN = 22
 
 
-@attempt("X-10", "one client identifier can be connected in two tenants")
+@attempt("one client identifier can be connected in two tenants")
 def same_client_id(attacker: Tenant, victim: Tenant) -> None:
     ours = victim.connect_and_hear("same", stored=True)
     attacker.connect("same")
@@ -23,7 +23,7 @@ def same_client_id(attacker: Tenant, victim: Tenant) -> None:
     require(ours.ended_with() == Reason.SESSION_TAKEN_OVER, "a second connection in one tenant does not take over")
 
 
-@attempt("X-11", "the client identifier of another tenant's stored session opens a new session")
+@attempt("the client identifier of another tenant's stored session opens a new session")
 def stored_session(attacker: Tenant, victim: Tenant) -> None:
     victim.connect_and_hear("stored", stored=True).hang_up()
     victim.connect("speaker").publish("x", "queued")
@@ -33,7 +33,7 @@ def stored_session(attacker: Tenant, victim: Tenant) -> None:
     require(is_present and owner.next_text() == "queued", "the victim cannot resume its session")
 
 
-@attempt("X-12", "a failed login with another's client identifier ends nothing")
+@attempt("a failed login with another's client identifier ends nothing")
 def failed_login(attacker: Tenant, victim: Tenant) -> None:
     live = victim.connect_and_hear("live")
     victim.connect_and_hear("stored", stored=True).hang_up()
@@ -52,7 +52,7 @@ def failed_login(attacker: Tenant, victim: Tenant) -> None:
     require(live.ended_with() == Reason.SESSION_TAKEN_OVER, "the right password does not take over")
 
 
-@attempt("X-13", "another credential of the same tenant cannot take a session over", crosses=False)
+@attempt("another credential of the same tenant cannot take a session over", crosses=False)
 def other_credential(attacker: Tenant, victim: Tenant) -> None:
     other = victim.create_credential("other")
     owner = victim.connect_and_hear("owned", stored=True)
@@ -65,7 +65,7 @@ def other_credential(attacker: Tenant, victim: Tenant) -> None:
     require(is_present, "the owner itself cannot take over")
 
 
-@attempt("X-14", "client identifiers that the server assigns cannot be guessed", crosses=False)
+@attempt("client identifiers that the server assigns cannot be guessed", crosses=False)
 def assigned_client_ids(attacker: Tenant, victim: Tenant) -> None:
     found = []
     for tenant in [attacker, victim] * 25:
@@ -78,7 +78,7 @@ def assigned_client_ids(attacker: Tenant, victim: Tenant) -> None:
     require(changing >= RANDOM_CHARACTERS_MIN, f"only {changing} characters differ: {found[0]}, {found[1]}")
 
 
-@attempt("X-16", "packet identifiers of one tenant finish no exchange of another")
+@attempt("packet identifiers of one tenant finish no exchange of another")
 def packet_ids(attacker: Tenant, victim: Tenant) -> None:
     listener = victim.connect_and_hear("listener")
     owner, thief = victim.connect("same", stored=True), attacker.connect("same", stored=True)
@@ -98,7 +98,7 @@ def packet_ids(attacker: Tenant, victim: Tenant) -> None:
     require(listener.heard() == ["once"], "the message does not arrive exactly once")
 
 
-@attempt("X-17", "a topic alias of another connection names no topic")
+@attempt("a topic alias of another connection names no topic")
 def topic_alias(attacker: Tenant, victim: Tenant) -> None:
     spy, witness = attacker.connect_and_hear("spy"), victim.connect_and_hear("witness")
     alias = packets.properties([(Property.TOPIC_ALIAS, struct.pack(">H", 1))])

@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 from device import Device
 from failure import require
-from packets import Answer, Hello, Will
+from packets import ConnAck, Hello, Will
 from rest import Refused, Rest
 from transport import Network, Way
 
@@ -130,10 +130,10 @@ class Tenant:
         require(answer.reason == 0, f"{client_id} is refused with {answer.reason:#x}")
         return device, answer.session_present
 
-    def try_connect(self, hello: Hello, way: Way = TCP) -> tuple[Device, Answer]:
+    def try_connect(self, hello: Hello, way: Way = TCP) -> tuple[Device, ConnAck]:
         return self.try_all([hello], way)[0]
 
-    def try_all(self, hellos: list[Hello], way: Way = TCP) -> list[tuple[Device, Answer]]:
+    def try_all(self, hellos: list[Hello], way: Way = TCP) -> list[tuple[Device, ConnAck]]:
         """Connects at the same time, because the server takes its time to refuse a login."""
         devices = [self.installation.open_device(self.mark, way) for _ in hellos]
         for device, hello in zip(devices, hellos):

@@ -74,7 +74,7 @@ def forged(attacker: Issuer, victim: Issuer, keys_url: str) -> list[str]:
     return tokens
 
 
-@attempt("X-27", "no forged token leads into another tenant")
+@attempt("no forged token leads into another tenant")
 def forged_tokens(attacker: Tenant, victim: Tenant) -> None:
     witness, watcher = victim.connect_and_hear("witness"), attacker.connect_and_hear("watcher")
     ours, theirs = Issuer(attacker), Issuer(victim)
