@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_json::Value;
 use tessera_domain::CursorKey;
 use tessera_egress::AllowedNetworks;
-use tessera_push::{Hub, Questions};
+use tessera_push::{Hub, NodeRequests};
 use tessera_store::Store;
 use tessera_tenancy::{FrameKey, ServerKey};
 use tokio::runtime::Handle;
@@ -15,9 +15,9 @@ use tokio_util::task::TaskTracker;
 
 use crate::contract::Contract;
 use crate::metrics::PropagationTimes;
+use crate::permits::REQUESTS_MAX;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
-use crate::slot::REQUESTS_MAX;
 
 /// Passwords that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;
@@ -32,7 +32,7 @@ pub(crate) struct App {
     pub(crate) store: Store,
     pub(crate) hub: Hub,
     pub(crate) propagation: PropagationTimes,
-    pub(crate) questions: Questions,
+    pub(crate) node_requests: NodeRequests,
     pub(crate) server_key: ServerKey,
     pub(crate) push_key: FrameKey,
     pub(crate) allowed_networks: AllowedNetworks,
@@ -62,7 +62,7 @@ impl App {
             store,
             hub,
             propagation: PropagationTimes::new()?,
-            questions: Questions::default(),
+            node_requests: NodeRequests::default(),
             server_key,
             push_key,
             allowed_networks,

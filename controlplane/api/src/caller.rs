@@ -12,8 +12,8 @@ use tessera_tenancy::{ApiKeyId, GeneratedSecret, SecretKind, TenantId};
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::request_log::About;
-use crate::slot::Slot;
+use crate::permits::RequestPermits;
+use crate::request_log::RequestSubject;
 use crate::time_limits::database_deadline;
 
 /// The API key of a request.
@@ -25,7 +25,7 @@ pub(crate) struct Caller {
     /// The only tenant it may see; `None` for a platform key.
     pub(crate) tenant: Option<TenantId>,
     /// What the request's log line says of it.
-    pub(crate) about: About,
+    pub(crate) about: RequestSubject,
 }
 
 impl Caller {
@@ -80,13 +80,17 @@ impl FromRequestParts<Arc<App>> for Caller {
     }
 }
 
-/// Counts a request for its tenant's rate, and waits for one of the tenant's places and for its pace.
-async fn admit(app: &App, slot: Option<Slot>, tenant: TenantId) -> Result<(), ApiError> {
-    let slot = slot.ok_or_else(ApiError::internal)?;
-    slot.give_up();
+/// Counts a request for its tenant's rate, and waits for one of the tenant's permits and for its pace.
+async fn admit(
+    app: &App,
+    permits: Option<RequestPermits>,
+    tenant: TenantId,
+) -> Result<(), ApiError> {
+    let permits = permits.ok_or_else(ApiError::internal)?;
+    permits.release();
     let head = app.hub.head().newest;
-    let places = app.request_rates.admit(&app.store, head, tenant).await?;
-    slot.wait_for(places, &app.requests).await?;
+    let of_tenant = app.request_rates.admit(&app.store, head, tenant).await?;
+    permits.wait_for(of_tenant, &app.requests).await?;
     let pause = app.request_rates.pause(tenant, Instant::now());
     if !pause.is_zero() {
         tokio::time::sleep(pause).await;
@@ -94,7 +98,7 @@ async fn admit(app: &App, slot: Option<Slot>, tenant: TenantId) -> Result<(), Ap
     Ok(())
 }
 
-fn about(parts: &Parts) -> About {
+fn about(parts: &Parts) -> RequestSubject {
     parts.extensions.get().cloned().unwrap_or_default()
 }
 

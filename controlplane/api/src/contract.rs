@@ -289,8 +289,14 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    /// With the committed document. The test `document` holds it equal to the one that is made from the routes.
+    fn contract() -> Contract {
+        let document = include_str!("../../../openapi/tessera.v1.json");
+        Contract::new(serde_json::from_str(document).unwrap())
+    }
+
     fn faults(schema: &str, body: &Value) -> Vec<(String, &'static str, String)> {
-        let contract = Contract::new(crate::document::parts().1);
+        let contract = contract();
         let schema = json!({"$ref": format!("{SCHEMAS}{schema}")});
         let mut found = Vec::new();
         contract.check(&schema, body, "", &mut found);
@@ -358,7 +364,7 @@ mod tests {
     #[test]
     fn a_refusal_is_bounded() {
         let body: Map<_, _> = (0..1_000).map(|at| (format!("x{at}"), json!(1))).collect();
-        let contract = Contract::new(crate::document::parts().1);
+        let contract = contract();
         let operation = &contract.document["paths"]["/v1/tenants"]["post"];
         let found = contract.check_body(Some(operation), &Value::Object(body));
         assert_eq!(found.len(), VIOLATIONS_MAX);
@@ -366,7 +372,7 @@ mod tests {
 
     #[test]
     fn wrong_parameters_are_named() {
-        let contract = Contract::new(crate::document::parts().1);
+        let contract = contract();
         let list = &contract.document["paths"]["/v1/tenants"]["get"];
         for (name, text, detail) in [
             (

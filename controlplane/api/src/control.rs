@@ -136,7 +136,7 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
     router
         .merge(routes::push::router())
         .merge(routes::reports::router())
-        .merge(routes::questions::router())
+        .merge(routes::node_requests::router())
         .merge(routes::backups::router())
         .merge(query_routes::refusals())
         .fallback(no_route)

@@ -18,11 +18,11 @@ use tracing::Instrument as _;
 
 use crate::app::App;
 use crate::error::ApiError;
+use crate::permits::RequestPermits;
 use crate::query_routes::OriginalUri;
 use crate::quote::shortened;
 use crate::random::random_bytes;
-use crate::request_log::{About, RequestLog};
-use crate::slot::Slot;
+use crate::request_log::{RequestLog, RequestSubject};
 use crate::time_limits::Started;
 
 /// How long a request that only reads may take.
@@ -48,7 +48,7 @@ pub(crate) async fn edge(
         .take(INSTANCE_LEN_MAX)
         .collect();
     let started = Instant::now();
-    let about = About::default();
+    let about = RequestSubject::default();
     if let Ok(parts) = &parts {
         about.path(parts);
     }
@@ -97,11 +97,11 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
 }
 
 async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
-    let slot = match Slot::take(&app.requests) {
-        Ok(slot) => slot,
+    let permits = match RequestPermits::try_acquire(&app.requests) {
+        Ok(permits) => permits,
         Err(refused) => return refused.into_response(),
     };
-    request.extensions_mut().insert(slot.clone());
+    request.extensions_mut().insert(permits.clone());
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     let route = AssertUnwindSafe(next.run(request)).catch_unwind();
     let outcome = if reads {
@@ -112,7 +112,7 @@ async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
     } else {
         route.await
     };
-    slot.give_up();
+    permits.release();
     // The panic hook has logged it.
     outcome.unwrap_or_else(|_| ApiError::internal().into_response())
 }

@@ -91,7 +91,7 @@ async fn read_head(app: &App) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// News may be lost with their connection, so the head is read now and then as well.
+/// Notifications may be lost with their connection, so the head is read now and then as well.
 async fn pulse(app: Arc<App>) {
     loop {
         if let Err(error) = exchange(&app).await {

@@ -6,10 +6,10 @@
 //! - [`document`]: the API document, made from the routes.
 //! - `edge`: what happens to every request: its id, its bounds, and how a refusal is written.
 //! - `request_log`: the log line and the span of each request. `metrics`: the pages for Prometheus.
-//! - `slot`, `request_rates`: how many requests are handled at once, and how many a tenant may make.
+//! - `permits`, `request_rates`: how many requests are handled at once, and how many a tenant may make.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do.
-//! - `ask`: asks the nodes.
+//! - `node_requests`: sends requests to the nodes.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
@@ -40,7 +40,6 @@ pub mod options;
 pub mod time_limits;
 
 mod app;
-mod ask;
 mod caller;
 mod certificates;
 mod contract;
@@ -52,7 +51,9 @@ mod json;
 mod list;
 mod logins;
 mod metrics;
+mod node_requests;
 mod outcome;
+mod permits;
 mod ports;
 mod precondition;
 mod push_source;
@@ -66,7 +67,6 @@ mod resource;
 mod routes;
 mod serve;
 mod shape;
-mod slot;
 mod upgrade;
 mod write;
 

@@ -25,10 +25,10 @@ const UNLOGGED_PARTS: [&str; 3] = ["tenant", "client_id", "filter"];
 
 /// Which API key, tenant and object a request is about. Filled in while it is handled, logged at its end.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct About(Arc<Known>);
+pub(crate) struct RequestSubject(Arc<SubjectFields>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct SubjectFields {
     tenant: OnceLock<TenantId>,
     api_key: OnceLock<ApiKeyId>,
     name_in_path: OnceLock<String>,
@@ -44,7 +44,7 @@ struct Object {
     name: Option<String>,
 }
 
-impl About {
+impl RequestSubject {
     /// The tenant that the path or the body names, once it was found.
     pub(crate) fn tenant(&self, id: TenantId) {
         self.0.tenant.get_or_init(|| id);
@@ -93,7 +93,7 @@ pub(crate) struct RequestLog {
     id: String,
     method: Method,
     route: Option<MatchedPath>,
-    about: About,
+    about: RequestSubject,
     started: Instant,
     status: Option<u16>,
     times: Option<RequestTimes>,
@@ -101,7 +101,12 @@ pub(crate) struct RequestLog {
 }
 
 impl RequestLog {
-    pub(crate) fn begin(id: &str, request: &Request, about: About, started: Instant) -> Self {
+    pub(crate) fn begin(
+        id: &str,
+        request: &Request,
+        about: RequestSubject,
+        started: Instant,
+    ) -> Self {
         let mut log = Self {
             id: id.to_owned(),
             method: request.method().clone(),

@@ -1,4 +1,4 @@
-//! The quota `api_requests_per_second`, the places of each tenant, and its pace while others make requests too. Each
+//! The quota `api_requests_per_second`, the permits of each tenant, and its pace while others make requests too. Each
 //! control plane counts for itself.
 
 use std::collections::HashMap;
@@ -11,7 +11,7 @@ use tessera_tenancy::{HistoryPoint, LimitCode, TenantId};
 use tokio::sync::Semaphore;
 
 use crate::error::ApiError;
-use crate::slot::TENANT_REQUESTS_MAX;
+use crate::permits::TENANT_REQUESTS_MAX;
 
 const LIMIT: LimitCode = LimitCode::ApiRequestsPerSecond;
 /// After a pause, the requests of this time pass at once.
@@ -45,11 +45,11 @@ struct Rate {
     whole_at: Instant,
     /// When its requests would have ended, if all had kept the pace.
     paced_until: Instant,
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
-/// The places of the tenant, or why the request is refused.
-type Counted = Result<Arc<Semaphore>, ApiError>;
+/// The permits of the tenant, or why the request is refused.
+type Admission = Result<Arc<Semaphore>, ApiError>;
 
 impl RequestRates {
     pub(crate) fn new(cores: usize) -> Self {
@@ -61,7 +61,7 @@ impl RequestRates {
         }
     }
 
-    /// How long a request has to wait for its tenant's pace. Call it when the request has its place.
+    /// How long a request has to wait for its tenant's pace. Call it when the request has its permit.
     pub(crate) fn pause(&self, tenant: TenantId, now: Instant) -> Duration {
         let has_neighbour = self.note_request(tenant, now);
         let mut rates = self.lock();
@@ -86,7 +86,7 @@ impl RequestRates {
         other.is_some_and(|(_, at)| now < at + NEIGHBOUR_FOR)
     }
 
-    /// Counts one request, and returns the places of its tenant. `head` is the newest change of the configuration.
+    /// Counts one request, and returns the permits of its tenant. `head` is the newest change of the configuration.
     pub(crate) async fn admit(
         &self,
         store: &Store,
@@ -104,13 +104,13 @@ impl RequestRates {
     }
 
     /// `None`: the limit has to be read, because the configuration has changed.
-    fn count_if_known(&self, head: HistoryPoint, tenant: TenantId) -> Option<Counted> {
+    fn count_if_known(&self, head: HistoryPoint, tenant: TenantId) -> Option<Admission> {
         let mut rates = self.lock();
         let rate = rates.get_mut(&tenant).filter(|rate| rate.read_at == head)?;
         Some(rate.take(Instant::now()))
     }
 
-    fn count_with(&self, limit: Option<u64>, head: HistoryPoint, tenant: TenantId) -> Counted {
+    fn count_with(&self, limit: Option<u64>, head: HistoryPoint, tenant: TenantId) -> Admission {
         let (mut rates, now) = (self.lock(), Instant::now());
         let rate = rates.entry(tenant).or_insert_with(|| Rate::new(now));
         (rate.limit, rate.read_at) = (limit, head);
@@ -119,7 +119,7 @@ impl RequestRates {
 
     /// Forgets the tenants that have their whole burst, and no request that is being handled.
     pub(crate) fn forget_idle(&self, now: Instant) {
-        let is_used = |rate: &Rate| rate.whole_at > now || Arc::strong_count(&rate.places) > 1;
+        let is_used = |rate: &Rate| rate.whole_at > now || Arc::strong_count(&rate.permits) > 1;
         self.lock().retain(|_, rate| is_used(rate));
     }
 
@@ -142,13 +142,13 @@ impl Rate {
             read_at: HistoryPoint::START,
             whole_at: now,
             paced_until: now,
-            places: Arc::new(Semaphore::new(TENANT_REQUESTS_MAX)),
+            permits: Arc::new(Semaphore::new(TENANT_REQUESTS_MAX)),
         }
     }
 
-    fn take(&mut self, now: Instant) -> Counted {
+    fn take(&mut self, now: Instant) -> Admission {
         let Some(limit) = self.limit else {
-            return Ok(Arc::clone(&self.places));
+            return Ok(Arc::clone(&self.permits));
         };
         let whole_at = self.whole_at.max(now) + Duration::from_nanos(1_000_000_000 / limit.max(1));
         if limit == 0 || whole_at > now + BURST {
@@ -158,7 +158,7 @@ impl Rate {
             ));
         }
         self.whole_at = whole_at;
-        Ok(Arc::clone(&self.places))
+        Ok(Arc::clone(&self.permits))
     }
 }
 

@@ -18,7 +18,7 @@ use tessera_api_types::headers::{IDEMPOTENCY_KEY, IDEMPOTENT_REPLAYED};
 use tessera_api_types::{Applied, ErrorCode};
 use tessera_domain::idempotency::fingerprint;
 use tessera_domain::{IdempotencyKey, Scope};
-use tessera_store::{Claim, StoredAnswer, TenantRow, Tx, View};
+use tessera_store::{Claim, StoredResponse, TenantRow, Tx, View};
 use tessera_tenancy::{HistoryPoint, Revision, SecretDigest};
 use tokio::time::Instant;
 use utoipa::IntoParams;
@@ -28,10 +28,10 @@ use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{Params, single};
 use crate::outcome::Outcome;
+use crate::permits::RequestPermits;
 use crate::precondition::Precondition;
 use crate::random::random_bytes;
 use crate::read::visible_tenant;
-use crate::slot::Slot;
 use crate::time_limits::{WAIT_LIMIT, database_deadline};
 
 /// The parameters of a write.
@@ -56,32 +56,32 @@ pub(crate) struct Write {
     pub(crate) app: Arc<App>,
     pub(crate) caller: Caller,
     precondition: Precondition,
-    repeat: Option<IdempotencyKey>,
+    idempotency_key: Option<IdempotencyKey>,
     wait: Option<Wait>,
     method: Method,
     target: String,
     deadline: Instant,
-    slot: Option<Slot>,
+    permits: Option<RequestPermits>,
 }
 
 /// What is stored under an idempotency key.
 #[derive(Serialize, Deserialize)]
-enum Answer {
+enum StoredOutcome {
     Done(Outcome),
     Refused(ApiError),
 }
 
 /// How a write ended.
-struct Settled {
+struct WriteResult {
     result: Result<Outcome, ApiError>,
-    /// Whether this is the stored answer to an earlier request.
+    /// Whether this is the stored response to an earlier request.
     replayed: bool,
     /// The change that it committed just now.
     committed: Option<HistoryPoint>,
 }
 
 /// The caller's `Idempotency-Key`, which makes this request safe to repeat.
-struct Repeat<'a> {
+struct Idempotency<'a> {
     key: &'a IdempotencyKey,
     lookup: SecretDigest,
     fingerprint: SecretDigest,
@@ -110,12 +110,12 @@ impl Write {
             app: app.clone(),
             caller,
             precondition: Precondition::read(parts)?,
-            repeat: idempotency_key(parts)?,
+            idempotency_key: idempotency_key(parts)?,
             wait,
             method: parts.method.clone(),
             target: parts.uri.to_string(),
             deadline: database_deadline(parts),
-            slot: parts.extensions.get().cloned(),
+            permits: parts.extensions.get().cloned(),
         };
         Ok((write, params))
     }
@@ -139,12 +139,12 @@ impl Write {
         let view = self.caller.view();
         let writing = async {
             let mut tx = self.app.store.begin(view).await?;
-            let repeat = self.repeat(body);
-            if let Some(earlier) = self.claim(&mut tx, repeat.as_ref()).await? {
+            let idempotency = self.idempotency(body);
+            if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
                 return Ok(earlier);
             }
             let result = effect(&mut tx).await;
-            self.settle(tx, view, repeat.as_ref(), result).await
+            self.settle(tx, view, idempotency.as_ref(), result).await
         };
         let settled = self.within_limit(writing).await?;
         Ok(self.answer(settled).await)
@@ -170,63 +170,70 @@ impl Write {
             }
             let view = View::Tenant(found.id);
             tx.set_view(view).await?;
-            let repeat = self.repeat(body);
-            if let Some(earlier) = self.claim(&mut tx, repeat.as_ref()).await? {
+            let idempotency = self.idempotency(body);
+            if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
                 return Ok(earlier);
             }
             let result = match tx.lock_tenant(found.id).await? {
                 Some(tenant) => effect(&mut tx, tenant).await,
                 None => Err(ApiError::no_such("tenant", tenant)),
             };
-            self.settle(tx, view, repeat.as_ref(), result).await
+            self.settle(tx, view, idempotency.as_ref(), result).await
         };
         let settled = self.within_limit(writing).await?;
         Ok(self.answer(settled).await)
     }
 
-    fn repeat(&self, body: &[u8]) -> Option<Repeat<'_>> {
-        let (key, server) = (self.repeat.as_ref()?, &self.app.server_key);
-        Some(Repeat {
+    fn idempotency(&self, body: &[u8]) -> Option<Idempotency<'_>> {
+        let (key, server) = (self.idempotency_key.as_ref()?, &self.app.server_key);
+        Some(Idempotency {
             key,
             lookup: key.lookup(server, self.caller.key),
             fingerprint: fingerprint(server, self.method.as_str(), &self.target, body),
         })
     }
 
-    /// Claims the idempotency key, or returns the stored answer to an earlier request.
+    /// Claims the idempotency key, or returns the stored response to an earlier request.
     async fn claim(
         &self,
         tx: &mut Tx,
-        repeat: Option<&Repeat<'_>>,
-    ) -> Result<Option<Settled>, ApiError> {
-        let Some(repeat) = repeat else {
+        idempotency: Option<&Idempotency<'_>>,
+    ) -> Result<Option<WriteResult>, ApiError> {
+        let Some(idempotency) = idempotency else {
             return Ok(None);
         };
-        match tx.claim_answer(self.caller.key, &repeat.lookup).await? {
+        match tx
+            .claim_idempotency_key(self.caller.key, &idempotency.lookup)
+            .await?
+        {
             Claim::Fresh => Ok(None),
             Claim::Running => Err(ApiError::new(
                 ErrorCode::IdempotencyInProgress,
                 "the first request with this `Idempotency-Key` is still running",
             )),
-            Claim::Answered(stored) if stored.fingerprint.matches(&repeat.fingerprint) => {
-                self.opened(repeat, &stored).map(Some)
+            Claim::Answered(stored) if stored.fingerprint.matches(&idempotency.fingerprint) => {
+                self.opened(idempotency, &stored).map(Some)
             }
             Claim::Answered(_) => Err(reused()),
         }
     }
 
-    fn opened(&self, repeat: &Repeat<'_>, stored: &StoredAnswer) -> Result<Settled, ApiError> {
-        let opened = repeat
+    fn opened(
+        &self,
+        idempotency: &Idempotency<'_>,
+        stored: &StoredResponse,
+    ) -> Result<WriteResult, ApiError> {
+        let opened = idempotency
             .key
             .open(&self.app.server_key, self.caller.key, &stored.sealed);
         let answer = opened.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         match answer {
-            Some(Answer::Done(outcome)) => Ok(Settled {
+            Some(StoredOutcome::Done(outcome)) => Ok(WriteResult {
                 result: Ok(outcome),
                 replayed: true,
                 committed: None,
             }),
-            Some(Answer::Refused(error)) => Ok(Settled {
+            Some(StoredOutcome::Refused(error)) => Ok(WriteResult {
                 result: Err(error),
                 replayed: true,
                 committed: None,
@@ -243,19 +250,24 @@ impl Write {
         &self,
         mut tx: Tx,
         view: View,
-        repeat: Option<&Repeat<'_>>,
+        idempotency: Option<&Idempotency<'_>>,
         result: Result<Outcome, ApiError>,
-    ) -> Result<Settled, ApiError> {
+    ) -> Result<WriteResult, ApiError> {
         match result {
             Ok(outcome) => {
-                self.store(&mut tx, view, repeat, Answer::Done(outcome.clone()))
-                    .await?;
+                self.store(
+                    &mut tx,
+                    view,
+                    idempotency,
+                    StoredOutcome::Done(outcome.clone()),
+                )
+                .await?;
                 let committed = tx.recorded();
                 tx.commit().await?;
                 if let Some(change) = committed {
                     self.app.hub.note_commit(change);
                 }
-                Ok(Settled {
+                Ok(WriteResult {
                     result: Ok(outcome),
                     replayed: false,
                     committed,
@@ -263,11 +275,16 @@ impl Write {
             }
             Err(error) => {
                 tx.rollback().await?;
-                if repeat.is_some() && error.is_final() {
+                if idempotency.is_some() && error.is_final() {
                     let mut tx = self.app.store.begin(view).await?;
-                    if self.claim(&mut tx, repeat).await?.is_none() {
-                        self.store(&mut tx, view, repeat, Answer::Refused(error.clone()))
-                            .await?;
+                    if self.claim(&mut tx, idempotency).await?.is_none() {
+                        self.store(
+                            &mut tx,
+                            view,
+                            idempotency,
+                            StoredOutcome::Refused(error.clone()),
+                        )
+                        .await?;
                         tx.commit().await?;
                     }
                 }
@@ -280,10 +297,10 @@ impl Write {
         &self,
         tx: &mut Tx,
         view: View,
-        repeat: Option<&Repeat<'_>>,
-        answer: Answer,
+        idempotency: Option<&Idempotency<'_>>,
+        answer: StoredOutcome,
     ) -> Result<(), ApiError> {
-        let Some(repeat) = repeat else {
+        let Some(idempotency) = idempotency else {
             return Ok(());
         };
         let tenant = match view {
@@ -293,17 +310,17 @@ impl Write {
         // Serialising our own shapes cannot fail: no map has keys that are not text.
         let text = serde_json::to_vec(&answer).unwrap_or_default();
         let (server, salt) = (&self.app.server_key, random_bytes()?);
-        let sealed = repeat.key.seal(server, self.caller.key, salt, &text);
+        let sealed = idempotency.key.seal(server, self.caller.key, salt, &text);
         let sealed = sealed.ok_or_else(|| {
             tracing::error!("an answer cannot be encrypted");
             ApiError::internal()
         })?;
-        let stored = StoredAnswer {
-            fingerprint: repeat.fingerprint,
+        let stored = StoredResponse {
+            fingerprint: idempotency.fingerprint,
             sealed,
         };
         if tx
-            .store_answer(self.caller.key, &repeat.lookup, tenant, &stored)
+            .store_response(self.caller.key, &idempotency.lookup, tenant, &stored)
             .await?
         {
             Ok(())
@@ -320,7 +337,7 @@ impl Write {
         limited.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }
 
-    async fn answer(&self, settled: Settled) -> Response {
+    async fn answer(&self, settled: WriteResult) -> Response {
         let mut response = match settled.result {
             Ok(outcome) => {
                 let change = settled.committed.unwrap_or(HistoryPoint {
@@ -344,8 +361,8 @@ impl Write {
 
     async fn applied(&self, change: HistoryPoint) -> Option<Applied> {
         let Wait::Applied = self.wait?;
-        if let Some(slot) = &self.slot {
-            slot.give_up();
+        if let Some(permits) = &self.permits {
+            permits.release();
         }
         let count = self
             .app

@@ -18,8 +18,9 @@ use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant};
 pub enum BackupCall {
     /// What the nodes can do for a tenant, which need not exist: [`BackupNodes`].
     Nodes(TenantId),
-    /// Passes an order on to a node, and its [`BackupResponse`](tessera_tenancy::backup::BackupResponse) back.
-    Order(TenantId, NodeId, BackupRequest),
+    /// Forwards a request to a node, and its [`BackupResponse`](tessera_tenancy::backup::BackupResponse) back.
+    #[serde(rename = "order")]
+    Forward(TenantId, NodeId, BackupRequest),
     /// Reads a [`SavedTenant`]; null if there is no such tenant.
     ReadTenant(TenantId),
     /// Reads a [`CredentialPage`].

@@ -6,7 +6,7 @@ use tessera_tenancy::{
 
 /// What a device wants to do.
 #[derive(Debug, Clone, Copy)]
-pub struct Question<'a> {
+pub struct AccessRequest<'a> {
     /// What.
     pub action: Action,
     /// Who it is.
@@ -19,7 +19,7 @@ pub struct Question<'a> {
     pub wide_subscriptions: WideSubscriptions,
 }
 
-impl Question<'_> {
+impl AccessRequest<'_> {
     /// A subscription to `$share/GROUP/FILTER`, `$oshare/GROUP/FILTER` or `$queue/FILTER` is a shared one to its filter.
     fn without_share(&self) -> Self {
         let filter = match self.topic.split_once('/') {
@@ -51,24 +51,24 @@ pub struct Explanation {
     pub nearest: Option<Statement>,
 }
 
-/// What a policy, its shared statements in their place, says to a question. Nodes decide by the same code.
-pub fn explain(policy: &Policy, question: &Question<'_>) -> Explanation {
+/// What a policy, its shared statements in their place, says to an access request. Nodes decide by the same code.
+pub fn explain(policy: &Policy, access: &AccessRequest<'_>) -> Explanation {
     let statements: &[Statement] = match policy {
         Policy::Statements(statements) => statements.as_slice(),
         Policy::AllowAll | Policy::Shared(_) => &[],
     };
-    let question = &question.without_share();
-    let (client_id, topic) = (question.client_id.as_bytes(), question.topic.as_bytes());
-    let strict = policy.judge(question.action, question.username, client_id, topic);
+    let access = &access.without_share();
+    let (client_id, topic) = (access.client_id.as_bytes(), access.topic.as_bytes());
+    let strict = policy.judge(access.action, access.username, client_id, topic);
     let is_filtered = !strict.is_allowed()
-        && question.action == Action::Subscribe
-        && question.wide_subscriptions == WideSubscriptions::Filter;
+        && access.action == Action::Subscribe
+        && access.wide_subscriptions == WideSubscriptions::Filter;
     let verdict = match is_filtered {
-        true => policy.judge_filtered(question.username, client_id, topic),
+        true => policy.judge_filtered(access.username, client_id, topic),
         false => strict,
     };
     let (reason, by) = match verdict {
-        Verdict::Allowed if question.action == Action::Connect => {
+        Verdict::Allowed if access.action == Action::Connect => {
             ("no statement denies the connection", None)
         }
         Verdict::Allowed => ("everything is allowed", None),
@@ -78,7 +78,7 @@ pub fn explain(policy: &Policy, question: &Question<'_>) -> Explanation {
         ),
         Verdict::AllowedBy(at) => ("this statement allows it, and none denies it", Some(at)),
         Verdict::DeniedBy(at) => ("this statement denies it, whatever others allow", Some(at)),
-        Verdict::NotAllowed if misses_own_level(statements, question.username) => (
+        Verdict::NotAllowed if misses_own_level(statements, access.username) => (
             "no statement allows it; `{username}` matches nothing for a name with `+`, `#` or `/`",
             None,
         ),
@@ -89,7 +89,7 @@ pub fn explain(policy: &Policy, question: &Question<'_>) -> Explanation {
         allowed: verdict.is_allowed(),
         reason,
         statement: by.and_then(|at| statements.get(at)).cloned(),
-        nearest: is_missing.then(|| nearest(statements, question)).flatten(),
+        nearest: is_missing.then(|| nearest(statements, access)).flatten(),
     }
 }
 
@@ -102,11 +102,11 @@ fn misses_own_level(statements: &[Statement], username: &DeviceUsername) -> bool
 
 /// The statement that allows the most similar: with the longest common beginning of the topic, and the same action if
 /// several have that.
-fn nearest(statements: &[Statement], question: &Question<'_>) -> Option<Statement> {
+fn nearest(statements: &[Statement], access: &AccessRequest<'_>) -> Option<Statement> {
     let allowing = statements.iter().filter(|one| one.effect == Effect::Allow);
     let score = |one: &&Statement| {
-        let levels = one.topics.iter().map(|topic| common(topic, question));
-        let has_action = one.actions.contains(&question.action);
+        let levels = one.topics.iter().map(|topic| common(topic, access));
+        let has_action = one.actions.contains(&access.action);
         (levels.max().unwrap_or(0), has_action)
     };
     let scored = allowing.map(|one| (score(&one), one));
@@ -117,16 +117,16 @@ fn nearest(statements: &[Statement], question: &Question<'_>) -> Option<Statemen
 }
 
 /// How many levels a filter and the topic have in common at their beginning.
-fn common(filter: &str, question: &Question<'_>) -> usize {
-    let mut topic = question.topic.split('/');
+fn common(filter: &str, access: &AccessRequest<'_>) -> usize {
+    let mut topic = access.topic.split('/');
     let mut levels = 0;
     for level in filter.split('/') {
         let wanted = topic.next();
         let fits = match level {
             "#" => return usize::MAX,
             "+" => wanted.is_some(),
-            "{username}" => wanted == Some(question.username.as_str()),
-            "{client_id}" => wanted == Some(question.client_id),
+            "{username}" => wanted == Some(access.username.as_str()),
+            "{client_id}" => wanted == Some(access.client_id),
             level => wanted == Some(level),
         };
         if !fits {
@@ -160,7 +160,7 @@ mod tests {
         let ask = |action, topic| {
             explain(
                 &policy,
-                &Question {
+                &AccessRequest {
                     action,
                     username: &username,
                     client_id: "c",
@@ -182,7 +182,7 @@ mod tests {
         let other = ask(Action::Publish, "v1/sensor-8/up/x");
         assert_eq!(other.nearest, Some(up));
         assert!(ask(Action::Connect, "").allowed);
-        let slashed = Question {
+        let slashed = AccessRequest {
             action: Action::Publish,
             username: &"site/1".parse().unwrap(),
             client_id: "c",
@@ -194,7 +194,7 @@ mod tests {
                 .reason
                 .contains("`{username}` matches nothing")
         );
-        let everything = Question {
+        let everything = AccessRequest {
             action: Action::Will,
             username: &username,
             client_id: "",
@@ -222,14 +222,14 @@ mod tests {
             ("$share/g/a/#", Filter, false, "denies it"),
             ("$queue/a/open", Refuse, true, "none denies it"),
         ] {
-            let question = Question {
+            let access = AccessRequest {
                 action: Action::Subscribe,
                 username: &username,
                 client_id: "c",
                 topic,
                 wide_subscriptions,
             };
-            let explained = explain(&policy, &question);
+            let explained = explain(&policy, &access);
             assert_eq!(explained.allowed, allowed, "{topic}");
             assert!(explained.reason.contains(reason), "{topic}: {explained:?}");
         }

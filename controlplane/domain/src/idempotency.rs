@@ -1,22 +1,22 @@
 //! `Idempotency-Key`: a repeated request gets the same answer.
 //!
-//! The answer may hold a secret that is shown once, and the database holds no readable secret. So the answer is
+//! The response may hold a secret that is shown once, and the database holds no readable secret. So the response is
 //! encrypted with the server key *and* the caller's idempotency key, of which only a digest is stored. A copy of the
 //! database alone does not reveal it.
 //!
-//! The cipher is AES-256-GCM, with a key of its own for each answer.
+//! The cipher is AES-256-GCM, with a key of its own for each response.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use tessera_tenancy::{ApiKeyId, SecretDigest, ServerKey};
 
 /// Longest key, in bytes.
 pub const IDEMPOTENCY_KEY_LEN_MAX: usize = 255;
-/// How long an answer is kept, in seconds.
+/// How long a response is kept, in seconds.
 pub const IDEMPOTENCY_SECONDS: u64 = 24 * 60 * 60;
 /// Random bytes that one sealed answer takes.
 pub const SALT_LEN: usize = 16;
 
-/// A key encrypts one answer only, because it is derived from a random salt. So the nonce can be the same for all.
+/// A key encrypts one response only, because it is derived from a random salt. So the nonce can be the same for all.
 const NONCE: [u8; NONCE_LEN] = [0; NONCE_LEN];
 
 /// A caller's key for one request.
@@ -30,9 +30,9 @@ pub struct IdempotencyKey(String);
 )]
 pub struct IdempotencyKeyError;
 
-/// An encrypted answer.
+/// An encrypted response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SealedAnswer {
+pub struct SealedResponse {
     /// Random, so that equal answers look different.
     pub salt: [u8; SALT_LEN],
     /// The ciphertext, then the tag.
@@ -54,34 +54,34 @@ impl IdempotencyKey {
         self.derive(server, caller, b"idempotency lookup", &[])
     }
 
-    /// Seals an answer. `salt` must be new each time. `None` if the cryptographic library fails.
+    /// Seals a response. `salt` must be new each time. `None` if the cryptographic library fails.
     pub fn seal(
         &self,
         server: &ServerKey,
         caller: ApiKeyId,
         salt: [u8; SALT_LEN],
-        answer: &[u8],
-    ) -> Option<SealedAnswer> {
-        let mut bytes = answer.to_vec();
+        response: &[u8],
+    ) -> Option<SealedResponse> {
+        let mut bytes = response.to_vec();
         let nonce = Nonce::assume_unique_for_key(NONCE);
         let key = self.answer_key(server, caller, salt)?;
         key.seal_in_place_append_tag(nonce, Aad::empty(), &mut bytes)
             .ok()?;
-        Some(SealedAnswer { salt, bytes })
+        Some(SealedResponse { salt, bytes })
     }
 
-    /// Opens an answer; `None` if it was sealed under other keys or altered.
+    /// Opens a response; `None` if it was sealed under other keys or altered.
     pub fn open(
         &self,
         server: &ServerKey,
         caller: ApiKeyId,
-        sealed: &SealedAnswer,
+        sealed: &SealedResponse,
     ) -> Option<Vec<u8>> {
         let mut bytes = sealed.bytes.clone();
         let nonce = Nonce::assume_unique_for_key(NONCE);
         let key = self.answer_key(server, caller, sealed.salt)?;
         match key.open_in_place(nonce, Aad::empty(), &mut bytes) {
-            Ok(answer) => Some(answer.to_vec()),
+            Ok(response) => Some(response.to_vec()),
             Err(_) => {
                 let key = self.derive(server, caller, b"idempotency answer", &sealed.salt);
                 open_legacy(&ServerKey::from_bytes(*key.as_bytes()), &sealed.bytes)
@@ -125,7 +125,7 @@ pub fn fingerprint(server: &ServerKey, method: &str, target: &str, body: &[u8]) 
     server.digest(&[head.as_bytes(), body.as_bytes()].concat())
 }
 
-/// Opens an answer that an earlier release stored, so that a request can be repeated across an upgrade. Nothing is
+/// Opens a response that an earlier release stored, so that a request can be repeated across an upgrade. Nothing is
 /// written in this form: a tag, then the text under HMAC-SHA256 in counter mode.
 fn open_legacy(key: &ServerKey, bytes: &[u8]) -> Option<Vec<u8>> {
     let (tag, ciphertext) = bytes.split_first_chunk()?;
@@ -163,11 +163,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn an_answer_opens_for_its_caller_and_key_only(answer: Vec<u8>, salt: [u8; SALT_LEN]) {
+        fn a_response_opens_for_its_caller_and_key_only(response: Vec<u8>, salt: [u8; SALT_LEN]) {
             let key = IdempotencyKey::parse("a").unwrap();
             let other = IdempotencyKey::parse("b").unwrap();
-            let sealed = key.seal(&server(), caller(1), salt, &answer).unwrap();
-            prop_assert_eq!(key.open(&server(), caller(1), &sealed), Some(answer));
+            let sealed = key.seal(&server(), caller(1), salt, &response).unwrap();
+            prop_assert_eq!(key.open(&server(), caller(1), &sealed), Some(response));
             prop_assert_eq!(other.open(&server(), caller(1), &sealed), None);
             prop_assert_eq!(key.open(&server(), caller(2), &sealed), None);
         }
@@ -188,12 +188,12 @@ mod tests {
         let current = "a8575436c2b3447f99755eddd0bd0a3447c0b75bd4746bceda6293016fae37ee\
             98f0805c949d677175eecabd10911c38b88483d215e4ec";
         let (key, salt) = (IdempotencyKey::parse("a").unwrap(), [7; SALT_LEN]);
-        let answer = b"an answer that is longer than one block";
-        let sealed = key.seal(&server(), caller(1), salt, answer).unwrap();
+        let response = b"an answer that is longer than one block";
+        let sealed = key.seal(&server(), caller(1), salt, response).unwrap();
         assert_eq!(encode_hex(&sealed.bytes), current);
         let bytes = decode_hex(legacy).unwrap();
-        let mut sealed = SealedAnswer { salt, bytes };
-        assert_eq!(key.open(&server(), caller(1), &sealed).unwrap(), answer);
+        let mut sealed = SealedResponse { salt, bytes };
+        assert_eq!(key.open(&server(), caller(1), &sealed).unwrap(), response);
         sealed.bytes[40] ^= 1;
         assert_eq!(key.open(&server(), caller(1), &sealed), None);
     }
@@ -201,9 +201,9 @@ mod tests {
     #[test]
     fn nothing_of_the_answer_shows() {
         let key = IdempotencyKey::parse("a").unwrap();
-        let answer = b"tsd_secret".repeat(20);
+        let response = b"tsd_secret".repeat(20);
         let sealed = key
-            .seal(&server(), caller(1), [7; SALT_LEN], &answer)
+            .seal(&server(), caller(1), [7; SALT_LEN], &response)
             .unwrap();
         assert!(!sealed.bytes.windows(4).any(|part| part == b"tsd_"));
     }

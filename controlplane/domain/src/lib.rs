@@ -44,7 +44,7 @@ pub mod text_rule;
 
 pub use clients::{KnownClient, KnownClients};
 pub use cursor::{CursorError, CursorKey, ListName};
-pub use idempotency::{IdempotencyKey, IdempotencyKeyError, SealedAnswer};
+pub use idempotency::{IdempotencyKey, IdempotencyKeyError, SealedResponse};
 pub use precondition::{IfMatch, IfMatchError};
 pub use quota::{Override, Overrides, PLANS, SeedPlan};
 pub use role::{Role, Scope, UnknownRole};

@@ -22,11 +22,11 @@ const CHECK_EVERY: Duration = Duration::from_millis(200);
 /// What streams, reports and waiting requests share. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Hub {
-    shared: Arc<Shared>,
+    state: Arc<HubState>,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct HubState {
     head: watch::Sender<Head>,
     nodes: Mutex<KnownNodes>,
     /// Nodes that gave this process a sign of life since they were last saved in the database.
@@ -39,7 +39,7 @@ struct Shared {
 impl Hub {
     /// A hub that starts at `head`.
     pub fn new(head: Head) -> Self {
-        let shared = Shared {
+        let state = HubState {
             head: watch::Sender::new(head),
             nodes: Mutex::new(KnownNodes::default()),
             unsaved: Mutex::new(HashSet::new()),
@@ -47,18 +47,18 @@ impl Hub {
             propagation: Mutex::default(),
         };
         Self {
-            shared: Arc::new(shared),
+            state: Arc::new(state),
         }
     }
 
     /// The newest change that is known.
     pub fn head(&self) -> Head {
-        *self.shared.head.borrow()
+        *self.state.head.borrow()
     }
 
     /// The newest change, and each one that follows.
     pub fn watch_head(&self) -> watch::Receiver<Head> {
-        self.shared.head.subscribe()
+        self.state.head.subscribe()
     }
 
     /// Takes a head that was read from the database, and what [`head`](Self::head) returned before the read began.
@@ -66,7 +66,7 @@ impl Hub {
     /// another copy of the database answered.
     pub fn update_head(&self, before: &Head, read: Head) -> bool {
         let mut lost = false;
-        self.shared.head.send_if_modified(|head| {
+        self.state.head.send_if_modified(|head| {
             let older = read.newest.revision < head.newest.revision;
             let other = read.newest.revision == head.newest.revision && read.newest != head.newest;
             lost = head.newest == before.newest && (older || other);
@@ -85,10 +85,10 @@ impl Hub {
     pub fn note_commit(&self, newest: HistoryPoint) {
         let now = Instant::now();
         if self.applied_by_all(now).is_some() {
-            let mut propagation = self.shared.propagation.lock();
+            let mut propagation = self.state.propagation.lock();
             propagation.note_commit(newest.revision, now);
         }
-        self.shared.head.send_if_modified(|head| {
+        self.state.head.send_if_modified(|head| {
             let newer = newest.revision > head.newest.revision;
             if newer {
                 head.newest = newest;
@@ -101,24 +101,24 @@ impl Hub {
 
     /// For each change of this process that all live nodes have applied since the last call: the time since its commit.
     pub fn take_propagation_times(&self) -> Vec<Duration> {
-        if self.shared.propagation.lock().is_empty() {
+        if self.state.propagation.lock().is_empty() {
             return Vec::new();
         }
         let now = Instant::now();
-        let take = |applied| self.shared.propagation.lock().take_times(applied, now);
+        let take = |applied| self.state.propagation.lock().take_times(applied, now);
         self.applied_by_all(now).map(take).unwrap_or_default()
     }
 
     /// `None`: no node is live.
     fn applied_by_all(&self, now: Instant) -> Option<Revision> {
-        let applied = self.shared.nodes.lock().applied(now);
+        let applied = self.state.nodes.lock().applied(now);
         applied.iter().map(|point| point.revision).min()
     }
 
     /// A node took what it was sent: a sign of life.
     pub fn note_alive(&self, node: NodeId, incarnation: Incarnation) {
-        self.shared.unsaved.lock().insert(node);
-        self.shared
+        self.state.unsaved.lock().insert(node);
+        self.state
             .nodes
             .lock()
             .note_alive(node, incarnation, Instant::now());
@@ -127,8 +127,8 @@ impl Hub {
 
     /// Takes a report that a node has just sent.
     pub fn take_report(&self, report: ConfigReport) {
-        self.shared.unsaved.lock().insert(report.node);
-        self.shared.nodes.lock().take_report(report, Instant::now());
+        self.state.unsaved.lock().insert(report.node);
+        self.state.nodes.lock().take_report(report, Instant::now());
         self.wake_waiting();
     }
 
@@ -139,7 +139,7 @@ impl Hub {
         report: Option<ConfigReport>,
         last_seen_at: Instant,
     ) {
-        let mut nodes = self.shared.nodes.lock();
+        let mut nodes = self.state.nodes.lock();
         nodes.note_alive(node, incarnation, last_seen_at);
         if let Some(report) = report {
             nodes.take_report(report, last_seen_at);
@@ -150,12 +150,12 @@ impl Hub {
 
     /// A node is being sent changes up to this one.
     pub(crate) fn note_sent(&self, node: NodeId, last: HistoryPoint) {
-        self.shared.nodes.lock().note_sent(node, last);
+        self.state.nodes.lock().note_sent(node, last);
     }
 
     /// The nodes that gave this process a sign of life since the last call.
     pub fn take_unsaved(&self) -> Vec<NodeView> {
-        let unsaved = std::mem::take(&mut *self.shared.unsaved.lock());
+        let unsaved = std::mem::take(&mut *self.state.unsaved.lock());
         let mut nodes = self.nodes();
         nodes.retain(|view| unsaved.contains(&view.node));
         nodes
@@ -163,7 +163,7 @@ impl Hub {
 
     /// Every node, by id.
     pub fn nodes(&self) -> Vec<NodeView> {
-        self.shared.nodes.lock().nodes()
+        self.state.nodes.lock().nodes()
     }
 
     /// Waits until every live node has applied a change, but no longer than `limit`; then says how many
@@ -175,7 +175,7 @@ impl Hub {
         limit: Duration,
     ) -> AppliedCount {
         let deadline = tokio::time::Instant::now() + limit;
-        let mut reports = self.shared.reports.subscribe();
+        let mut reports = self.state.reports.subscribe();
         loop {
             let count = self.count_applied(source, change).await;
             let now = tokio::time::Instant::now();
@@ -191,7 +191,7 @@ impl Hub {
     /// A node has the change if its last one is this change. If its last one has a higher revision, it has the
     /// change only if the database has both: after a restore the same revision may be another change.
     async fn count_applied<S: PushSource>(&self, source: &S, change: HistoryPoint) -> AppliedCount {
-        let live = self.shared.nodes.lock().applied(Instant::now());
+        let live = self.state.nodes.lock().applied(Instant::now());
         let is_it = |at: &HistoryPoint| {
             change == HistoryPoint::START || (at.change.is_some() && *at == change)
         };
@@ -216,7 +216,7 @@ impl Hub {
     }
 
     fn wake_waiting(&self) {
-        self.shared
+        self.state
             .reports
             .send_modify(|count| *count = count.wrapping_add(1));
     }

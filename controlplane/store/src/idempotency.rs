@@ -1,7 +1,7 @@
-//! Stored answers to requests with an `Idempotency-Key`. An answer is stored in the same transaction as what the
+//! Stored answers to requests with an `Idempotency-Key`. A response is stored in the same transaction as what the
 //! request changed, so that a crash leaves both or none.
 
-use tessera_domain::SealedAnswer;
+use tessera_domain::SealedResponse;
 use tessera_domain::idempotency::IDEMPOTENCY_SECONDS;
 use tessera_tenancy::{ApiKeyId, SecretDigest, TenantId};
 
@@ -14,24 +14,24 @@ use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 pub enum Claim {
     /// Nothing: the caller goes on, and stores its answer in this transaction.
     Fresh,
-    /// The answer to an earlier request.
-    Answered(StoredAnswer),
+    /// The response to an earlier request.
+    Answered(StoredResponse),
     /// A request with the same key is running now.
     Running,
 }
 
-/// A stored answer.
+/// A stored response.
 #[derive(Debug)]
-pub struct StoredAnswer {
+pub struct StoredResponse {
     /// Of the request that it answers.
     pub fingerprint: SecretDigest,
-    /// The answer.
-    pub sealed: SealedAnswer,
+    /// The response.
+    pub sealed: SealedResponse,
 }
 
 impl Tx {
     /// Looks a key up, and holds it until the transaction ends.
-    pub async fn claim_answer(
+    pub async fn claim_idempotency_key(
         &mut self,
         caller: ApiKeyId,
         lookup: &SecretDigest,
@@ -57,23 +57,23 @@ impl Tx {
         let Some(row) = row else {
             return Ok(Claim::Fresh);
         };
-        Ok(Claim::Answered(StoredAnswer {
+        Ok(Claim::Answered(StoredResponse {
             fingerprint: SecretDigest::from_bytes(digest_bytes(&row.fingerprint)?),
-            sealed: SealedAnswer {
+            sealed: SealedResponse {
                 salt: id_bytes(&row.salt)?,
                 bytes: row.sealed,
             },
         }))
     }
 
-    /// Stores the answer. `false` if the key was used for a request of another tenant, whose answer
+    /// Stores the response. `false` if the key was used for a request of another tenant, whose answer
     /// this transaction cannot see.
-    pub async fn store_answer(
+    pub async fn store_response(
         &mut self,
         caller: ApiKeyId,
         lookup: &SecretDigest,
         tenant: Option<TenantId>,
-        answer: &StoredAnswer,
+        response: &StoredResponse,
     ) -> Result<bool, StoreError> {
         // An expired answer may still be there.
         self.run(sqlx::query!(
@@ -90,9 +90,9 @@ impl Tx {
             caller.as_bytes(),
             lookup.as_bytes(),
             tenant.as_ref().map(|id| id.as_bytes().as_slice()),
-            answer.fingerprint.as_bytes(),
-            &answer.sealed.salt,
-            answer.sealed.bytes
+            response.fingerprint.as_bytes(),
+            &response.sealed.salt,
+            response.sealed.bytes
         );
         let inserted = self.run(statement).await?;
         Ok(inserted == 1)

@@ -73,8 +73,8 @@ pub use credential_writes::{
 pub use credentials::{CertificateRow, CredentialRef, CredentialRow, PasswordRow, SecretRow};
 pub use deletions::{DeletionRow, ErasureRow};
 pub use error::StoreError;
-pub use idempotency::{Claim, StoredAnswer};
-pub use listen::News;
+pub use idempotency::{Claim, StoredResponse};
+pub use listen::ChangeListener;
 pub use migrate::{MigrateError, migrate};
 pub use nodes::NodeRow;
 pub use objects::{CreateObjectError, ObjectRow, PolicyUsers};

@@ -10,18 +10,18 @@ const CHANNEL: &str = "tessera_config";
 
 /// A connection that is notified of changes, whichever process commits them.
 #[derive(Debug)]
-pub struct News(PgListener);
+pub struct ChangeListener(PgListener);
 
 impl Store {
     /// Listens, with a connection of its own.
-    pub async fn listen(&self) -> Result<News, StoreError> {
+    pub async fn listen(&self) -> Result<ChangeListener, StoreError> {
         let mut listener = PgListener::connect_with(&self.pool).await?;
         listener.listen(CHANNEL).await?;
-        Ok(News(listener))
+        Ok(ChangeListener(listener))
     }
 }
 
-impl News {
+impl ChangeListener {
     /// Waits for a notification. Also returns after a lost connection, since some may have been missed.
     pub async fn wait(&mut self) -> Result<(), StoreError> {
         self.0.try_recv().await?;

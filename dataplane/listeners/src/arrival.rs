@@ -49,7 +49,7 @@ pub(crate) struct Arrivals<S> {
     tls: Option<Arc<TlsPort>>,
     failures: Arc<TlsFailures>,
     server: S,
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     /// Wakes those that are silent or slow: there are too many.
     full: Notify,
 }
@@ -128,7 +128,7 @@ impl<S: DeviceServer> Arrivals<S> {
             tls,
             failures,
             server,
-            places: Arc::new(Semaphore::new(ARRIVALS_MAX)),
+            permits: Arc::new(Semaphore::new(ARRIVALS_MAX)),
             full: Notify::new(),
         }
     }
@@ -138,15 +138,15 @@ impl<S: DeviceServer> Arrivals<S> {
     }
 
     /// Waits until there is room for another connection. Who says nothing has to make room.
-    pub(crate) async fn place(&self) -> Option<OwnedSemaphorePermit> {
+    pub(crate) async fn permit(&self) -> Option<OwnedSemaphorePermit> {
         loop {
-            if let Ok(place) = Arc::clone(&self.places).try_acquire_owned() {
-                return Some(place);
+            if let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() {
+                return Some(permit);
             }
             self.close_silent();
-            let freed = Arc::clone(&self.places).acquire_owned();
-            if let Ok(place) = tokio::time::timeout(FULL_PAUSE, freed).await {
-                return place.ok();
+            let freed = Arc::clone(&self.permits).acquire_owned();
+            if let Ok(permit) = tokio::time::timeout(FULL_PAUSE, freed).await {
+                return permit.ok();
             }
         }
     }
@@ -345,7 +345,7 @@ mod tests {
     async fn if_there_are_too_many_connections_those_that_say_nothing_make_room() {
         let on = "mqtt://127.0.0.1:0".parse().unwrap();
         let arrivals = Arc::new(Arrivals {
-            places: Arc::new(Semaphore::new(2)),
+            permits: Arc::new(Semaphore::new(2)),
             ..Arrivals::new(
                 ListenerOptions::new(on, Vec::new()),
                 Default::default(),
@@ -355,18 +355,18 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut clients = Vec::new();
         for _ in 0..2 {
-            let place = arrivals.place().await;
+            let permit = arrivals.permit().await;
             let client = TcpStream::connect(listener.local_addr().unwrap()).await;
             clients.push(client.unwrap());
             let (stream, address) = listener.accept().await.unwrap();
             let arrivals = Arc::clone(&arrivals);
             tokio::spawn(async move {
                 arrivals.take(stream, address).await;
-                drop(place);
+                drop(permit);
             });
         }
         let begin = Instant::now();
-        assert!(arrivals.place().await.is_some());
+        assert!(arrivals.permit().await.is_some());
         let waited = begin.elapsed();
         drop(clients);
         assert!(

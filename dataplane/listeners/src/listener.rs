@@ -118,14 +118,14 @@ async fn accept(
     stop: &CancellationToken,
 ) {
     loop {
-        let place = arrivals.place().await;
+        let permit = arrivals.permit().await;
         match socket.accept().await {
             Ok((stream, address)) => {
                 let (arrivals, stop) = (Arc::clone(arrivals), stop.clone());
                 tasks.spawn(async move {
                     let arriving = arrivals.take(stream, address);
                     stop.run_until_cancelled(arriving).await;
-                    drop(place);
+                    drop(permit);
                 });
             }
             Err(error) => {

@@ -54,14 +54,14 @@ const STORED_SESSIONS_MAX: usize = 4_096;
 /// What an encrypted port shows and demands.
 #[derive(Debug)]
 pub(crate) struct TlsPort {
-    fixed: Fixed,
+    fixed: FixedSettings,
     files: parking_lot::Mutex<Files>,
-    current: ArcSwap<Current>,
+    current: ArcSwap<CurrentSettings>,
 }
 
 /// What stays when files change. So a client may continue a session that it began before.
 #[derive(Debug)]
-struct Fixed {
+struct FixedSettings {
     provider: Arc<CryptoProvider>,
     /// What the handshake may name as the protocol inside TLS (ALPN), the preferred one first.
     protocols: [&'static [u8]; 2],
@@ -83,7 +83,7 @@ struct Files {
 
 /// What new connections get.
 #[derive(Debug)]
-struct Current {
+struct CurrentSettings {
     configs: Configs,
     clients: Arc<Clients>,
 }
@@ -112,7 +112,7 @@ impl TlsPort {
         let prefers_http = options.on.carrier == Carrier::SecureWebSocket;
         let is_optional = options.client_certificates == ClientCertificates::Optional;
         let ticketer = options.session_tickets.then(aws_lc_rs::Ticketer::new);
-        let fixed = Fixed {
+        let fixed = FixedSettings {
             protocols: if prefers_http {
                 [HTTP, MQTT]
             } else {
@@ -200,7 +200,7 @@ impl Files {
         self.warned = Some((faults, Instant::now()));
     }
 
-    fn current(&self, fixed: &Fixed) -> Result<Current, rustls::Error> {
+    fn current(&self, fixed: &FixedSettings) -> Result<CurrentSettings, rustls::Error> {
         let certificates = self.certificates.iter().map(FromFiles::value).cloned();
         let certificates = CertificatesByName::new(certificates.collect(), fixed.issuer.clone());
         let certificates = Arc::new(certificates);
@@ -222,11 +222,11 @@ impl Files {
             usual: fixed.apply_to(usual),
             for_http: fixed.apply_to(for_http),
         };
-        Ok(Current { configs, clients })
+        Ok(CurrentSettings { configs, clients })
     }
 }
 
-impl Fixed {
+impl FixedSettings {
     fn apply_to(&self, mut config: ServerConfig) -> Arc<ServerConfig> {
         config.alpn_protocols = self.protocols.map(<[u8]>::to_vec).into();
         // A device that comes back continues its TLS session, which costs the server far less.
@@ -240,7 +240,7 @@ impl Fixed {
     }
 }
 
-impl Current {
+impl CurrentSettings {
     fn note(&self, connection: &ServerConnection, peer: &mut Peer) -> Result<(), rustls::Error> {
         if let Some(name) = connection.server_name() {
             peer::add_server_name(peer, name);

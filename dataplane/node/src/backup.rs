@@ -1,8 +1,8 @@
-//! Carries out the orders of `tessera backup` and `tessera restore`, which come as questions of the control plane.
+//! Carries out the requests of `tessera backup` and `tessera restore`, which come through the control plane.
 //!
 //! A backup first writes the tenant's data into a file on this node (`export`), so that a slow or interrupted download
 //! keeps no old pages of the state in use. A restore first receives such a file and checks it (`check`), and only then
-//! replaces the data (`load`). Each of the three is a job that works only while its order is repeated.
+//! replaces the data (`load`). Each of the three is a job that works only while its request is repeated.
 
 mod check;
 mod error;
@@ -31,7 +31,7 @@ use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::cluster::{ClusterLevel, Orders};
+use crate::cluster::{ClusterLevel, OperatorRequests};
 
 use check::Check;
 use error::BackupError;
@@ -39,17 +39,17 @@ use export::Export;
 use files::Files;
 use load::Load;
 
-/// How long one order works on its job.
+/// How long one request works on its job.
 const WORK_TIME: Duration = Duration::from_secs(1);
 /// Jobs at the same time. Further ones wait.
 const JOBS_MAX: usize = 8;
-/// After so long without an order, a job gives way to others. An export then ends: it keeps old pages in use.
+/// After so long without a request, a job gives way to others. An export then ends: it keeps old pages in use.
 const IDLE_AFTER: Duration = Duration::from_secs(15);
-/// After so long without an order, every job is forgotten. Its order then begins it again.
+/// After so long without a request, every job is forgotten. Its request then begins it again.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 /// How often to look for jobs and files that nobody needs any more.
 const TIDY_EVERY: Duration = Duration::from_secs(5);
-/// Pause before the answer to an order that has to wait for other jobs.
+/// Pause before the response to a request that has to wait for other jobs.
 const WAIT_PAUSE: Duration = Duration::from_millis(200);
 
 /// What backups need of the node.
@@ -60,22 +60,22 @@ pub(crate) struct BackupParts {
     pub(crate) clock: Clock,
     pub(crate) server_keys: Vec<Checksum>,
     /// `None`: the node is alone.
-    pub(crate) orders: Option<Arc<Orders>>,
+    pub(crate) operator_requests: Option<Arc<OperatorRequests>>,
 }
 
-/// See the module.
+/// The jobs of backups and restores that run on this node, and their files.
 pub(crate) struct Backups {
     parts: BackupParts,
     files: Files,
     /// A tenant has one job at a time.
-    jobs: Mutex<HashMap<TenantId, Place>>,
+    jobs: Mutex<HashMap<TenantId, JobEntry>>,
 }
 
-/// The place of a tenant's job.
-struct Place {
-    order: BackupRequest,
+/// A tenant's entry among the jobs.
+struct JobEntry {
+    request: BackupRequest,
     used_at: Instant,
-    /// `None`: an order works on it now.
+    /// `None`: a request works on it now.
     job: Option<Job>,
 }
 
@@ -85,8 +85,8 @@ enum Job {
     Load(Box<Load>),
 }
 
-/// What an order finds in its tenant's place.
-enum Found {
+/// What a request finds in its tenant's entry.
+enum JobLookup {
     Nothing,
     Job(Job),
     /// Other work goes on.
@@ -102,20 +102,20 @@ impl Backups {
         })
     }
 
-    /// Carries out an order, on a thread that serves no sockets: it computes checksums and waits for files.
-    pub(crate) async fn answer(
+    /// Carries out a request, on a thread that serves no sockets: it computes checksums and waits for files.
+    pub(crate) async fn respond(
         self: Arc<Self>,
         tenant: TenantId,
-        order: BackupRequest,
+        request: BackupRequest,
     ) -> NodeResponse {
         let dropped = CancellationToken::new();
         let _guard = dropped.clone().drop_guard();
-        let answer = tokio::task::spawn_blocking(move || {
-            Handle::current().block_on(dropped.run_until_cancelled(self.follow(tenant, order)))
+        let response = tokio::task::spawn_blocking(move || {
+            Handle::current().block_on(dropped.run_until_cancelled(self.carry_out(tenant, request)))
         });
-        match answer.await {
-            Ok(Some(answer)) => NodeResponse::Backup {
-                answer: answer.unwrap_or_else(|error| error.into_answer(tenant)),
+        match response.await {
+            Ok(Some(response)) => NodeResponse::Backup {
+                response: response.unwrap_or_else(|error| error.into_response(tenant)),
             },
             Ok(None) | Err(_) => NodeResponse::Unavailable,
         }
@@ -126,7 +126,7 @@ impl Backups {
         loop {
             let this = Arc::clone(&self);
             let tidy = move || {
-                this.jobs.lock().retain(|_, place| place.is_needed());
+                this.jobs.lock().retain(|_, entry| entry.is_needed());
                 this.files.remove_unused();
             };
             // After a panic, the next round tries again.
@@ -135,12 +135,12 @@ impl Backups {
         }
     }
 
-    async fn follow(
+    async fn carry_out(
         &self,
         tenant: TenantId,
-        order: BackupRequest,
+        request: BackupRequest,
     ) -> Result<BackupResponse, BackupError> {
-        match order {
+        match request {
             BackupRequest::Describe => Ok(BackupResponse::Node(BackupNode {
                 has_tenant: self.has(tenant),
                 server_keys: self.parts.server_keys.clone(),
@@ -165,46 +165,46 @@ impl Backups {
             }
             BackupRequest::Export { .. }
             | BackupRequest::Check { .. }
-            | BackupRequest::Load { .. } => self.work(tenant, order).await,
+            | BackupRequest::Load { .. } => self.work(tenant, request).await,
         }
     }
 
-    /// Works on the job of an order for some time.
+    /// Works on the job of a request for some time.
     async fn work(
         &self,
         tenant: TenantId,
-        order: BackupRequest,
+        request: BackupRequest,
     ) -> Result<BackupResponse, BackupError> {
-        let found = self.take(tenant, &order);
+        let found = self.take(tenant, &request);
         let job = match found {
-            Found::Job(job) => Ok(job),
-            Found::Nothing => self.begin(tenant, &order).await,
-            Found::Taken => {
+            JobLookup::Job(job) => Ok(job),
+            JobLookup::Nothing => self.begin(tenant, &request).await,
+            JobLookup::Taken => {
                 tokio::time::sleep(WAIT_PAUSE).await;
                 return Ok(BackupResponse::Working);
             }
         };
         let mut job = job.inspect_err(|_| self.put_back(tenant, None))?;
-        let answer = self.steps(&mut job).await;
-        let goes_on = match &answer {
-            Ok(answer) => *answer == BackupResponse::Working,
+        let response = self.steps(&mut job).await;
+        let goes_on = match &response {
+            Ok(response) => *response == BackupResponse::Working,
             Err(error) => error.may_pass(),
         };
         self.put_back(tenant, goes_on.then_some(job));
-        answer
+        response
     }
 
-    async fn begin(&self, tenant: TenantId, order: &BackupRequest) -> Result<Job, BackupError> {
+    async fn begin(&self, tenant: TenantId, request: &BackupRequest) -> Result<Job, BackupError> {
         if !self.has(tenant) {
             return Err(BackupError::NoTenant);
         }
-        if let BackupRequest::Check { file } = order {
+        if let BackupRequest::Check { file } = request {
             self.expect_level()?;
             return Ok(Job::Check(
                 Check::begin(&self.files, tenant, *file, self.level())?.into(),
             ));
         }
-        if let BackupRequest::Load { file, .. } = order {
+        if let BackupRequest::Load { file, .. } = request {
             self.expect_level()?;
             return Ok(Job::Load(Load::begin(&self.files, tenant, *file)?.into()));
         }
@@ -231,38 +231,41 @@ impl Backups {
                 Job::Check(check) => check.step(&self.files)?,
                 Job::Load(load) => load.step(config, frontend, stores, clock()).await?,
             };
-            if let ControlFlow::Break(answer) = step {
-                return Ok(answer);
+            if let ControlFlow::Break(response) = step {
+                return Ok(response);
             }
         }
         Ok(BackupResponse::Working)
     }
 
-    /// Takes the place of a tenant for an order, until [`put_back`](Self::put_back).
-    fn take(&self, tenant: TenantId, order: &BackupRequest) -> Found {
+    /// Takes the entry of a tenant for a request, until [`put_back`](Self::put_back).
+    fn take(&self, tenant: TenantId, request: &BackupRequest) -> JobLookup {
         let mut jobs = self.jobs.lock();
-        if let Some(place) = jobs.get_mut(&tenant).filter(|place| place.order == *order) {
-            return place.job.take().map_or(Found::Taken, Found::Job);
+        if let Some(entry) = jobs
+            .get_mut(&tenant)
+            .filter(|entry| entry.request == *request)
+        {
+            return entry.job.take().map_or(JobLookup::Taken, JobLookup::Job);
         }
         let is_full = jobs.len() >= JOBS_MAX;
-        jobs.retain(|of, place| !(place.is_idle() && (is_full || *of == tenant)));
+        jobs.retain(|of, entry| !(entry.is_idle() && (is_full || *of == tenant)));
         if jobs.len() >= JOBS_MAX || jobs.contains_key(&tenant) {
-            return Found::Taken;
+            return JobLookup::Taken;
         }
-        let place = Place {
-            order: order.clone(),
+        let entry = JobEntry {
+            request: request.clone(),
             used_at: Instant::now(),
             job: None,
         };
-        jobs.insert(tenant, place);
-        Found::Nothing
+        jobs.insert(tenant, entry);
+        JobLookup::Nothing
     }
 
     /// `None`: the job has ended.
     fn put_back(&self, tenant: TenantId, job: Option<Job>) {
         let mut jobs = self.jobs.lock();
         match jobs.get_mut(&tenant) {
-            Some(place) if job.is_some() => (place.job, place.used_at) = (job, Instant::now()),
+            Some(entry) if job.is_some() => (entry.job, entry.used_at) = (job, Instant::now()),
             Some(_) | None => drop(jobs.remove(&tenant)),
         }
     }
@@ -289,12 +292,12 @@ impl Backups {
 
     /// A node that is alone can do all that its version knows.
     fn level(&self) -> ClusterLevel {
-        let orders = self.parts.orders.as_deref();
-        orders.map_or(ClusterLevel::LATEST, Orders::level)
+        let operator_requests = self.parts.operator_requests.as_deref();
+        operator_requests.map_or(ClusterLevel::LATEST, OperatorRequests::level)
     }
 }
 
-impl Place {
+impl JobEntry {
     fn is_idle(&self) -> bool {
         self.job.is_some() && self.used_at.elapsed() >= IDLE_AFTER
     }

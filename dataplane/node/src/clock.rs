@@ -23,7 +23,7 @@ const LOOK_PAUSE: Duration = Duration::from_secs(1);
 /// A smaller difference does not mean that the system's clock was set.
 const DRIFT_MS: u64 = 500;
 
-/// See the module.
+/// The clock of the stores: the system's time at the start, plus the time that has passed since.
 pub(crate) struct StoreClock {
     system: Clock,
     file: PathBuf,

@@ -1,17 +1,17 @@
-//! The place of this node in a cluster of several nodes.
+//! This node as a member of a cluster of several nodes.
 //!
-//! - `facts`: what members tell each other. `places` makes the layout of them; `view`: what it means here.
-//! - `serving`: takes and gives up tenants. `passing`: connections of other tenants. `leave`: gives up everything.
-//! - `operator` sends orders; `orders` carries them out, if the `rules` allow it. `status`: what operators see.
+//! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
+//! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
+//! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status`: what operators see.
 
-mod facts;
+mod forward;
 #[cfg(test)]
 mod golden;
+mod layout;
 mod leave;
+mod member_info;
 mod operator;
-mod orders;
-mod passing;
-mod places;
+mod requests;
 mod rules;
 mod serving;
 mod status;
@@ -38,11 +38,11 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
-pub use self::facts::ClusterLevel;
-use self::facts::{Facts, OwnMemberInfo};
+use self::forward::ConnectionForwarder;
+pub use self::member_info::ClusterLevel;
+use self::member_info::{MemberInfo, OwnMemberInfo};
 pub use self::operator::{OperatorError, join_token, request_cluster};
-pub(crate) use self::orders::Orders;
-use self::passing::Passing;
+pub(crate) use self::requests::OperatorRequests;
 use self::serving::Serving;
 pub(crate) use self::view::ClusterView;
 
@@ -75,7 +75,7 @@ pub struct JoinOptions {
     pub token_file: PathBuf,
 }
 
-/// Why a node does not take its place in its cluster.
+/// Why a node cannot be a member of its cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
     /// It was not allowed to join.
@@ -139,7 +139,7 @@ pub(crate) struct ClusterMember {
     pub(crate) link: Link,
     pub(crate) view: ClusterView,
     membership: Membership,
-    facts: OwnMemberInfo,
+    info: OwnMemberInfo,
     _threads: LinkThreads,
 }
 
@@ -156,7 +156,7 @@ impl Drop for LinkThreads {
     }
 }
 
-/// Asks the members for the place of a new node. Until its identity is written, it may ask again.
+/// Asks the members to admit a new node. Until its identity is written, it may ask again.
 pub(crate) async fn join(
     data_dir: &Path,
     options: &JoinOptions,
@@ -194,7 +194,7 @@ impl ClusterMember {
                 None => Ok(None),
             };
         };
-        let facts = first_facts(&folder, options)?;
+        let info = first_member_info(&folder, options)?;
         let threads = Builder::new_multi_thread()
             .worker_threads(1)
             .thread_name("cluster")
@@ -210,9 +210,9 @@ impl ClusterMember {
             keys: folder.keys_or_new()?,
         })?;
         let members = folder.members().to_owned();
-        let membership = Membership::start(&link, members, &options.advertise, facts.encode())?;
+        let membership = Membership::start(&link, members, &options.advertise, info.encode())?;
         let (layout, layouts) = watch::channel(Arc::default());
-        tokio::spawn(places::announce(membership.clone(), layout));
+        tokio::spawn(layout::announce(membership.clone(), layout));
         Ok(Some(Self {
             options: options.clone(),
             folder,
@@ -221,7 +221,7 @@ impl ClusterMember {
                 layouts,
                 draining: CancellationToken::new(),
             },
-            facts: OwnMemberInfo::new(facts, membership.clone()),
+            info: OwnMemberInfo::new(info, membership.clone()),
             link,
             membership,
             _threads: LinkThreads(Some(threads)),
@@ -233,7 +233,7 @@ impl ClusterMember {
     pub(crate) async fn open(&self, engine: &Engine, ranges: usize) -> Result<(), ClusterError> {
         let runtime = Handle::current();
         self.link
-            .serve(Service::Engine, runtime, answers_of(engine));
+            .serve(Service::Engine, runtime, handler_of(engine));
         // Whoever has heard of another member gets the ranges from it. Two sets of ranges could never become one.
         let is_first = self.membership.members().borrow().len() == 1;
         if is_first {
@@ -260,17 +260,18 @@ impl ClusterMember {
         (engine, stores, config): (Engine, Stores, Config),
         frontend: &Frontend,
     ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
-        let (view, facts) = (self.view.clone(), self.facts.clone());
-        let passing = Passing::start(view.clone(), self.link.clone(), frontend.clone());
+        let (view, info) = (self.view.clone(), self.info.clone());
+        let forwarder =
+            ConnectionForwarder::start(view.clone(), self.link.clone(), frontend.clone());
         let serving = Serving {
             view,
-            facts,
+            info,
             engine,
             stores,
             config,
             frontend: frontend.clone(),
         };
-        let orders = Arc::new(Orders {
+        let requests = Arc::new(OperatorRequests {
             link: self.link.clone(),
             membership: self.membership.clone(),
             folder: self.folder.clone(),
@@ -286,18 +287,18 @@ impl ClusterMember {
         self.link
             .serve(Service::Frontend, Handle::current(), handler);
         let member = ServingMember {
-            orders: Arc::clone(&orders),
+            requests: Arc::clone(&requests),
             level_max: self.options.level_max,
         };
         let handler: Handler = Arc::new(move |_from, request| {
-            let orders = Arc::clone(&orders);
-            async move { orders.answer(&request).await }.boxed()
+            let requests = Arc::clone(&requests);
+            async move { requests.handle_encoded(&request).await }.boxed()
         });
         self.link
             .serve(Service::Operators, Handle::current(), handler);
         (
             member,
-            futures_util::future::join(serving.run(), passing).map(drop),
+            futures_util::future::join(serving.run(), forwarder).map(drop),
         )
     }
 
@@ -312,25 +313,25 @@ impl ClusterMember {
 /// A member whose front end runs.
 #[derive(Debug)]
 pub(crate) struct ServingMember {
-    pub(crate) orders: Arc<Orders>,
+    pub(crate) requests: Arc<OperatorRequests>,
     level_max: ClusterLevel,
 }
 
 impl ServingMember {
     /// Returns when the node should open its ports for devices.
     pub(crate) async fn until_ready(&self) {
-        self.orders.serving.until_ready().await;
+        self.requests.serving.until_ready().await;
     }
 
-    /// Returns when the node has left its cluster, as an operator has ordered, or must not go on. Cancels `ports` when it
+    /// Returns when the node has left its cluster, as an operator has requested, or must not go on. Cancels `ports` when it
     /// takes no more devices.
     pub(crate) async fn until_over(&self, ports: &CancellationToken) -> Result<(), ClusterError> {
-        let (membership, level_max) = (&self.orders.membership, self.level_max);
+        let (membership, level_max) = (&self.requests.membership, self.level_max);
         let (mut outdated, mut members) = (membership.outdated(), membership.members());
-        let too_high = members.wait_for(|members| places::level_of(members) > level_max);
-        let too_high = too_high.map(|members| members.map(|members| places::level_of(&members)));
+        let too_high = members.wait_for(|members| layout::level_of(members) > level_max);
+        let too_high = too_high.map(|members| members.map(|members| layout::level_of(&members)));
         tokio::select! {
-            () = leave::until_left(&self.orders.serving, membership, ports) => Ok(()),
+            () = leave::until_left(&self.requests.serving, membership, ports) => Ok(()),
             () = outdated.wait_for(|is_outdated| *is_outdated).map(drop) => Err(MembersError::Outdated.into()),
             Ok(level) = too_high => Err(ClusterError::LevelTooHigh { level, level_max }),
         }
@@ -338,13 +339,17 @@ impl ServingMember {
 }
 
 /// What a node says about itself when it starts.
-fn first_facts(folder: &MemberFolder, options: &ClusterOptions) -> Result<Facts, ClusterError> {
+fn first_member_info(
+    folder: &MemberFolder,
+    options: &ClusterOptions,
+) -> Result<MemberInfo, ClusterError> {
     let (stored, level_max) = (folder.stored_members()?, options.level_max);
-    let level = facts::highest_level(stored.iter().map(|(_, member)| member)).unwrap_or(level_max);
+    let level =
+        member_info::highest_level(stored.iter().map(|(_, member)| member)).unwrap_or(level_max);
     if level > level_max {
         return Err(ClusterError::LevelTooHigh { level, level_max });
     }
-    Ok(Facts {
+    Ok(MemberInfo {
         version: options.version.to_owned(),
         level,
         level_max,
@@ -354,11 +359,11 @@ fn first_facts(folder: &MemberFolder, options: &ClusterOptions) -> Result<Facts,
             .collect(),
         // It does not know yet which replicas it needs.
         in_use: Slots::ALL,
-        ..Facts::default()
+        ..MemberInfo::default()
     })
 }
 
-fn answers_of(engine: &Engine) -> Handler {
+fn handler_of(engine: &Engine) -> Handler {
     let engine = engine.downgrade();
     Arc::new(move |from, request| {
         let engine = engine.upgrade();

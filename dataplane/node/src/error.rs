@@ -19,7 +19,7 @@ pub enum NodeError {
         .0.display()
     )]
     NotInitialised(PathBuf),
-    /// The node did not take its place in its cluster, or has lost it.
+    /// The node could not become a member of its cluster, or is none any more.
     #[error(transparent)]
     Cluster(#[from] ClusterError),
     /// The node's identity could not be made or read.

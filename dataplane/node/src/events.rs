@@ -18,7 +18,7 @@ use crate::reports::Reporter;
 /// How often refused connections are reported. So devices that try again and again cause one report in this time.
 const REPORT_EVERY: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// The collectors that get the events of this node.
 #[derive(Debug)]
 pub(crate) struct Collectors {
     webhooks: Webhooks,

@@ -22,7 +22,7 @@ use tokio_util::task::TaskTracker;
 use tracing::debug;
 
 use crate::backup::Backups;
-use crate::cluster::Orders;
+use crate::cluster::OperatorRequests;
 use crate::control_plane::ControlPlane;
 
 /// Questions that are answered at once. While there are so many, no more are fetched.
@@ -60,7 +60,7 @@ pub(crate) struct Questions {
     node: NodeId,
     frontend: Frontend,
     /// `None`: the node is alone.
-    orders: Option<Arc<Orders>>,
+    orders: Option<Arc<OperatorRequests>>,
     backups: Arc<Backups>,
 }
 
@@ -70,7 +70,7 @@ impl Questions {
         key: FrameKey,
         node: NodeId,
         frontend: Frontend,
-        orders: Option<Arc<Orders>>,
+        orders: Option<Arc<OperatorRequests>>,
         backups: Arc<Backups>,
     ) -> Result<Self, reqwest::Error> {
         let http = control_plane.http().build()?;
@@ -152,15 +152,15 @@ impl Questions {
         if batch.nonce != call.nonce {
             return Err(CallError::NotOurs);
         }
-        Ok(batch.questions)
+        Ok(batch.requests)
     }
 
     async fn answer(&self, question: NodeRequest) {
         let id = question.id;
-        let answer = match question.ask {
-            NodeRequestKind::Cluster { order } => Ok(self.follow(order).await),
-            NodeRequestKind::Backup { order } => Ok(match question.tenant {
-                Some(tenant) => Arc::clone(&self.backups).answer(tenant, order).await,
+        let answer = match question.kind {
+            NodeRequestKind::Cluster { request } => Ok(self.follow(request).await),
+            NodeRequestKind::Backup { request } => Ok(match question.tenant {
+                Some(tenant) => Arc::clone(&self.backups).respond(tenant, request).await,
                 None => NodeResponse::Unavailable,
             }),
             NodeRequestKind::Clients { .. }
@@ -173,8 +173,8 @@ impl Questions {
         });
         let answer = ResponseEnvelope {
             node: self.node,
-            question: id,
-            answer,
+            request_id: id,
+            response: answer,
         };
         // Serialising these types cannot fail: no map has keys that are not text.
         let body = serde_json::to_vec(&answer).unwrap_or_default();
@@ -184,11 +184,11 @@ impl Questions {
         }
     }
 
-    async fn follow(&self, order: ClusterRequest) -> NodeResponse {
+    async fn follow(&self, request: ClusterRequest) -> NodeResponse {
         let Some(orders) = &self.orders else {
             return NodeResponse::Absent;
         };
-        match orders.follow(order).await {
+        match orders.respond(request).await {
             Ok(status) => NodeResponse::Cluster { status },
             Err(reason) => NodeResponse::Refused { reason },
         }

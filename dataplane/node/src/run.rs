@@ -322,18 +322,25 @@ impl Node {
         member: Option<&ServingMember>,
     ) -> Result<Questions, NodeError> {
         let (key, node) = (options.push_key.clone(), self.identity.node);
-        let orders = member.map(|member| Arc::clone(&member.orders));
+        let operator_requests = member.map(|member| Arc::clone(&member.requests));
         let parts = BackupParts {
             config: self.config.clone(),
             frontend: frontend.clone(),
             stores: self.stores.clone(),
             clock: self.clock.shared(),
             server_keys: options.server_key.fingerprints(),
-            orders: orders.clone(),
+            operator_requests: operator_requests.clone(),
         };
         let backups = Backups::new(&options.data_dir, parts);
-        Questions::new(control_plane, key, node, frontend.clone(), orders, backups)
-            .map_err(|error| NodeError::Setup(error.to_string()))
+        Questions::new(
+            control_plane,
+            key,
+            node,
+            frontend.clone(),
+            operator_requests,
+            backups,
+        )
+        .map_err(|error| NodeError::Setup(error.to_string()))
     }
 
     /// Starts what removes data that is not needed any more.

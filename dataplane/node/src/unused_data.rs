@@ -29,7 +29,7 @@ const TENANTS_PER_STEP: usize = Report::UNKNOWN_TENANTS_MAX;
 /// Pause after a step, so that a round does not slow down other work.
 const STEP_PAUSE: Duration = Duration::from_millis(20);
 
-/// See the module.
+/// The task that reports data of unknown tenants, and removes routes without a session.
 #[derive(Debug, Clone)]
 pub(crate) struct UnusedData {
     pub(crate) config: Config,

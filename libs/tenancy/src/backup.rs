@@ -4,8 +4,8 @@
 //! backup:   Export… ─> Read… ─> Remove
 //! restore:  Write… ─> Check… ─> Load… ─> Remove
 //! ```
-//! In both, the tenant's data passes through a file on the node, which is named by its checksum. Each order takes a few
-//! seconds at most and may be repeated. So nothing goes on when the one who gives the orders has stopped.
+//! In both, the tenant's data passes through a file on the node, which is named by its checksum. Each request takes a few
+//! seconds at most and may be repeated. So nothing goes on when the one who sends the requests has stopped.
 
 use std::fmt;
 
@@ -15,10 +15,10 @@ use sha2::{Digest as _, Sha256};
 use crate::hex::{decode_hex, encode_hex};
 use crate::ids::{AttemptId, BackupId};
 
-/// Bytes of a file that one order or answer carries. As base64 they fit into a question.
+/// Bytes of a file that one request or response carries. As base64 they fit into a batch.
 pub const CHUNK_BYTES_MAX: usize = 512 * 1024;
 
-/// An order about the tenant of the question.
+/// One step of a backup or a restore, for the tenant that its [`NodeRequest`](crate::NodeRequest) names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "order", rename_all = "snake_case")]
 pub enum BackupRequest {
@@ -40,7 +40,7 @@ pub enum BackupRequest {
     Write {
         /// Which file.
         file: Checksum,
-        /// The place of the first byte.
+        /// The offset of the first byte.
         offset: u64,
         /// The bytes. None, to ask how much the node has.
         base64: String,
@@ -64,7 +64,7 @@ pub enum BackupRequest {
     },
 }
 
-/// The answer to a [`BackupRequest`].
+/// The response to a [`BackupRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
 pub enum BackupResponse {
@@ -84,11 +84,11 @@ pub enum BackupResponse {
     },
     /// It is done.
     Done,
-    /// It is not finished: give the same order again.
+    /// It is not finished: send the same request again.
     Working,
     /// The node does not have this file.
     NoFile,
-    /// It cannot go on now. The same order may work in a moment.
+    /// It cannot go on now. The same request may work in a moment.
     Delayed {
         /// Why.
         reason: String,

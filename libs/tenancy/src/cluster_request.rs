@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeId;
 
-/// An order that any member carries out. Kinds may be added.
+/// A request that any member carries out. Kinds may be added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ClusterRequest {
-    /// Only answer. This finds a member that can take another order.
+    /// Only answer. This finds a member that can take another request.
     Greet,
     /// Tell the state of all members and ranges.
     Status,

@@ -100,7 +100,7 @@ typed_id! {
     OperationId, "op_"
 }
 typed_id! {
-    /// A question of the control plane to nodes.
+    /// A request of the control plane to nodes.
     NodeRequestId, "que_"
 }
 typed_id! {

@@ -12,7 +12,7 @@
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed.
-//! - [`report`]: what nodes report to it. [`question`]: what it asks them. [`backup`]: its orders for backups.
+//! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //!
 //! # Invariants
 //! - No I/O, no clock, no randomness: random bytes are arguments.

@@ -1,7 +1,8 @@
-//! What the control plane asks nodes about the devices of a tenant, and about their cluster.
+//! Requests of the control plane to nodes, about the devices of a tenant, the cluster and backups.
 //!
 //! Nodes connect to the control plane, never the other way round. So a node always has a [`RequestPoll`] open, which
-//! the control plane answers when it has questions. The node sends each [`ResponseEnvelope`] in a request of its own.
+//! the control plane answers when it has requests. The node sends each [`ResponseEnvelope`] in an HTTP request of its own.
+//! The JSON keeps the member names of the first release.
 
 use std::net::IpAddr;
 
@@ -11,7 +12,7 @@ use crate::backup::{BackupRequest, BackupResponse};
 use crate::cluster_request::ClusterRequest;
 use crate::ids::{NodeId, NodeRequestId, TenantId};
 
-/// A node asks for questions. It does so again as soon as it has a [`RequestBatch`].
+/// A node asks for requests. It does so again as soon as it has a [`RequestBatch`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestPoll {
     /// Who asks.
@@ -20,17 +21,18 @@ pub struct RequestPoll {
     pub nonce: String,
 }
 
-/// The questions for one node.
+/// The requests for one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestBatch {
     /// That of the call. So nobody can send a signed batch again.
     pub nonce: String,
     /// At most [`RequestBatch::REQUESTS_MAX`]. Empty: there were none for some time.
-    pub questions: Vec<NodeRequest>,
+    #[serde(rename = "questions")]
+    pub requests: Vec<NodeRequest>,
 }
 
 impl RequestBatch {
-    /// Questions in one batch.
+    /// Requests in one batch.
     pub const REQUESTS_MAX: usize = 64;
     /// Bytes of one batch as JSON.
     pub const BYTES_MAX: usize = 1 << 20;
@@ -39,22 +41,23 @@ impl RequestBatch {
 /// Longest client identifier that can be asked about, in bytes. Nodes accept no longer ones.
 pub const CLIENT_ID_LEN_MAX: usize = 256;
 
-/// A question about one tenant, or about the cluster.
+/// A request about one tenant, or about the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRequest {
-    /// Random, so that an answer cannot belong to another question.
+    /// Random, so that a response cannot belong to another request.
     pub id: NodeRequestId,
     /// Whose devices it is about. `None` with [`NodeRequestKind::Cluster`].
     pub tenant: Option<TenantId>,
-    /// What is asked.
-    pub ask: NodeRequestKind,
+    /// What the node is to do.
+    #[serde(rename = "ask")]
+    pub kind: NodeRequestKind,
 }
 
-/// What is asked. Kinds may be added: an older version reads a new one as [`NodeRequestKind::Unknown`].
+/// What a node is to do. Kinds may be added: an older version reads a new one as [`NodeRequestKind::Unknown`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum NodeRequestKind {
-    /// The next clients, connected or with a stored session. The answer is [`NodeResponse::Clients`].
+    /// The next clients, connected or with a stored session. The response is [`NodeResponse::Clients`].
     Clients {
         /// Only those after this client identifier, in the order of [`client_order`].
         after: Option<String>,
@@ -66,17 +69,20 @@ pub enum NodeRequestKind {
         /// Its identifier.
         client_id: String,
         /// What the node is to do.
-        act: ClientRequest,
+        #[serde(rename = "act")]
+        request: ClientRequest,
     },
-    /// An order for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
+    /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
         /// What the node is to do.
-        order: ClusterRequest,
+        #[serde(rename = "order")]
+        request: ClusterRequest,
     },
     /// A step of a backup or a restore: [`NodeResponse::Backup`]. It may be large, so it is alone in its batch.
     Backup {
         /// What the node is to do.
-        order: BackupRequest,
+        #[serde(rename = "order")]
+        request: BackupRequest,
     },
     /// A kind that this version does not know.
     #[serde(other)]
@@ -118,23 +124,25 @@ pub enum ClientRequest {
     Unknown,
 }
 
-/// An answer of one node.
+/// A response of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResponseEnvelope {
     /// Who answers.
     pub node: NodeId,
-    /// Which question.
-    pub question: NodeRequestId,
+    /// The request that it responds to.
+    #[serde(rename = "question")]
+    pub request_id: NodeRequestId,
     /// What it answers.
-    pub answer: NodeResponse,
+    #[serde(rename = "answer")]
+    pub response: NodeResponse,
 }
 
 impl ResponseEnvelope {
-    /// Bytes of one answer as JSON. A page of clients that would be longer ends earlier.
+    /// Bytes of one response as JSON. A page of clients that would be longer ends earlier.
     pub const BYTES_MAX: usize = 1 << 20;
 }
 
-/// What a node answers.
+/// The result of a [`NodeRequest`] on one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum NodeResponse {
@@ -142,7 +150,7 @@ pub enum NodeResponse {
     Clients(ClientPage),
     /// Subscriptions of a client.
     Subscriptions(SubscriptionPage),
-    /// An order for the cluster was carried out.
+    /// A request for the cluster was carried out.
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.
         status: serde_json::Value,
@@ -150,7 +158,8 @@ pub enum NodeResponse {
     /// A step of a backup or a restore was carried out.
     Backup {
         /// Its result.
-        answer: BackupResponse,
+        #[serde(rename = "answer")]
+        response: BackupResponse,
     },
     /// It is done.
     Done,
@@ -159,9 +168,9 @@ pub enum NodeResponse {
         /// Why. For a client: the reason code of MQTT 5, in words.
         reason: String,
     },
-    /// The client is not connected to this node. For questions that need no connection: it is not known either.
+    /// The client is not connected to this node. For requests that need no connection: it is not known either.
     Absent,
-    /// The node cannot answer now, or does not know this kind of question.
+    /// The node cannot answer now, or does not know this kind of request.
     Unavailable,
     /// A kind that this version does not know.
     #[serde(other)]
@@ -178,7 +187,7 @@ pub struct ClientPage {
 }
 
 impl ClientPage {
-    /// Ends the page earlier if it could be longer than an answer may be.
+    /// Ends the page earlier if it could be longer than a response may be.
     #[must_use]
     pub fn shortened(mut self) -> Self {
         let count = count_fitting(self.clients.iter().map(ClientState::json_bytes_max));
@@ -193,7 +202,7 @@ const REST_BYTES_MAX: usize = 512;
 /// Bytes of one byte of a name at most: `\u0001`.
 const ESCAPED_BYTES_MAX: usize = 6;
 
-/// How many of the first items fit an answer.
+/// How many of the first items fit a response.
 fn count_fitting(bytes: impl Iterator<Item = usize>) -> usize {
     let mut sum = 0;
     let fits = |bytes: &usize| {
@@ -216,7 +225,7 @@ pub struct SubscriptionPage {
 }
 
 impl SubscriptionPage {
-    /// Ends the page earlier if it could be longer than an answer may be.
+    /// Ends the page earlier if it could be longer than a response may be.
     #[must_use]
     pub fn shortened(mut self) -> Self {
         let bytes = |of: &ListedSubscription| of.filter.len() * ESCAPED_BYTES_MAX + REST_BYTES_MAX;
@@ -312,17 +321,17 @@ mod tests {
     }
 
     #[test]
-    fn the_wire_form_of_questions_is_golden() {
+    fn the_wire_form_of_requests_is_golden() {
         let (id, tenant) = (
             NodeRequestId::from_bytes([1; 16]),
             TenantId::from_bytes([2; 16]),
         );
-        let client = |act| NodeRequestKind::Client {
+        let client = |request| NodeRequestKind::Client {
             client_id: "c".to_owned(),
-            act,
+            request,
         };
         let after = Some("a".to_owned());
-        let asks = [
+        let kinds = [
             NodeRequestKind::Clients { after, limit: 5 },
             client(ClientRequest::Describe),
             client(ClientRequest::Disconnect),
@@ -339,7 +348,7 @@ mod tests {
                 filter: "f".to_owned(),
             }),
             NodeRequestKind::Cluster {
-                order: ClusterRequest::Leave { node: NodeId(7) },
+                request: ClusterRequest::Leave { node: NodeId(7) },
             },
         ];
         let golden = [
@@ -352,13 +361,13 @@ mod tests {
             r#"{"kind":"client","client_id":"c","act":{"kind":"unsubscribe","filter":"f"}}"#,
             r#"{"kind":"cluster","order":{"kind":"leave","node":7}}"#,
         ];
-        for (ask, golden) in asks.into_iter().zip(golden) {
+        for (kind, golden) in kinds.into_iter().zip(golden) {
             let batch = RequestBatch {
                 nonce: "n".to_owned(),
-                questions: vec![NodeRequest {
+                requests: vec![NodeRequest {
                     id,
                     tenant: Some(tenant),
-                    ask,
+                    kind,
                 }],
             };
             let golden = format!(
@@ -371,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn the_wire_form_of_answers_is_golden() {
+    fn the_wire_form_of_responses_is_golden() {
         let clients = vec![
             state(
                 "a",
@@ -402,27 +411,49 @@ mod tests {
             r#"],"more":true}"#,
         ]
         .concat();
-        let answer = NodeResponse::Clients(ClientPage {
+        let response = NodeResponse::Clients(ClientPage {
             clients,
             more: true,
         });
-        assert_eq!(serde_json::to_string(&answer).unwrap(), golden);
+        assert_eq!(serde_json::to_string(&response).unwrap(), golden);
         assert_eq!(
             serde_json::from_str::<NodeResponse>(&golden).unwrap(),
-            answer
+            response
         );
+    }
+
+    #[test]
+    fn the_wire_form_of_a_backup_step_and_its_envelope_is_golden() {
+        let kind = NodeRequestKind::Backup {
+            request: BackupRequest::Describe,
+        };
+        let golden = r#"{"kind":"backup","order":{"order":"describe"}}"#;
+        assert_eq!(serde_json::to_string(&kind).unwrap(), golden);
+        let id = NodeRequestId::from_bytes([1; 16]);
+        let envelope = ResponseEnvelope {
+            node: NodeId(7),
+            request_id: id,
+            response: NodeResponse::Backup {
+                response: BackupResponse::Done,
+            },
+        };
+        let done = serde_json::to_string(&BackupResponse::Done).unwrap();
+        let golden = format!(
+            r#"{{"node":7,"question":"{id}","answer":{{"kind":"backup","answer":{done}}}}}"#
+        );
+        assert_eq!(serde_json::to_string(&envelope).unwrap(), golden);
     }
 
     #[test]
     fn kinds_of_a_later_version_are_read_as_unknown() {
         let weather = r#"{"kind":"weather","of":{"a":[1]}}"#;
-        let ask: NodeRequestKind = serde_json::from_str(weather).unwrap();
-        let act: ClientRequest = serde_json::from_str(weather).unwrap();
-        assert_eq!(act, ClientRequest::Unknown);
-        let answer: NodeResponse =
+        let kind: NodeRequestKind = serde_json::from_str(weather).unwrap();
+        let request: ClientRequest = serde_json::from_str(weather).unwrap();
+        assert_eq!(request, ClientRequest::Unknown);
+        let response: NodeResponse =
             serde_json::from_str(r#"{"kind":"sunny","degrees":21}"#).unwrap();
         assert_eq!(
-            (ask, answer),
+            (kind, response),
             (NodeRequestKind::Unknown, NodeResponse::Unknown)
         );
     }
@@ -450,21 +481,21 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_questions_fit_a_batch() {
+    fn the_longest_requests_fit_a_batch() {
         // Each of these characters takes six bytes in JSON.
         let client_id = "\u{1}".repeat(CLIENT_ID_LEN_MAX);
         let filter = "\u{1}".repeat(LISTED_FILTER_LEN_MAX);
-        let question = NodeRequest {
+        let node_request = NodeRequest {
             id: NodeRequestId::from_bytes([1; 16]),
             tenant: Some(TenantId::from_bytes([2; 16])),
-            ask: NodeRequestKind::Client {
+            kind: NodeRequestKind::Client {
                 client_id,
-                act: ClientRequest::Subscribe { filter, qos: 2 },
+                request: ClientRequest::Subscribe { filter, qos: 2 },
             },
         };
         let batch = RequestBatch {
             nonce: "n".repeat(64),
-            questions: vec![question; RequestBatch::REQUESTS_MAX],
+            requests: vec![node_request; RequestBatch::REQUESTS_MAX],
         };
         assert!(serde_json::to_vec(&batch).unwrap().len() < RequestBatch::BYTES_MAX);
     }

@@ -31,7 +31,7 @@ pub use topics::TopicFault;
 
 use crate::ids::ObjectId;
 use crate::names::DeviceUsername;
-use topics::{Asker, Intersection, covers, overlaps};
+use topics::{Intersection, Variables, covers, overlaps};
 
 /// What a principal may do with topics.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +91,7 @@ pub enum Action {
     SubscribeShared,
 }
 
-/// What a policy says to one action of a device. Statements are named by their place, from 0.
+/// What a policy says to one action of a device. Statements are named by their index, from 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     /// Allowed without a statement.
@@ -114,7 +114,7 @@ impl Verdict {
     }
 }
 
-/// Why statements are no policy. Places count from 0.
+/// Why statements are no policy. Indexes count from 0.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
     /// Over [`Statements::COUNT_MAX`].
@@ -199,13 +199,13 @@ impl Policy {
             let denied = statements.find(Effect::Deny, action, |_| true);
             return denied.map_or(Verdict::Allowed, Verdict::DeniedBy);
         }
-        let asker = Asker {
+        let variables = Variables {
             username: Some(username.as_str().as_bytes()),
             client_id: Some(client_id),
         };
-        let any = |one: &Statement, fits: fn(&[u8], &Asker<'_>, &[u8]) -> bool| {
+        let any = |one: &Statement, fits: fn(&[u8], &Variables<'_>, &[u8]) -> bool| {
             let mut filters = one.topics.iter().map(String::as_bytes);
-            filters.any(|filter| fits(filter, &asker, topics))
+            filters.any(|filter| fits(filter, &variables, topics))
         };
         let allowed = statements.find(Effect::Allow, action, |one| any(one, covers));
         let Some(allowed) = allowed else {
@@ -228,13 +228,13 @@ impl Policy {
             Self::Shared(_) => return Verdict::NotAllowed,
             Self::Statements(statements) => statements,
         };
-        let asker = Asker {
+        let variables = Variables {
             username: Some(username.as_str().as_bytes()),
             client_id: Some(client_id),
         };
         let denies_all = |one: &Statement, topics: &Intersection<'_>| {
             let mut denied = one.topics.iter();
-            denied.any(|denied| topics.is_denied_by(denied.as_bytes(), &asker))
+            denied.any(|denied| topics.is_denied_by(denied.as_bytes(), &variables))
         };
         let mut verdict = Verdict::NotAllowed;
         for (at, one) in statements.0.iter().enumerate() {
@@ -242,7 +242,9 @@ impl Policy {
                 continue;
             }
             let allowed = one.topics.iter().map(String::as_bytes);
-            for topics in allowed.filter_map(|allowed| Intersection::of(allowed, &asker, filter)) {
+            for topics in
+                allowed.filter_map(|allowed| Intersection::of(allowed, &variables, filter))
+            {
                 let fits = |one: &Statement| denies_all(one, &topics);
                 match statements.find(Effect::Deny, Action::Subscribe, fits) {
                     None => return Verdict::AllowedBy(at),
@@ -292,11 +294,11 @@ impl Policy {
                 allowed.any(|filter| {
                     let username = known.or_else(|| topics::username_in(filter, topic));
                     let client_id = topics::client_id_in(filter, topic);
-                    let asker = Asker {
+                    let variables = Variables {
                         username,
                         client_id,
                     };
-                    covers(filter, &asker, topic) && !statements.deny(action, &asker, topic)
+                    covers(filter, &variables, topic) && !statements.deny(action, &variables, topic)
                 })
             }
         }
@@ -317,7 +319,7 @@ impl Statements {
         &self.0
     }
 
-    /// The place of the first statement with this effect that is about the action and fits.
+    /// The index of the first statement with this effect that is about the action and fits.
     fn find(
         &self,
         effect: Effect,
@@ -329,9 +331,9 @@ impl Statements {
     }
 
     /// Whether something is denied with a topic of `topics`.
-    fn deny(&self, action: Action, asker: &Asker<'_>, topics: &[u8]) -> bool {
+    fn deny(&self, action: Action, variables: &Variables<'_>, topics: &[u8]) -> bool {
         let mut denied = self.topics(Effect::Deny, action);
-        denied.any(|filter| overlaps(filter, asker, topics))
+        denied.any(|filter| overlaps(filter, variables, topics))
     }
 
     fn topics(&self, effect: Effect, action: Action) -> impl Iterator<Item = &[u8]> {

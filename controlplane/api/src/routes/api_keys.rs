@@ -45,7 +45,7 @@ async fn create_api_key(
     At(tenant): At<String>,
     body: Body<ApiKeyCreate>,
 ) -> Result<Response, ApiError> {
-    let wanted = Wanted::checked(&body.value, Owner::Tenant)?;
+    let wanted = CheckedApiKey::checked(&body.value, Owner::Tenant)?;
     let key = write.app.server_key.clone();
     write
         .in_tenant(
@@ -65,7 +65,7 @@ async fn create_platform_api_key(
     write: Write,
     body: Body<ApiKeyCreate>,
 ) -> Result<Response, ApiError> {
-    let wanted = Wanted::checked(&body.value, Owner::Platform)?;
+    let wanted = CheckedApiKey::checked(&body.value, Owner::Platform)?;
     let key = write.app.server_key.clone();
     write
         .on_platform(Scope::PlatformKeysWrite, &body.bytes, |tx| {
@@ -183,13 +183,13 @@ enum Owner {
 }
 
 /// What a body says of a new key, once it is well formed.
-struct Wanted {
+struct CheckedApiKey {
     name: String,
     role: tessera_domain::Role,
     secret: GeneratedSecret,
 }
 
-impl Wanted {
+impl CheckedApiKey {
     fn checked(body: &ApiKeyCreate, owner: Owner) -> Result<Self, ApiError> {
         let mut violations = Vec::new();
         collect(
@@ -222,7 +222,7 @@ impl Wanted {
 
 async fn create(
     tx: &mut Tx,
-    wanted: Wanted,
+    wanted: CheckedApiKey,
     key: &ServerKey,
     tenant: Option<TenantId>,
 ) -> Result<Outcome, ApiError> {

@@ -28,7 +28,7 @@ pub(crate) use restore::refuse_while_restoring;
 
 /// Longest call, in bytes: a tenant with as many objects and API keys as it may have.
 const CALL_LEN_MAX: usize = 8 << 20;
-/// How long a call may take: longer than a node has for an order.
+/// How long a call may take: longer than a node has for a request.
 const CALL_LIMIT: Duration = Duration::from_secs(15);
 
 pub(crate) fn router() -> Router<Arc<App>> {
@@ -49,7 +49,9 @@ async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {
 async fn answer(app: &App, call: BackupCall) -> Result<Response, ApiError> {
     Ok(match call {
         BackupCall::Nodes(tenant) => json(nodes(app, tenant).await?),
-        BackupCall::Order(tenant, node, order) => json(pass_on(app, tenant, node, order).await?),
+        BackupCall::Forward(tenant, node, request) => {
+            json(forward(app, tenant, node, request).await?)
+        }
         BackupCall::ReadTenant(tenant) => json(read_tenant(app, tenant).await?),
         BackupCall::ReadCredentials(tenant, after) => {
             json(app.store.saved_credentials(tenant, &after).await?)
@@ -69,51 +71,51 @@ async fn answer(app: &App, call: BackupCall) -> Result<Response, ApiError> {
 }
 
 async fn nodes(app: &App, tenant: TenantId) -> Result<BackupNodes, ApiError> {
-    let order = BackupRequest::Describe;
-    let described = |answer| {
+    let request = BackupRequest::Describe;
+    let described = |response| {
         let NodeResponse::Backup {
-            answer: BackupResponse::Node(node),
-        } = answer
+            response: BackupResponse::Node(node),
+        } = response
         else {
             return None;
         };
         Some(node)
     };
-    let mut told = app
-        .ask(Some(tenant), NodeRequestKind::Backup { order }, described)
+    let mut collected = app
+        .request_all_nodes(Some(tenant), NodeRequestKind::Backup { request }, described)
         .await?;
-    told.answers.sort_by_key(|(node, _)| *node);
+    collected.responses.sort_by_key(|(node, _)| *node);
     Ok(BackupNodes {
         server_keys: app.server_key.fingerprints(),
-        nodes: told.answers,
-        nodes_missing: told.nodes_missing,
+        nodes: collected.responses,
+        nodes_missing: collected.nodes_missing,
     })
 }
 
-async fn pass_on(
+async fn forward(
     app: &App,
     tenant: TenantId,
     node: NodeId,
-    order: BackupRequest,
+    request: BackupRequest,
 ) -> Result<BackupResponse, ApiError> {
-    check_order(app, tenant, node, &order).await?;
-    let answer = app
-        .ask_one(Some(tenant), node, NodeRequestKind::Backup { order })
+    check_request(app, tenant, node, &request).await?;
+    let response = app
+        .request_node(Some(tenant), node, NodeRequestKind::Backup { request })
         .await?;
-    let NodeResponse::Backup { answer } = answer else {
+    let NodeResponse::Backup { response } = response else {
         let detail = format!("node {node} knows no backups: upgrade it");
         return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
     };
-    Ok(answer)
+    Ok(response)
 }
 
-async fn check_order(
+async fn check_request(
     app: &App,
     tenant: TenantId,
     node: NodeId,
-    order: &BackupRequest,
+    request: &BackupRequest,
 ) -> Result<(), ApiError> {
-    match order {
+    match request {
         BackupRequest::Load { attempt, .. } => {
             restore::check_load(app, tenant, node, *attempt).await
         }

@@ -41,11 +41,11 @@ async fn list_subscriptions(
     check_client_id(&client_id)?;
     let list = format!("subscriptions of {client_id} in {tenant}");
     let paging = Paging::new(&read.app, list, params)?;
-    let act = ClientRequest::Subscriptions {
+    let request = ClientRequest::Subscriptions {
         after: Some(paging.after.clone()).filter(|after| !after.is_empty()),
         limit: paging.rows(),
     };
-    let found = subscriptions(&read.app, tenant, &client_id, act).await?;
+    let found = subscriptions(&read.app, tenant, &client_id, request).await?;
     let key_of = |state: &ListedSubscription| state.filter.clone();
     let page = paging.page_before_more(found.subscriptions, found.more, key_of, |state| {
         ClientSubscription::new(state.filter, state.qos)
@@ -96,11 +96,11 @@ async fn subscriptions(
     app: &App,
     tenant: TenantId,
     client_id: &str,
-    act: ClientRequest,
+    request: ClientRequest,
 ) -> Result<SubscriptionPage, ApiError> {
-    let ask = NodeRequestKind::Client {
+    let kind = NodeRequestKind::Client {
         client_id: client_id.to_owned(),
-        act,
+        request,
     };
     let read = |answer| match answer {
         NodeResponse::Subscriptions(page) => Some(Some(page)),
@@ -113,8 +113,8 @@ async fn subscriptions(
         | NodeResponse::Unavailable
         | NodeResponse::Unknown => None,
     };
-    let told = app.ask(Some(tenant), ask, read).await?;
-    let pages = told.answers.into_iter().filter_map(|(_, page)| page);
+    let collected = app.request_all_nodes(Some(tenant), kind, read).await?;
+    let pages = collected.responses.into_iter().filter_map(|(_, page)| page);
     let best = pages.max_by_key(|page| page.is_connected);
     best.ok_or_else(|| ApiError::no_such("client", client_id))
 }
@@ -123,7 +123,7 @@ async fn subscriptions(
 async fn change(
     read: &Read,
     (tenant, client_id, filter): (String, String, String),
-    act: impl FnOnce(String) -> ClientRequest,
+    request: impl FnOnce(String) -> ClientRequest,
 ) -> Result<StatusCode, ApiError> {
     let tenant = find_tenant(read, Scope::CredentialsWrite, &tenant).await?;
     if filter.len() > LISTED_FILTER_LEN_MAX {
@@ -138,7 +138,7 @@ async fn change(
     let node = client.node.ok_or_else(offline)?;
     match read
         .app
-        .order(tenant, node, (client_id, act(filter)))
+        .request_for_client(tenant, node, (client_id, request(filter)))
         .await?
     {
         NodeResponse::Absent => Err(offline()),

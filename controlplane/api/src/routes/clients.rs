@@ -12,10 +12,10 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::ask::Told;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
 use crate::list::{ListParams, Paging};
+use crate::node_requests::CollectedResponses;
 use crate::read::Read;
 use crate::resource::{Resource, text_schema};
 
@@ -42,11 +42,11 @@ async fn list_clients(
 ) -> Result<Response, ApiError> {
     let tenant = find_tenant(&read, Scope::CredentialsRead, &tenant).await?;
     let paging = Paging::new(&read.app, format!("clients of {tenant}"), params)?;
-    let ask = NodeRequestKind::Clients {
+    let kind = NodeRequestKind::Clients {
         after: Some(paging.after.clone()).filter(|after| !after.is_empty()),
         limit: paging.rows(),
     };
-    let (known, nodes_missing) = ask_clients(&read.app, tenant, ask).await?;
+    let (known, nodes_missing) = request_clients(&read.app, tenant, kind).await?;
     let key_of = |client: &KnownClient| client.state.client_id.clone();
     let page = paging.page_before_more(known.clients, known.more, key_of, shape);
     let page = ClientPage::new(page.data, page.next_cursor, nodes_missing);
@@ -83,8 +83,8 @@ async fn delete_client(
     let tenant = find_tenant(&read, Scope::CredentialsWrite, &tenant).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
     let node = client.node.unwrap_or(client.told_by);
-    let order = (client_id, ClientRequest::DeleteSession);
-    read.app.order(tenant, node, order).await?;
+    let request = (client_id, ClientRequest::DeleteSession);
+    read.app.request_for_client(tenant, node, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -102,8 +102,8 @@ async fn disconnect_client(
     let tenant = find_tenant(&read, Scope::CredentialsWrite, &tenant).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
     if let Some(node) = client.node {
-        let order = (client_id, ClientRequest::Disconnect);
-        read.app.order(tenant, node, order).await?;
+        let request = (client_id, ClientRequest::Disconnect);
+        read.app.request_for_client(tenant, node, request).await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }
@@ -125,11 +125,11 @@ pub(super) async fn find_client(
     client_id: &str,
 ) -> Result<KnownClient, ApiError> {
     check_client_id(client_id)?;
-    let ask = NodeRequestKind::Client {
+    let kind = NodeRequestKind::Client {
         client_id: client_id.to_owned(),
-        act: ClientRequest::Describe,
+        request: ClientRequest::Describe,
     };
-    let (known, nodes_missing) = ask_clients(app, tenant, ask).await?;
+    let (known, nodes_missing) = request_clients(app, tenant, kind).await?;
     match known.clients.into_iter().next() {
         Some(client) => Ok(client),
         None if nodes_missing == 0 => Err(ApiError::no_such("client", client_id)),
@@ -151,10 +151,10 @@ pub(super) fn check_client_id(client_id: &str) -> Result<(), ApiError> {
 }
 
 /// What the nodes know, and how many did not answer.
-async fn ask_clients(
+async fn request_clients(
     app: &App,
     tenant: TenantId,
-    ask: NodeRequestKind,
+    kind: NodeRequestKind,
 ) -> Result<(KnownClients, u32), ApiError> {
     let read = |answer| match answer {
         NodeResponse::Clients(page) => Some(page),
@@ -167,11 +167,11 @@ async fn ask_clients(
         | NodeResponse::Unavailable
         | NodeResponse::Unknown => None,
     };
-    let Told {
-        answers,
+    let CollectedResponses {
+        responses,
         nodes_missing,
-    } = app.ask(Some(tenant), ask, read).await?;
-    Ok((KnownClients::of_pages(answers), nodes_missing))
+    } = app.request_all_nodes(Some(tenant), kind, read).await?;
+    Ok((KnownClients::of_pages(responses), nodes_missing))
 }
 
 fn shape(known: KnownClient) -> ClientStatus {

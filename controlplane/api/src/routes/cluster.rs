@@ -1,4 +1,4 @@
-//! `/v1/platform/cluster`: only the nodes know it. Any member carries out an order.
+//! `/v1/platform/cluster`: only the nodes know it. Any member carries out a request.
 
 use axum::http::StatusCode;
 use axum::response::Json;
@@ -34,7 +34,7 @@ pub(crate) fn resource() -> Resource {
     responses((status = 200, body = Cluster, description = "The cluster")))]
 async fn get_cluster(read: Read) -> Result<Json<Cluster>, ApiError> {
     read.caller.require(Scope::PlatformRead)?;
-    let status = ask_member(&read.app, ClusterRequest::Status).await?;
+    let status = request_member(&read.app, ClusterRequest::Status).await?;
     serde_json::from_value(status).map(Json).map_err(|error| {
         ApiError::new(
             ErrorCode::NodesUnavailable,
@@ -55,8 +55,8 @@ async fn put_member_state(
     At(node): At<String>,
     body: Body<MemberStatePut>,
 ) -> Result<StatusCode, ApiError> {
-    let order = node_named(&node).map(|node| body.value.state.order_for(node));
-    carry_out(&read, order).await
+    let request = node_named(&node).map(|node| body.value.state.order_for(node));
+    carry_out(&read, request).await
 }
 
 /// Lets another voter lead a range. It stays the leader while it runs and its disk is well.
@@ -70,13 +70,13 @@ async fn put_range_leader(
 ) -> Result<StatusCode, ApiError> {
     let range =
         u64::from_str_radix(&range, 16).map_err(|_no_id| ApiError::no_such("range", &range));
-    let order = range.and_then(|range| {
+    let request = range.and_then(|range| {
         Ok(ClusterRequest::MoveLeader {
             range,
             node: node_named(&body.value.node)?,
         })
     });
-    carry_out(&read, order).await
+    carry_out(&read, request).await
 }
 
 /// Raises the level of the cluster. Versions that do not know this level cannot be started any more.
@@ -110,22 +110,26 @@ fn node_named(id: &str) -> Result<NodeId, ApiError> {
         .map_err(|_no_id| ApiError::no_such("node", id))
 }
 
-/// A caller that may give no orders does not learn what is wrong with one.
+/// A caller that may send no requests to the cluster does not learn what is wrong with one.
 async fn carry_out(
     read: &Read,
-    order: Result<ClusterRequest, ApiError>,
+    request: Result<ClusterRequest, ApiError>,
 ) -> Result<StatusCode, ApiError> {
     read.caller.require(Scope::TenantsManage)?;
-    ask_member(&read.app, order?).await?;
+    request_member(&read.app, request?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Gives the order to the member that answers first.
-async fn ask_member(app: &App, order: ClusterRequest) -> Result<Value, ApiError> {
+/// Sends the request to the member that answers first.
+async fn request_member(app: &App, request: ClusterRequest) -> Result<Value, ApiError> {
     let greet = NodeRequestKind::Cluster {
-        order: ClusterRequest::Greet,
+        request: ClusterRequest::Greet,
     };
-    let mut greeted = app.ask(None, greet, Some).await?.answers.into_iter();
+    let mut greeted = app
+        .request_all_nodes(None, greet, Some)
+        .await?
+        .responses
+        .into_iter();
     let member = greeted.find(|(_, answer)| matches!(answer, NodeResponse::Cluster { .. }));
     let alone = || {
         ApiError::new(
@@ -135,7 +139,7 @@ async fn ask_member(app: &App, order: ClusterRequest) -> Result<Value, ApiError>
     };
     let (node, _) = member.ok_or_else(alone)?;
     match app
-        .ask_one(None, node, NodeRequestKind::Cluster { order })
+        .request_node(None, node, NodeRequestKind::Cluster { request })
         .await?
     {
         NodeResponse::Cluster { status } => Ok(status),

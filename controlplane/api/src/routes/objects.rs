@@ -46,14 +46,18 @@ pub(crate) trait ObjectResource: Sized + Serialize + Send + 'static {
     const WRITE: Scope = Scope::CredentialsWrite;
 
     /// The object that a body describes.
-    fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError>;
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        at: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError>;
 
     /// What is shown of an object; `None` if it is of another type, which the database never gives.
-    fn shown(info: ObjectInfo, object: TenantObject, at: &Shown<'_>) -> Option<Self>;
+    fn shown(info: ObjectInfo, object: TenantObject, at: &ShowContext<'_>) -> Option<Self>;
 }
 
 /// Where an object is written.
-pub(crate) struct Place<'a> {
+pub(crate) struct WriteContext<'a> {
     pub(crate) app: &'a App,
     pub(crate) tenant: TenantId,
     pub(crate) policies: &'a SharedPolicies,
@@ -62,13 +66,13 @@ pub(crate) struct Place<'a> {
 }
 
 /// How an object is shown.
-pub(crate) struct Shown<'a> {
+pub(crate) struct ShowContext<'a> {
     pub(crate) policies: &'a SharedPolicies,
     /// Its secret is new, so its owner does not know it yet.
     pub(crate) has_new_secret: bool,
 }
 
-impl Shown<'_> {
+impl ShowContext<'_> {
     /// The members `policy` and `policy_name`.
     pub(crate) fn policy(&self, policy: &Policy) -> (Option<PolicyRules>, Option<String>) {
         let shared = match policy {
@@ -99,7 +103,7 @@ pub(crate) async fn list<T: ObjectResource>(
         .await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = Shown {
+    let how = ShowContext {
         policies: &policies,
         has_new_secret: false,
     };
@@ -117,7 +121,7 @@ pub(crate) async fn get<T: ObjectResource>(
     let row = found::<T>(&mut tx, tenant.id, name).await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = Shown {
+    let how = ShowContext {
         policies: &policies,
         has_new_secret: false,
     };
@@ -146,13 +150,13 @@ pub(crate) async fn put<T: ObjectResource>(
                     }
                     None => {}
                 }
-                let place = Place {
+                let context = WriteContext {
                     app: &app,
                     tenant: tenant.id,
                     policies: &policies,
                     former: former.as_ref().map(|row| &row.object),
                 };
-                let object = T::object(value, checked_name(&name)?, &place)?;
+                let object = T::object(value, checked_name(&name)?, &context)?;
                 check_size(&object)?;
                 store::<T>(tx, tenant.id, former, object).await
             })
@@ -199,7 +203,7 @@ pub(crate) async fn change<T: ObjectResource>(
                 check_size(&object)?;
                 let row = tx.replace_object(tenant.id, row.id, &object).await?;
                 let policies = SharedPolicies::read(tx, tenant.id).await?;
-                let how = Shown {
+                let how = ShowContext {
                     policies: &policies,
                     has_new_secret: true,
                 };
@@ -226,7 +230,7 @@ async fn store<T: ObjectResource>(
         }
     };
     let policies = SharedPolicies::read(tx, tenant).await?;
-    let how = Shown {
+    let how = ShowContext {
         policies: &policies,
         has_new_secret: is_new,
     };
@@ -267,7 +271,7 @@ async fn refuse_if_used(tx: &mut Tx, tenant: TenantId, policy: ObjectId) -> Resu
     Err(ApiError::new(ErrorCode::PolicyInUse, detail))
 }
 
-fn show<T: ObjectResource>(row: ObjectRow, how: &Shown<'_>) -> Option<T> {
+fn show<T: ObjectResource>(row: ObjectRow, how: &ShowContext<'_>) -> Option<T> {
     let revisions = (row.revision, row.config_revision.0);
     let name = row.object.name().clone();
     let mut info = ObjectInfo::new(row.id, name, revisions, row.created_at);

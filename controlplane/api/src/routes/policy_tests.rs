@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use tessera_api_types::{PolicyDecision, PolicyRule, PolicyTest};
-use tessera_domain::explain::{Question, explain};
+use tessera_domain::explain::{AccessRequest, explain};
 use tessera_domain::{Scope, Violation};
 use tessera_store::Tx;
 use tessera_tenancy::{Action, DeviceUsername, Policy, TenantId};
@@ -44,14 +44,14 @@ async fn test_policy(
             |tx, tenant| {
                 Box::pin(async move {
                     let (username, policy) = asked(tx, tenant.id, &test).await?;
-                    let question = Question {
+                    let access = AccessRequest {
                         action,
                         username: &username,
                         client_id: test.client_id.as_deref().unwrap_or(username.as_str()),
                         topic: &topic,
                         wide_subscriptions: tenant.settings.effective().wide_subscriptions,
                     };
-                    let explained = explain(&policy, &question);
+                    let explained = explain(&policy, &access);
                     let reason = explained.reason.to_owned();
                     let mut decision = PolicyDecision::new(explained.allowed, reason);
                     decision.statement = explained.statement.map(PolicyRule::from);

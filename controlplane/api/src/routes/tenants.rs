@@ -103,7 +103,7 @@ fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Option<Patch>>, 
 }
 
 /// What a body says of a new tenant, once it is well formed.
-pub(super) struct Wanted {
+pub(super) struct CheckedTenant {
     slug: TenantSlug,
     plan: PlanSlug,
     organization: Option<String>,
@@ -111,7 +111,7 @@ pub(super) struct Wanted {
     deletion_protection: bool,
 }
 
-impl Wanted {
+impl CheckedTenant {
     /// A tenant without an owner and labels.
     pub(super) fn of(slug: &str, plan: &str) -> Result<Self, ApiError> {
         let mut definition = TenantDefinition::default();
@@ -393,7 +393,11 @@ fn expected_nodes(app: &App) -> Vec<NodeId> {
 }
 
 /// Creates a tenant with that id.
-pub(super) async fn create(tx: &mut Tx, id: TenantId, wanted: Wanted) -> Result<Outcome, ApiError> {
+pub(super) async fn create(
+    tx: &mut Tx,
+    id: TenantId,
+    wanted: CheckedTenant,
+) -> Result<Outcome, ApiError> {
     let new = resolved(tx, id, wanted).await?;
     Ok(created(tx.create_tenant(&new).await?))
 }
@@ -413,13 +417,13 @@ fn unchanged(row: TenantRow) -> Outcome {
     changed(row)
 }
 
-fn checked(slug: &str, given: TenantDefinition) -> Result<Wanted, ApiError> {
+fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiError> {
     let mut violations = Vec::new();
     let slug = collect(&mut violations, check_slug("/slug", slug));
     let plan = collect(&mut violations, check_plan("/plan", &given.plan));
     violations.extend(check_labels(&given.labels));
     match (slug, plan) {
-        (Some(slug), Some(plan)) if violations.is_empty() => Ok(Wanted {
+        (Some(slug), Some(plan)) if violations.is_empty() => Ok(CheckedTenant {
             slug,
             plan,
             organization: given.organization,
@@ -474,7 +478,7 @@ fn with_settings(mut settings: SettingValues, patch: Patch) -> Result<SettingVal
 }
 
 /// What a body names, found.
-async fn resolved(tx: &mut Tx, id: TenantId, wanted: Wanted) -> Result<TenantNew, ApiError> {
+async fn resolved(tx: &mut Tx, id: TenantId, wanted: CheckedTenant) -> Result<TenantNew, ApiError> {
     let organization = match &wanted.organization {
         None => None,
         Some(name) => {

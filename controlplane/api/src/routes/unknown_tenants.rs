@@ -89,7 +89,7 @@ async fn adopt_unknown_tenant(
     body: Body<UnknownTenantAdopt>,
 ) -> Result<Response, ApiError> {
     let UnknownTenantAdopt { slug, plan } = body.value;
-    let wanted = tenants::Wanted::of(&slug, &plan)?;
+    let wanted = tenants::CheckedTenant::of(&slug, &plan)?;
     write
         .on_platform(Scope::TenantsManage, &body.bytes, move |tx| {
             Box::pin(async move {

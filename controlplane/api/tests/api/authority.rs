@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::clients::AnsweringNode;
 use crate::document::{Operation, operations};
-use crate::rig::{Answer, Call, Rig, Tenant};
+use crate::rig::{Call, Rig, Tenant, TestResponse};
 
 /// Operations that anybody may call.
 const PUBLIC: [&str; 4] = ["explain_error", "healthz", "openapi", "readyz"];
@@ -257,7 +257,7 @@ async fn belongings(rig: &Rig, tenant: &Tenant) -> Belongings {
 }
 
 /// An answer without the name that was asked for, which a refusal repeats.
-fn without_name(answer: &Answer, slug: &str, id: &str) -> (u16, String) {
+fn without_name(answer: &TestResponse, slug: &str, id: &str) -> (u16, String) {
     let (status, body) = answer.essence();
     let text = body.to_string();
     (status, text.replace(slug, "NAME").replace(id, "NAME"))

@@ -10,7 +10,7 @@ use tokio::task::JoinHandle;
 
 use crate::rig::Rig;
 
-/// A node that fetches questions and answers them, until it is dropped.
+/// A node that fetches requests and answers them, until it is dropped.
 pub(crate) struct AnsweringNode(JoinHandle<()>);
 
 impl Drop for AnsweringNode {
@@ -30,11 +30,11 @@ impl AnsweringNode {
         let answers = format!("{url}/internal/v1/answers");
         Self(tokio::spawn(async move {
             loop {
-                for question in fetch(&client, &url, node).await {
+                for request in fetch(&client, &url, node).await {
                     let answer = ResponseEnvelope {
                         node: NodeId(node),
-                        question: question.id,
-                        answer: answer(&question),
+                        request_id: request.id,
+                        response: answer(&request),
                     };
                     let body = serde_json::to_string(&answer).unwrap();
                     let sent = signed(&client, &answers, body).await;
@@ -79,7 +79,7 @@ async fn fetch(client: &Client, url: &str, node: u64) -> Vec<NodeRequest> {
     assert!(Rig::push_key().verifies(&body, signature.to_str().unwrap()));
     let batch: RequestBatch = serde_json::from_slice(&body).unwrap();
     assert_eq!(batch.nonce, call.nonce);
-    batch.questions
+    batch.requests
 }
 
 async fn signed(client: &Client, url: &str, body: String) -> reqwest::Response {
@@ -123,11 +123,11 @@ fn offline(client_id: &str) -> ClientState {
 fn answer_from(
     clients: Vec<ClientState>,
 ) -> impl Fn(&NodeRequest) -> NodeResponse + Send + 'static {
-    move |question| {
-        let (chosen, max): (Vec<_>, _) = match &question.ask {
+    move |request| {
+        let (chosen, max): (Vec<_>, _) = match &request.kind {
             NodeRequestKind::Client {
                 client_id,
-                act: ClientRequest::Describe,
+                request: ClientRequest::Describe,
             } => {
                 let is_it = |client: &&ClientState| client.client_id == *client_id;
                 (clients.iter().filter(is_it).collect(), 1)
@@ -139,7 +139,7 @@ fn answer_from(
                 (clients.iter().filter(is_after).collect(), *limit as usize)
             }
             NodeRequestKind::Client {
-                act: ClientRequest::Subscriptions { .. },
+                request: ClientRequest::Subscriptions { .. },
                 ..
             } => return NodeResponse::Absent,
             NodeRequestKind::Client { .. } => return NodeResponse::Done,
@@ -195,37 +195,40 @@ async fn the_nodes_answers_are_one_list_with_pages() {
 }
 
 #[tokio::test]
-async fn the_node_with_the_connection_gets_the_order() {
+async fn the_node_with_the_connection_gets_the_request() {
     let rig = Rig::start().await;
     let acme = rig.tenant("acme").await;
-    let (sender, mut orders) = tokio::sync::mpsc::unbounded_channel();
+    let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
     let noted = |node, clients| {
         let (answer, sender) = (answer_from(clients), sender.clone());
-        move |question: &NodeRequest| {
-            if let NodeRequestKind::Client { client_id, act } = &question.ask
-                && *act != ClientRequest::Describe
+        move |request: &NodeRequest| {
+            if let NodeRequestKind::Client {
+                client_id,
+                request: of_client,
+            } = &request.kind
+                && *of_client != ClientRequest::Describe
             {
-                let tenant = question.tenant.unwrap().to_string();
-                let order = (node, tenant, client_id.clone(), act.clone());
-                sender.send(order).unwrap();
+                let tenant = request.tenant.unwrap().to_string();
+                let noted = (node, tenant, client_id.clone(), of_client.clone());
+                sender.send(noted).unwrap();
             }
-            answer(question)
+            answer(request)
         }
     };
     let stored = noted(1, vec![offline("a"), offline("b")]);
     let _stored = AnsweringNode::start(&rig, 1, stored).await;
     let _connected = AnsweringNode::start(&rig, 2, noted(2, vec![connected("a")])).await;
     let path = "/v1/tenants/acme/clients";
-    for (below, ordered) in [
+    for (below, requested) in [
         ("a/connection", Some((2, "a", ClientRequest::Disconnect))),
         ("b/connection", None),
         ("a", Some((2, "a", ClientRequest::DeleteSession))),
         ("b", Some((1, "b", ClientRequest::DeleteSession))),
     ] {
         rig.delete(&format!("{path}/{below}")).expect(204).await;
-        let expected =
-            ordered.map(|(node, client, act)| (node, acme.id.clone(), client.to_owned(), act));
-        assert_eq!(orders.try_recv().ok(), expected, "{below}");
+        let expected = requested
+            .map(|(node, client, request)| (node, acme.id.clone(), client.to_owned(), request));
+        assert_eq!(received.try_recv().ok(), expected, "{below}");
     }
     let absent = rig.delete(&format!("{path}/c"));
     absent.refused(404, "not_found").await;
@@ -237,7 +240,7 @@ async fn an_incomplete_answer_says_so_and_none_is_refused() {
     rig.tenant("acme").await;
     let path = "/v1/tenants/acme/clients";
     rig.get(path).refused(503, "nodes_unavailable").await;
-    // An older node, which fetches no questions.
+    // An older node, which fetches no requests.
     be_live(&rig, 2).await;
     rig.get(path).refused(503, "nodes_unavailable").await;
     let node = AnsweringNode::start(&rig, 1, answer_from(vec![connected("a")])).await;
@@ -256,7 +259,7 @@ async fn an_incomplete_answer_says_so_and_none_is_refused() {
 }
 
 #[tokio::test]
-async fn nobody_fetches_questions_without_the_key_of_the_nodes() {
+async fn nobody_fetches_requests_without_the_key_of_the_nodes() {
     let rig = Rig::start().await;
     for path in ["/internal/v1/questions", "/internal/v1/answers"] {
         let call = rig
@@ -270,15 +273,18 @@ async fn nobody_fetches_questions_without_the_key_of_the_nodes() {
 async fn names_that_no_path_can_hold_are_given_in_the_query() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    let (sender, mut orders) = tokio::sync::mpsc::unbounded_channel();
+    let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
     let answer = answer_from([".", "..", "a/ +%ü"].map(connected).into());
-    let noting = move |question: &NodeRequest| {
-        if let NodeRequestKind::Client { client_id, act } = &question.ask
-            && *act != ClientRequest::Describe
+    let noting = move |request: &NodeRequest| {
+        if let NodeRequestKind::Client {
+            client_id,
+            request: of_client,
+        } = &request.kind
+            && *of_client != ClientRequest::Describe
         {
-            sender.send((client_id.clone(), act.clone())).unwrap();
+            sender.send((client_id.clone(), of_client.clone())).unwrap();
         }
-        answer(question)
+        answer(request)
     };
     let _node = AnsweringNode::start(&rig, 1, noting).await;
     let path = "/v1/tenants/acme/client";
@@ -289,7 +295,7 @@ async fn names_that_no_path_can_hold_are_given_in_the_query() {
             .await;
         assert_eq!(shown.field("/client_id"), client_id);
         let filter = "..".to_owned();
-        for (below, act) in [
+        for (below, request) in [
             (
                 "/subscription?filter=..&",
                 ClientRequest::Unsubscribe { filter },
@@ -300,7 +306,10 @@ async fn names_that_no_path_can_hold_are_given_in_the_query() {
             rig.delete(&format!("{path}{below}client_id={encoded}"))
                 .expect(204)
                 .await;
-            assert_eq!(orders.try_recv().unwrap(), (client_id.to_owned(), act));
+            assert_eq!(
+                received.try_recv().unwrap(),
+                (client_id.to_owned(), request)
+            );
         }
     }
     for query in ["", "?client_id=", "?client_id=.&client_id=.."] {
@@ -312,5 +321,5 @@ async fn names_that_no_path_can_hold_are_given_in_the_query() {
         absent.refused(404, "not_found").await.field("/instance"),
         path
     );
-    assert!(orders.is_empty());
+    assert!(received.is_empty());
 }

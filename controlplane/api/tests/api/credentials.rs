@@ -46,8 +46,9 @@ async fn rotation_keeps_the_secret_before_and_ends_the_one_before_that() {
         .expect(201)
         .await;
     let rotate = format!("{PATH}/{}/rotate", created.field("/id"));
-    let key_id =
-        |answer: &crate::rig::Answer, at: usize| answer.field(&format!("/secrets/{at}/key_id"));
+    let key_id = |answer: &crate::rig::TestResponse, at: usize| {
+        answer.field(&format!("/secrets/{at}/key_id"))
+    };
     let second = rig.post(&rotate, &json!({})).expect(200).await;
     assert_eq!(key_id(&second, 1), key_id(&created, 0));
     assert_eq!(

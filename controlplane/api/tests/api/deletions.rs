@@ -12,11 +12,11 @@ use tessera_tenancy::{
 
 use crate::pruning::store;
 use crate::push::Node;
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 const NODE: u64 = 7;
 
-async fn send(rig: &Rig, body: String) -> Answer {
+async fn send(rig: &Rig, body: String) -> TestResponse {
     let signature = Rig::push_key().sign(body.as_bytes());
     let call = rig.call(Method::POST, "/internal/v1/reports");
     let call = call.header("x-tessera-signature", &signature);

@@ -8,7 +8,7 @@ use tessera_login_methods::password::password_matches;
 use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, PrincipalId};
 
 use crate::push::{Node, report_with};
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 const PATH: &str = "/v1/tenants/acme/credentials";
 const BCRYPT: &str = "$2b$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
@@ -20,7 +20,7 @@ fn told(body: ChangeBody) -> CredentialRecord {
     }
 }
 
-fn count(answer: &Answer, member: &str) -> usize {
+fn count(answer: &TestResponse, member: &str) -> usize {
     answer.json()[member].as_array().unwrap().len()
 }
 

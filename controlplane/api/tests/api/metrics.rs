@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use crate::deletions::report;
-use crate::rig::{Answer, Rig, Tenant};
+use crate::rig::{Rig, Tenant, TestResponse};
 
 const PLATFORM: &str = "/v1/platform/metrics";
 
@@ -69,7 +69,7 @@ async fn report_sessions(rig: &Rig, number: u64, tenant: &Tenant, sessions: u64)
     report(rig, 1, number, told.unwrap()).await;
 }
 
-fn value<'a>(page: &'a Answer, series: &str) -> Option<&'a str> {
+fn value<'a>(page: &'a TestResponse, series: &str) -> Option<&'a str> {
     let mut lines = page.text.lines();
     lines.find_map(|line| line.strip_prefix(series)?.strip_prefix(' '))
 }

@@ -10,7 +10,7 @@ use tessera_tenancy::{
     ServerKey, TenantStatus, TimelineId,
 };
 
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 const NONCE: &str = "00112233445566778899aabbccddeeff";
 const SIGNATURE: &str = "x-tessera-signature";
@@ -169,14 +169,14 @@ fn request(
 }
 
 /// As a node reports that does not know the ids of changes.
-async fn report(rig: &Rig, node: u64, timeline: TimelineId, revision: Revision) -> Answer {
+async fn report(rig: &Rig, node: u64, timeline: TimelineId, revision: Revision) -> TestResponse {
     let body = json!({"node": node, "incarnation": 1, "timeline": timeline.to_string(),
         "revision": revision.0});
     send_report(rig, &body).await
 }
 
 /// The report of a node; what `more` says stands in for its own members.
-pub(crate) async fn report_with(rig: &Rig, node: &Node, number: u64, more: Value) -> Answer {
+pub(crate) async fn report_with(rig: &Rig, node: &Node, number: u64, more: Value) -> TestResponse {
     let mut body = json!({"node": 7, "incarnation": 1, "number": number, "timeline": node.timeline,
         "revision": node.told.revision, "change": node.told.change});
     body.as_object_mut()
@@ -185,7 +185,7 @@ pub(crate) async fn report_with(rig: &Rig, node: &Node, number: u64, more: Value
     send_report(rig, &body).await
 }
 
-async fn send_report(rig: &Rig, body: &Value) -> Answer {
+async fn send_report(rig: &Rig, body: &Value) -> TestResponse {
     let body = body.to_string();
     let signature = Rig::push_key().sign(body.as_bytes());
     let call = rig

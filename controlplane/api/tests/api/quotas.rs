@@ -7,11 +7,11 @@ use tessera_tenancy::LimitCode;
 use crate::deletions::report;
 use crate::push::Node;
 use crate::registry::record;
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 const PATH: &str = "/v1/platform/tenants/acme/quotas";
 
-fn row(answer: &Answer, name: &str) -> Value {
+fn row(answer: &TestResponse, name: &str) -> Value {
     let rows = answer.json()["data"].as_array().unwrap().clone();
     rows.into_iter().find(|row| row["name"] == name).unwrap()
 }
@@ -156,7 +156,7 @@ async fn values_that_no_quota_takes_are_refused_by_their_place() {
     );
 }
 
-async fn set(rig: &Rig, quotas: Value) -> Answer {
+async fn set(rig: &Rig, quotas: Value) -> TestResponse {
     let patch = rig.patch(PATH, &json!({"quotas": quotas}));
     patch.header("if-match", "*").send().await
 }

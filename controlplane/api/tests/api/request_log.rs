@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use serde_json::json;
 
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 /// The log of this process, which all its tests write.
 static LOG: LazyLock<Log> = LazyLock::new(|| {
@@ -98,7 +98,7 @@ async fn the_line_of_a_write_names_its_object() {
     let log = &*LOG;
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    let line_of = |answer: &Answer| log.lines_with(answer.header("x-request-id")).remove(0);
+    let line_of = |answer: &TestResponse| log.lines_with(answer.header("x-request-id")).remove(0);
     let (credentials, sensor) = (
         "/v1/tenants/acme/credentials",
         json!({"username": "sensor"}),

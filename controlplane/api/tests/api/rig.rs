@@ -31,9 +31,9 @@ struct Process {
     task: Option<JoinHandle<()>>,
 }
 
-/// An answer, read whole.
+/// A response, read whole.
 #[derive(Debug, Clone)]
-pub(crate) struct Answer {
+pub(crate) struct TestResponse {
     pub(crate) status: u16,
     pub(crate) headers: reqwest::header::HeaderMap,
     pub(crate) text: String,
@@ -212,24 +212,24 @@ impl Call {
         Self(self.0.header(name, value))
     }
 
-    pub(crate) async fn send(self) -> Answer {
+    pub(crate) async fn send(self) -> TestResponse {
         let response = self.0.send().await.unwrap();
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
-        Answer {
+        TestResponse {
             status,
             headers,
             text: response.text().await.unwrap(),
         }
     }
 
-    pub(crate) async fn expect(self, status: u16) -> Answer {
+    pub(crate) async fn expect(self, status: u16) -> TestResponse {
         let answer = self.send().await;
         assert_eq!(answer.status, status, "{}", answer.text);
         answer
     }
 
     /// A refusal of the constant shape, with this code.
-    pub(crate) async fn refused(self, status: u16, code: &str) -> Answer {
+    pub(crate) async fn refused(self, status: u16, code: &str) -> TestResponse {
         let answer = self.send().await;
         answer.assert_problem();
         assert_eq!(
@@ -242,7 +242,7 @@ impl Call {
     }
 }
 
-impl Answer {
+impl TestResponse {
     pub(crate) fn json(&self) -> Value {
         serde_json::from_str(&self.text).unwrap_or_else(|error| panic!("{error}: {}", self.text))
     }

@@ -7,11 +7,11 @@ use tessera_tenancy::{
 };
 
 use crate::push::Node;
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 const PATH: &str = "/v1/tenants/acme";
 
-fn settings(answer: &Answer) -> Value {
+fn settings(answer: &TestResponse) -> Value {
     answer.json()["settings"].clone()
 }
 

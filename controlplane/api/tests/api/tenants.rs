@@ -173,7 +173,7 @@ async fn suspending_and_resuming_are_told_to_the_nodes_once() {
         .expect(200)
         .await;
     assert_eq!(resumed.field("/status"), "active");
-    let told = |answer: &crate::rig::Answer| answer.number("/config_revision");
+    let told = |answer: &crate::rig::TestResponse| answer.number("/config_revision");
     assert_eq!(told(&resumed), told(&suspended) + 1);
 }
 

@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use crate::push::Node;
-use crate::rig::{Answer, Rig};
+use crate::rig::{Rig, TestResponse};
 
 const EVENTS: &str = "/v1/tenants/acme/event-webhooks/main";
 const LOGINS: &str = "/v1/tenants/acme/login-webhooks/main";
@@ -25,7 +25,7 @@ async fn pushed_secret(node: &mut Node) -> WebhookSecret {
     object.webhook_secret_mut().unwrap().clone()
 }
 
-async fn rotate(rig: &Rig, path: &str, query: &str) -> Answer {
+async fn rotate(rig: &Rig, path: &str, query: &str) -> TestResponse {
     rig.post(&format!("{path}/rotate{query}"), &json!({}))
         .send()
         .await

@@ -1,4 +1,4 @@
-//! Answers questions of the control plane about a tenant's clients.
+//! Answers requests of the control plane about a tenant's clients.
 
 use tessera_inbox::{AttachError, SessionError};
 use tessera_mqtt::{ClientId, ClientIdError};
@@ -12,7 +12,7 @@ use crate::frontend::Frontend;
 /// Items of a list in one answer.
 const ITEMS_MAX: usize = 1_000;
 
-/// Why a question is not answered.
+/// Why a request is not answered.
 #[derive(Debug, thiserror::Error)]
 pub enum AnswerError {
     /// No client has this identifier.
@@ -33,23 +33,23 @@ pub enum AnswerError {
 }
 
 impl Frontend {
-    /// Answers a question of the control plane.
-    pub async fn answer(&self, question: NodeRequest) -> Result<NodeResponse, AnswerError> {
-        let Some(tenant) = question.tenant else {
+    /// Answers a request of the control plane.
+    pub async fn answer(&self, request: NodeRequest) -> Result<NodeResponse, AnswerError> {
+        let Some(tenant) = request.tenant else {
             return Ok(NodeResponse::Unavailable);
         };
         if !self.shared.has_replicas(tenant) {
-            return Ok(without_data(&question.ask));
+            return Ok(without_data(&request.kind));
         }
-        match question.ask {
+        match request.kind {
             NodeRequestKind::Clients { after, limit } => {
                 let after = after.as_deref().map(ClientId::try_from).transpose()?;
                 let page = self.clients(tenant, after, items(limit)).await?;
                 Ok(NodeResponse::Clients(page))
             }
-            NodeRequestKind::Client { client_id, act } => {
+            NodeRequestKind::Client { client_id, request } => {
                 let client = ClientId::try_from(client_id.as_str())?;
-                self.act(tenant, client, act).await
+                self.handle_client_request(tenant, client, request).await
             }
             NodeRequestKind::Cluster { .. }
             | NodeRequestKind::Backup { .. }
@@ -57,13 +57,13 @@ impl Frontend {
         }
     }
 
-    async fn act(
+    async fn handle_client_request(
         &self,
         tenant: TenantId,
         client: ClientId,
-        act: ClientRequest,
+        request: ClientRequest,
     ) -> Result<NodeResponse, AnswerError> {
-        match act {
+        match request {
             ClientRequest::Describe => {
                 let page = self.client(tenant, client).await?;
                 return Ok(NodeResponse::Clients(page));
@@ -89,15 +89,15 @@ impl Frontend {
 }
 
 /// The answer of a node that does not have the tenant.
-fn without_data(ask: &NodeRequestKind) -> NodeResponse {
-    match ask {
+fn without_data(kind: &NodeRequestKind) -> NodeResponse {
+    match kind {
         NodeRequestKind::Clients { .. }
         | NodeRequestKind::Client {
-            act: ClientRequest::Describe,
+            request: ClientRequest::Describe,
             ..
         } => NodeResponse::Clients(ClientPage::default()),
         NodeRequestKind::Client {
-            act: ClientRequest::Subscriptions { .. },
+            request: ClientRequest::Subscriptions { .. },
             ..
         } => NodeResponse::Absent,
         NodeRequestKind::Client { .. }

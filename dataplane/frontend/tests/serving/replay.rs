@@ -19,17 +19,17 @@ pub(crate) async fn subscribe_over_rest(
     filter: &str,
     qos: Qos,
 ) -> NodeResponse {
-    let act = ClientRequest::Subscribe {
+    let request = ClientRequest::Subscribe {
         filter: filter.to_owned(),
         qos: qos.as_u8(),
     };
     let client_id = client.to_owned();
-    let question = NodeRequest {
+    let request = NodeRequest {
         id: NodeRequestId::from_bytes([1; 16]),
         tenant: Some(tenant_id(ACME)),
-        ask: NodeRequestKind::Client { client_id, act },
+        kind: NodeRequestKind::Client { client_id, request },
     };
-    frontend.answer(question).await.unwrap()
+    frontend.answer(request).await.unwrap()
 }
 
 /// Clients that take one message at a time, with both kinds of session, each with every QoS. Each has its own name.

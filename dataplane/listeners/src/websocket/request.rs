@@ -33,7 +33,7 @@ pub(crate) enum WebSocketError {
     #[error("answered with {status}: {text}")]
     Refused { status: StatusCode, text: String },
     #[error(transparent)]
-    Answer(Error),
+    Response(Error),
 }
 
 impl WebSocketError {
@@ -65,7 +65,7 @@ pub(super) async fn answer(
     let (request, response, rest) = match judged {
         Ok(judged) => judged,
         Err(WebSocketError::Refused { status, text }) => {
-            write_refusal(status, &text, &mut bytes).map_err(WebSocketError::Answer)?;
+            write_refusal(status, &text, &mut bytes).map_err(WebSocketError::Response)?;
             stream.write_all(&bytes).await?;
             stream.shutdown().await?;
             read_rest(stream).await;
@@ -73,7 +73,7 @@ pub(super) async fn answer(
         }
         Err(error) => return Err(error),
     };
-    write_response(&mut bytes, &response).map_err(WebSocketError::Answer)?;
+    write_response(&mut bytes, &response).map_err(WebSocketError::Response)?;
     stream.write_all(&bytes).await?;
     stream.flush().await?;
     if let Some(host) = host(&request) {

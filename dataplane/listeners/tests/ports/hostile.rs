@@ -22,11 +22,11 @@ struct Case {
     /// The packet comes first. Otherwise it comes after a CONNECT that is accepted.
     is_first: bool,
     bytes: Vec<u8>,
-    answer: Answer,
+    answer: ExpectedReply,
 }
 
 #[derive(Debug, Clone, Copy)]
-enum Answer {
+enum ExpectedReply {
     Nothing,
     /// A packet that begins with this byte, with this code behind its length and flags.
     Packet {
@@ -72,8 +72,8 @@ impl Case {
         }
         let said = line.receive_to_end().await;
         match self.answer {
-            Answer::Nothing => assert!(said.is_empty(), "{what}: {said:02x?}"),
-            Answer::Packet {
+            ExpectedReply::Nothing => assert!(said.is_empty(), "{what}: {said:02x?}"),
+            ExpectedReply::Packet {
                 first,
                 code_at,
                 code,
@@ -105,13 +105,13 @@ fn cases() -> Vec<Case> {
 fn case(what: &str, version: ProtocolVersion, bytes: &str, reaction: &str) -> Option<Case> {
     let after = reaction.strip_prefix("first ");
     let reaction = after.unwrap_or(reaction);
-    let packet = |first, code_at, code, radix| Answer::Packet {
+    let packet = |first, code_at, code, radix| ExpectedReply::Packet {
         first,
         code_at,
         code: u8::from_str_radix(code, radix).unwrap(),
     };
     let answer = match reaction.split_once(' ') {
-        None if reaction == "close" => Answer::Nothing,
+        None if reaction == "close" => ExpectedReply::Nothing,
         Some(("connack", code)) => packet(0x20, 3, code, 16),
         Some(("connack3", code)) => packet(0x20, 3, code, 10),
         Some(("disconnect", code)) => packet(0xE0, 2, code, 16),

@@ -13,7 +13,7 @@ use super::files::Files;
 use super::records::{Record, Records};
 use crate::cluster::ClusterLevel;
 
-/// See the module. A file that fails is removed, so that the next attempt sends it again.
+/// A job that checks a file before it is loaded. A file that fails is removed, so that the next attempt sends it again.
 pub(super) struct Check {
     tenant: TenantId,
     file: Checksum,

@@ -1,4 +1,4 @@
-//! Why an order of a backup or a restore was not carried out.
+//! Why a request of a backup or a restore was not carried out.
 
 use std::io;
 
@@ -10,7 +10,7 @@ use tracing::warn;
 
 use crate::cluster::ClusterLevel;
 
-/// See the module. Operators read these texts.
+/// Why a step of a backup or a restore failed. Operators read these texts.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum BackupError {
     #[error("the node does not have the tenant any more")]
@@ -49,7 +49,7 @@ impl BackupError {
         matches!(self, Self::NotSuspended | Self::Store(_))
     }
 
-    pub(super) fn into_answer(self, tenant: TenantId) -> BackupResponse {
+    pub(super) fn into_response(self, tenant: TenantId) -> BackupResponse {
         let reason = self.to_string();
         if matches!(self, Self::NoFile) {
             return BackupResponse::NoFile;

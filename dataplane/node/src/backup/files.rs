@@ -21,7 +21,7 @@ use super::error::BackupError;
 /// How long a file stays after its last use, so that an interrupted command can continue.
 const KEPT_FOR: Duration = Duration::from_hours(6);
 
-/// See the module.
+/// The files of backups and restores in the folder `backups` of a node.
 #[derive(Debug)]
 pub(super) struct Files {
     folder: PathBuf,

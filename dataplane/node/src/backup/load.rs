@@ -24,7 +24,7 @@ use crate::eraser::{CONNECTIONS_END_MAX, rest_after};
 /// Pause before it looks again whether the tenant's connections have ended.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
 
-/// See the module.
+/// A job that replaces a suspended tenant's data with that of a file, step by step.
 pub(super) struct Load {
     tenant: TenantId,
     records: Records<File>,

@@ -5,9 +5,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::facts::Facts;
-use super::orders::{Answer, Request};
-use super::passing::{Introduction, TAKEN};
+use super::forward::{Introduction, TAKEN};
+use super::member_info::MemberInfo;
+use super::requests::{MemberRequest, MemberResponse};
 use super::status::MemberReport;
 
 /// Nothing is missing after reading, and nothing is renamed or added in writing.
@@ -18,9 +18,9 @@ fn assert_kept<T: Serialize + DeserializeOwned>(released: &Value) {
 }
 
 #[test]
-fn facts_keep_the_released_form() {
+fn member_info_keeps_the_released_form() {
     for disk in ["ok", "nearly_full", "full", "slow"] {
-        assert_kept::<Facts>(&json!({
+        assert_kept::<MemberInfo>(&json!({
             "version": "0.1.0 (3d58365)", "level": 2, "level_max": 3, "roles": ["devices", "dist", "inbox", "retain"],
             "disk": disk, "ready": [u64::MAX, 0, 1, 2], "in_use": [3, 4, 5, 6],
         }));
@@ -28,8 +28,8 @@ fn facts_keep_the_released_form() {
 }
 
 #[test]
-fn orders_and_their_answers_keep_the_released_form() {
-    for order in [
+fn requests_and_their_responses_keep_the_released_form() {
+    for request in [
         json!({"kind": "greet"}),
         json!({"kind": "status"}),
         json!({"kind": "leave", "node": 1}),
@@ -39,15 +39,15 @@ fn orders_and_their_answers_keep_the_released_form() {
         json!({"kind": "raise_level", "level": 3}),
         json!({"kind": "rotate_key"}),
     ] {
-        assert_kept::<Request>(&json!({"order": order}));
+        assert_kept::<MemberRequest>(&json!({"order": request}));
     }
-    assert_kept::<Request>(&json!("report"));
-    assert_kept::<Request>(&json!({"choose_leader": {"shard": 2, "leader": 1}}));
+    assert_kept::<MemberRequest>(&json!("report"));
+    assert_kept::<MemberRequest>(&json!({"choose_leader": {"shard": 2, "leader": 1}}));
     for step in ["accept", "use", "drop_others"] {
-        assert_kept::<Request>(&json!({"key_step": {"step": step, "key": "key"}}));
+        assert_kept::<MemberRequest>(&json!({"key_step": {"step": step, "key": "key"}}));
     }
-    assert_kept::<Answer>(&json!({"Ok": null}));
-    assert_kept::<Answer>(&json!({"Err": "why"}));
+    assert_kept::<MemberResponse>(&json!({"Ok": null}));
+    assert_kept::<MemberResponse>(&json!({"Err": "why"}));
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn the_report_of_a_member_keeps_the_released_form() {
 }
 
 #[test]
-fn the_introduction_of_a_passed_connection_keeps_the_released_form() {
+fn the_introduction_of_a_forwarded_connection_keeps_the_released_form() {
     let handshake = json!({"server_names": ["acme.localhost"], "certificates": [[48, 0]], "is_passed_on": false});
     for (address, details) in [("127.0.0.1:1", Value::Null), ("[::1]:1", handshake)] {
         let peer = json!({"address": address, "details": details});

@@ -15,7 +15,7 @@ const NOTICE: Duration = Duration::from_secs(10);
 /// How often the node looks how far it is.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Waits until an operator orders this node to leave, and until it has handed over everything. Then it can be removed.
+/// Waits until an operator asks this node to leave, and until it has handed over everything. Then it can be removed.
 /// Cancels `ports` on the way.
 pub(super) async fn until_left(
     serving: &Serving,
@@ -26,7 +26,7 @@ pub(super) async fn until_left(
     let mut leaving_for = Duration::ZERO;
     while leaving_for <= NOTICE {
         sleep(LOOK_EVERY).await;
-        // The order may be taken back.
+        // The request may be taken back.
         leaving_for = if view.is_leaving() {
             leaving_for + LOOK_EVERY
         } else {

@@ -1,4 +1,4 @@
-//! Gives a cluster orders from the machine of a member. This needs no control plane.
+//! Sends requests to a cluster from the machine of a member. This needs no control plane.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -7,12 +7,12 @@ use serde_json::Value;
 use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder, MembersError, OperateError};
 use tessera_tenancy::ClusterRequest;
 
-use super::orders::{Answer, Request};
+use super::requests::{MemberRequest, MemberResponse};
 
 /// A token for one request.
 const TOKEN_LASTS: Duration = Duration::from_mins(1);
 
-/// Why an operator gets no token or no answer.
+/// Why an operator gets no token or no response.
 #[derive(Debug, thiserror::Error)]
 pub enum OperatorError {
     /// The data folder has no member of a cluster.
@@ -30,12 +30,12 @@ pub enum OperatorError {
     /// No member has answered.
     #[error(transparent)]
     Operate(#[from] OperateError),
-    /// The member refuses the order.
+    /// The member refuses the request.
     #[error("{0}")]
     Refused(String),
-    /// The answer cannot be read.
+    /// The response cannot be read.
     #[error("the answer of the member cannot be read: {0}")]
-    Answer(#[from] serde_json::Error),
+    Response(#[from] serde_json::Error),
 }
 
 /// Makes a token with the key in the data folder of a member.
@@ -45,14 +45,14 @@ pub fn join_token(data_dir: &Path, valid_for: Duration) -> Result<JoinToken, Ope
     Ok(JoinToken::new(keys.used(), valid_for)?)
 }
 
-/// Gives an order to the first member that answers. Returns the status if that was asked for, otherwise null.
+/// Sends a request to the first member that answers. Returns the status if that was asked for, otherwise null.
 pub async fn request_cluster(
     data_dir: &Path,
-    order: ClusterRequest,
+    request: ClusterRequest,
 ) -> Result<Value, OperatorError> {
     let token = join_token(data_dir, TOKEN_LASTS)?;
     let addresses = MemberFolder::new(data_dir).addresses()?;
-    let request = serde_json::to_vec(&Request::Operator(order))?;
-    let answer = tessera_cluster::operate(&addresses, &token, &request).await?;
-    serde_json::from_slice::<Answer>(&answer)?.map_err(OperatorError::Refused)
+    let request = serde_json::to_vec(&MemberRequest::Operator(request))?;
+    let response = tessera_cluster::operate(&addresses, &token, &request).await?;
+    serde_json::from_slice::<MemberResponse>(&response)?.map_err(OperatorError::Refused)
 }

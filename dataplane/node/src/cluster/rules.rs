@@ -1,13 +1,13 @@
-//! Which orders of operators a cluster refuses. No I/O.
+//! Which requests of operators a cluster refuses. No I/O.
 
 use tessera_cluster::{MemberChange, MemberStatus};
 use tessera_shard::{NODES_PER_SLICE, PlaceState, Role};
 use tessera_tenancy::NodeId;
 
-use super::facts::{ClusterLevel, Facts};
-use super::places::{level_of, place_state};
+use super::layout::{level_of, place_state};
+use super::member_info::{ClusterLevel, MemberInfo};
 
-/// Why an order is not carried out.
+/// Why a request is not carried out.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refused {
     #[error("the cluster has no member {0}")]
@@ -50,21 +50,21 @@ pub(super) fn present(members: &[MemberStatus]) -> impl Iterator<Item = &MemberS
         .filter(|member| place_state(member) != PlaceState::Removed)
 }
 
-pub(super) fn check_order(
+pub(super) fn check_change(
     members: &[MemberStatus],
     node: NodeId,
-    order: MemberChange,
+    change: MemberChange,
 ) -> Result<(), Refused> {
     let member = members.iter().find(|member| member.node == node);
     let member = member.ok_or(Refused::NoMember(node))?;
-    match (order, place_state(member)) {
+    match (change, place_state(member)) {
         (MemberChange::Remove, PlaceState::Removed) => Ok(()),
         (MemberChange::Leave | MemberChange::Stay, PlaceState::Removed) => {
             Err(Refused::Removed(node))
         }
         (MemberChange::Remove | MemberChange::Stay, _) => Ok(()),
         (MemberChange::Leave, _) => {
-            let mut roles = Facts::of(&member.member).roles.into_iter();
+            let mut roles = MemberInfo::of(&member.member).roles.into_iter();
             roles.try_for_each(|role| check_others_take(members, node, role))
         }
     }
@@ -73,7 +73,7 @@ pub(super) fn check_order(
 /// A role that three nodes have must stay with three, because voters never become fewer.
 fn check_others_take(members: &[MemberStatus], node: NodeId, role: Role) -> Result<(), Refused> {
     let with_role =
-        || present(members).filter(|member| Facts::of(&member.member).roles.contains(&role));
+        || present(members).filter(|member| MemberInfo::of(&member.member).roles.contains(&role));
     let takes_over = |other: &&MemberStatus| {
         other.node != node && other.is_reachable && place_state(other) == PlaceState::Active
     };
@@ -90,7 +90,7 @@ pub(super) fn check_level(members: &[MemberStatus], level: ClusterLevel) -> Resu
         return Err(Refused::LevelIsHigher(level_of(members)));
     }
     let mut highest =
-        present(members).map(|status| (status.node, Facts::of(&status.member).level_max));
+        present(members).map(|status| (status.node, MemberInfo::of(&status.member).level_max));
     match highest.find(|(_, level_max)| *level_max < level) {
         Some((node, level_max)) => Err(Refused::LevelUnknown { node, level_max }),
         None => Ok(()),
@@ -99,24 +99,25 @@ pub(super) fn check_level(members: &[MemberStatus], level: ClusterLevel) -> Resu
 
 #[cfg(test)]
 mod tests {
-    use super::super::facts::tests::members;
+    use super::super::member_info::tests::members;
     use super::*;
 
-    fn change(member: &mut MemberStatus, change: impl FnOnce(&mut Facts)) {
-        let mut facts = Facts::of(&member.member);
-        change(&mut facts);
-        member.member.record.facts = facts.encode();
+    fn change(member: &mut MemberStatus, change: impl FnOnce(&mut MemberInfo)) {
+        let mut info = MemberInfo::of(&member.member);
+        change(&mut info);
+        member.member.record.facts = info.encode();
     }
 
     #[test]
     fn a_node_may_leave_only_if_others_can_take_each_of_its_roles() {
-        let leave = |members: &[MemberStatus]| check_order(members, NodeId(1), MemberChange::Leave);
+        let leave =
+            |members: &[MemberStatus]| check_change(members, NodeId(1), MemberChange::Leave);
         let may_leave = [1, 2, 3, 4].map(|count| leave(&members(&vec![true; count])).is_ok());
         assert_eq!(may_leave, [false, true, false, true]);
         assert!(leave(&members(&[true, true, false])).is_err());
         let mut four = members(&[true; 4]);
-        change(&mut four[3], |facts| {
-            facts.roles.retain(|role| *role != Role::Inbox);
+        change(&mut four[3], |info| {
+            info.roles.retain(|role| *role != Role::Inbox);
         });
         assert_eq!(
             leave(&four),
@@ -132,8 +133,8 @@ mod tests {
         let mut members = members(&[true, false]);
         assert_eq!(check_level(&members, ClusterLevel::LATEST), Ok(()));
         assert!(check_level(&members, ClusterLevel(0)).is_err());
-        change(&mut members[1], |facts| {
-            facts.level_max = ClusterLevel::FIRST;
+        change(&mut members[1], |info| {
+            info.level_max = ClusterLevel::FIRST;
         });
         assert!(check_level(&members, ClusterLevel::LATEST).is_err());
     }

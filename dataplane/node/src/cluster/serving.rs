@@ -1,8 +1,8 @@
 //! Tells the other members which tenants this node can serve, and gives up those that have moved.
 //!
-//! A slot moves in this order, and no node waits for an order:
+//! A slot moves in this order, and no node waits to be told:
 //! 1. The leaders add replicas on the new node. It opens its session there, and says that it is ready.
-//! 2. The former node sees that, passes new connections on, and ends the old ones a few at a time.
+//! 2. The former node sees that, forwards new connections, and ends the old ones a few at a time.
 //! 3. It says that it does not use the slot any more. The leaders remove its replicas.
 
 use std::collections::VecDeque;
@@ -14,7 +14,7 @@ use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{DiskState, Engine, Slot, Slots};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::facts::{ClusterLevel, Disk, OwnMemberInfo};
+use super::member_info::{ClusterLevel, Disk, OwnMemberInfo};
 use super::view::ClusterView;
 
 /// Pause between two rounds.
@@ -32,11 +32,11 @@ const SLOW_FOR: Duration = Duration::from_secs(20);
 /// How long a node that has a part of its data waits for the rest before it opens its ports.
 const SETTLE_MAX: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// Keeps the tenants that this node serves in step with the layout, and tells the other members which they are.
 #[derive(Debug, Clone)]
 pub(super) struct Serving {
     pub(super) view: ClusterView,
-    pub(super) facts: OwnMemberInfo,
+    pub(super) info: OwnMemberInfo,
     pub(super) engine: Engine,
     pub(super) stores: Stores,
     pub(super) config: Config,
@@ -76,13 +76,13 @@ impl Serving {
                 sleep(ROUND_PAUSE / 4).await;
             }
         };
-        // After that, it passes on what it cannot serve yet.
+        // After that, it forwards what it cannot serve yet.
         timeout(SETTLE_MAX, settled).await.unwrap_or_default();
         self.follow_level();
     }
 
     fn follow_level(&self) {
-        if self.facts.cluster_level() >= ClusterLevel::LARGE_MESSAGES {
+        if self.info.cluster_level() >= ClusterLevel::LARGE_MESSAGES {
             self.frontend.allow_large_messages();
         }
     }
@@ -148,8 +148,8 @@ impl Serving {
             DiskState::High => Disk::NearlyFull,
             DiskState::Normal => Disk::Ok,
         };
-        self.facts
-            .change(|facts| (facts.ready, facts.in_use, facts.disk) = (ready, in_use, disk));
+        self.info
+            .change(|info| (info.ready, info.in_use, info.disk) = (ready, in_use, disk));
     }
 
     /// The nodes that serve a tenant share its limits.

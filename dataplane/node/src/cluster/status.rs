@@ -7,8 +7,8 @@ use tessera_cluster::MemberStatus;
 use tessera_shard::{Layout, LogPosition, PlaceState, Role, ShardStatus, Slot};
 use tessera_tenancy::{NodeId, encode_hex};
 
-use super::facts::{ClusterLevel, Disk, Facts};
-use super::places::{level_of, place_state};
+use super::layout::{level_of, place_state};
+use super::member_info::{ClusterLevel, Disk, MemberInfo};
 
 /// What a member says when it is asked.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -147,7 +147,7 @@ impl Status {
 
 impl Member {
     fn new(status: &MemberStatus, report: Option<&MemberReport>, newest: &Newest<'_>) -> Self {
-        let (facts, silent) = (Facts::of(&status.member), MemberReport::default());
+        let (info, silent) = (MemberInfo::of(&status.member), MemberReport::default());
         let MemberReport {
             connections,
             connections_passed_on,
@@ -164,10 +164,10 @@ impl Member {
             address: status.member.record.address.clone(),
             state: place_state(status),
             is_reachable: report.is_some(),
-            version: facts.version,
-            level_max: facts.level_max,
-            roles: facts.roles,
-            disk: facts.disk,
+            version: info.version,
+            level_max: info.level_max,
+            roles: info.roles,
+            disk: info.disk,
             connections: *connections,
             connections_passed_on: *connections_passed_on,
             replicas: replicas.len(),

@@ -7,7 +7,7 @@ use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// See the module. Cheap to clone.
+/// The present layout of the cluster, as this node sees it. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct ClusterView {
     pub(super) node: NodeId,
@@ -23,7 +23,7 @@ impl ClusterView {
             return Some("the node leaves its cluster");
         }
         // If only some tenants have lost their nodes, every node must go on for the others.
-        let is_ready = self.own_place_is(|own| own.ready != Slots::NONE);
+        let is_ready = self.own_placement_is(|own| own.ready != Slots::NONE);
         (!is_ready).then_some("the majority of the cluster's nodes cannot be reached")
     }
 
@@ -44,7 +44,7 @@ impl ClusterView {
     }
 
     pub(super) fn is_leaving(&self) -> bool {
-        self.own_place_is(|own| own.state == PlaceState::Leaving)
+        self.own_placement_is(|own| own.state == PlaceState::Leaving)
     }
 
     /// Whether this node takes new connections of the tenants in a slot.
@@ -53,10 +53,10 @@ impl ClusterView {
         let keeps =
             |own: &NodePlacement| own.state == PlaceState::Leaving && own.ready.contains(slot);
         !self.draining.is_cancelled()
-            && (self.layout().servers(slot).contains(&self.node) || self.own_place_is(keeps))
+            && (self.layout().servers(slot).contains(&self.node) || self.own_placement_is(keeps))
     }
 
-    fn own_place_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {
+    fn own_placement_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {
         self.layout().place(self.node).is_some_and(is)
     }
 }

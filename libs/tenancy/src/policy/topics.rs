@@ -29,9 +29,9 @@ pub enum TopicFault {
     Shared,
 }
 
-/// Who asks: what the variables stand for.
+/// What the variables of a topic filter stand for, for one device.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Asker<'a> {
+pub(super) struct Variables<'a> {
     /// `None`: one that is no level of the topic.
     pub(super) username: Option<&'a [u8]>,
     /// `None`: one that is no level of the topic.
@@ -74,8 +74,8 @@ pub(super) fn check(text: &str) -> Result<(), TopicFault> {
 }
 
 /// Whether an allowed filter takes in every topic of `topics`.
-pub(super) fn covers(allowed: &[u8], asker: &Asker<'_>, topics: &[u8]) -> bool {
-    contains(resolved(allowed, asker, Effect::Allow), levels(topics))
+pub(super) fn covers(allowed: &[u8], variables: &Variables<'_>, topics: &[u8]) -> bool {
+    contains(resolved(allowed, variables, Effect::Allow), levels(topics))
 }
 
 /// The topics that an allowed filter and a subscription have in common, as the levels of one filter.
@@ -84,8 +84,12 @@ pub(super) struct Intersection<'a>(Vec<Level<'a>>);
 
 impl<'a> Intersection<'a> {
     /// `None`: they have no topic in common.
-    pub(super) fn of(allowed: &'a [u8], asker: &Asker<'a>, topics: &'a [u8]) -> Option<Self> {
-        let mut allowed = resolved(allowed, asker, Effect::Allow);
+    pub(super) fn of(
+        allowed: &'a [u8],
+        variables: &Variables<'a>,
+        topics: &'a [u8],
+    ) -> Option<Self> {
+        let mut allowed = resolved(allowed, variables, Effect::Allow);
         let mut topics = levels(topics);
         if begin_apart(allowed.clone().next(), topics.clone().next()) {
             return None;
@@ -113,9 +117,9 @@ impl<'a> Intersection<'a> {
     }
 
     /// Whether a denied filter takes in all of them.
-    pub(super) fn is_denied_by(&self, denied: &[u8], asker: &Asker<'_>) -> bool {
+    pub(super) fn is_denied_by(&self, denied: &[u8], variables: &Variables<'_>) -> bool {
         contains(
-            resolved(denied, asker, Effect::Deny),
+            resolved(denied, variables, Effect::Deny),
             self.0.iter().copied(),
         )
     }
@@ -141,8 +145,8 @@ fn contains<'a, 'b>(
 }
 
 /// Whether a denied filter and `topics` have a topic in common.
-pub(super) fn overlaps(denied: &[u8], asker: &Asker<'_>, topics: &[u8]) -> bool {
-    let mut denied = resolved(denied, asker, Effect::Deny);
+pub(super) fn overlaps(denied: &[u8], variables: &Variables<'_>, topics: &[u8]) -> bool {
+    let mut denied = resolved(denied, variables, Effect::Deny);
     let mut topics = levels(topics);
     if begin_apart(denied.clone().next(), topics.clone().next()) {
         return false;
@@ -185,13 +189,13 @@ fn begin_apart(one: Option<Level<'_>>, other: Option<Level<'_>>) -> bool {
 /// The levels of a policy's filter, with what its variables stand for.
 fn resolved<'a>(
     filter: &'a [u8],
-    asker: &Asker<'a>,
+    variables: &Variables<'a>,
     effect: Effect,
 ) -> impl Iterator<Item = Level<'a>> + Clone {
-    let Asker {
+    let Variables {
         username,
         client_id,
-    } = *asker;
+    } = *variables;
     let value = move |given: Option<&'a [u8]>| {
         given.map_or(Level::Exact(NO_LEVEL), |value| named(value, effect))
     };

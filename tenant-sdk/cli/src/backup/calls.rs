@@ -63,7 +63,7 @@ impl Calls {
         let mut delayed_since = None;
         loop {
             let answer = self
-                .call(BackupCall::Order(tenant, node, order.clone()))
+                .call(BackupCall::Forward(tenant, node, order.clone()))
                 .await;
             let answer: BackupResponse = answer.with_context(|| format!("asking node {node}"))?;
             if let BackupResponse::Failed { reason } = answer {

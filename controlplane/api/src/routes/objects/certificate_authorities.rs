@@ -14,7 +14,7 @@ use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::{ObjectResource, Place, Shown, name_schema, object_operations};
+use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::list::unix_now;
@@ -47,7 +47,11 @@ impl ObjectResource for CertificateAuthority {
     const TYPE: ObjectType = ObjectType::CertificateAuthority;
     const WORD: &'static str = "certificate authority";
 
-    fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        at: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError> {
         let offered = Authority::read_all(&put.certificate).map_err(invalid_authority)?;
         let former = match at.former {
             Some(TenantObject::CertificateAuthority(former)) => {
@@ -78,7 +82,7 @@ impl ObjectResource for CertificateAuthority {
         ))
     }
 
-    fn shown(info: ObjectInfo, object: TenantObject, how: &Shown<'_>) -> Option<Self> {
+    fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {
         let TenantObject::CertificateAuthority(object) = object else {
             return None;
         };
@@ -94,7 +98,7 @@ impl ObjectResource for CertificateAuthority {
 fn proved<'a>(
     offered: &'a [Authority],
     verification: Option<&str>,
-    at: &Place<'_>,
+    at: &WriteContext<'_>,
 ) -> Result<&'a Authority, Violation> {
     let refused = |detail: String| Violation::new("/verification", "possession_not_proven", detail);
     let Some(verification) = verification else {

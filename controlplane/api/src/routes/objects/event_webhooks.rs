@@ -8,7 +8,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::webhook_secret::{RotateParams, Rotation};
-use super::{ObjectResource, Place, Shown, name_schema, object_operations, webhook_secret};
+use super::{
+    ObjectResource, ShowContext, WriteContext, name_schema, object_operations, webhook_secret,
+};
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::logins::check_url;
@@ -40,7 +42,11 @@ impl ObjectResource for EventWebhook {
     const READ: Scope = Scope::TenantsRead;
     const WRITE: Scope = Scope::TenantsWrite;
 
-    fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        at: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError> {
         check_url(at.app, "/url", &put.url)?;
         object::check_events("/events", &put.events)?;
         Ok(TenantObject::EventWebhook(stored::EventWebhook {
@@ -51,7 +57,7 @@ impl ObjectResource for EventWebhook {
         }))
     }
 
-    fn shown(info: ObjectInfo, object: TenantObject, how: &Shown<'_>) -> Option<Self> {
+    fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {
         let TenantObject::EventWebhook(object) = object else {
             return None;
         };

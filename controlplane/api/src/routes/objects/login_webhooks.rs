@@ -8,7 +8,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::webhook_secret::{RotateParams, Rotation};
-use super::{ObjectResource, Place, Shown, name_schema, object_operations, webhook_secret};
+use super::{
+    ObjectResource, ShowContext, WriteContext, name_schema, object_operations, webhook_secret,
+};
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::logins::{PolicyChoice, check_url};
@@ -38,7 +40,11 @@ impl ObjectResource for LoginWebhook {
     const TYPE: ObjectType = ObjectType::LoginWebhook;
     const WORD: &'static str = "login webhook";
 
-    fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        at: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError> {
         check_url(at.app, "/url", &put.url)?;
         let cache_seconds = object::check_cache_seconds("/cache_seconds", put.cache_seconds)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
@@ -51,7 +57,7 @@ impl ObjectResource for LoginWebhook {
         }))
     }
 
-    fn shown(info: ObjectInfo, object: TenantObject, how: &Shown<'_>) -> Option<Self> {
+    fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {
         let TenantObject::LoginWebhook(object) = object else {
             return None;
         };

@@ -7,7 +7,9 @@ use tessera_tenancy::{NameError, ObjectName, ObjectType, Statement, TenantObject
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::{ObjectResource, Place, Shown, found, name_schema, object_operations, store};
+use super::{
+    ObjectResource, ShowContext, WriteContext, found, name_schema, object_operations, store,
+};
 use crate::error::ApiError;
 use crate::extract::{At, Body};
 use crate::resource::Resource;
@@ -33,7 +35,11 @@ impl ObjectResource for SharedPolicy {
     const TYPE: ObjectType = ObjectType::Policy;
     const WORD: &'static str = "policy";
 
-    fn object(put: Self::Put, name: ObjectName, _: &Place<'_>) -> Result<TenantObject, ApiError> {
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        _: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError> {
         let statements = put.statements.into_iter().map(Statement::from);
         let statements = policy::check_statements("/statements", statements.collect())?;
         Ok(TenantObject::Policy(object::SharedPolicy {
@@ -42,7 +48,7 @@ impl ObjectResource for SharedPolicy {
         }))
     }
 
-    fn shown(info: ObjectInfo, object: TenantObject, _: &Shown<'_>) -> Option<Self> {
+    fn shown(info: ObjectInfo, object: TenantObject, _: &ShowContext<'_>) -> Option<Self> {
         let TenantObject::Policy(object) = object else {
             return None;
         };

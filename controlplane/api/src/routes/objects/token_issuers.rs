@@ -9,7 +9,7 @@ use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::{ObjectResource, Place, Shown, name_schema, object_operations};
+use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::logins::{PolicyChoice, check_url};
@@ -41,7 +41,11 @@ impl ObjectResource for TokenIssuer {
     const TYPE: ObjectType = ObjectType::TokenIssuer;
     const WORD: &'static str = "token issuer";
 
-    fn object(put: Self::Put, name: ObjectName, at: &Place<'_>) -> Result<TenantObject, ApiError> {
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        at: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError> {
         let keys = keys_of(at.app, put.keys.as_ref(), put.keys_url)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         let issuer = stored::TokenIssuer {
@@ -74,7 +78,7 @@ impl ObjectResource for TokenIssuer {
         Ok(issuer)
     }
 
-    fn shown(info: ObjectInfo, object: TenantObject, how: &Shown<'_>) -> Option<Self> {
+    fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {
         let TenantObject::TokenIssuer(object) = object else {
             return None;
         };

@@ -10,7 +10,7 @@ use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
 
-use super::facts::{ClusterLevel, Disk, Facts, highest_level, replication_at};
+use super::member_info::{ClusterLevel, Disk, MemberInfo, highest_level, replication_at};
 
 /// A member that is down for this time loses its votes to others. Most are back earlier.
 const REPLACED_AFTER: Duration = Duration::from_mins(15);
@@ -34,7 +34,7 @@ struct DownTimes(HashMap<NodeId, Instant>);
 
 impl DownTimes {
     /// Where replicas may be.
-    fn places(&mut self, members: &[MemberStatus], now: Instant) -> Vec<NodePlacement> {
+    fn placements(&mut self, members: &[MemberStatus], now: Instant) -> Vec<NodePlacement> {
         let is_down = |member: &&MemberStatus| {
             member.member.standing != Standing::Removed && !member.is_reachable
         };
@@ -48,22 +48,22 @@ impl DownTimes {
             .iter()
             .filter(|member| place_state(member) != PlaceState::Removed);
         let are_replaced = self.0.len() * 3 <= present.count();
-        let places = members.iter().map(|member| {
+        let placements = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
-            let (facts, state) = (Facts::of(&member.member), place_state(member));
+            let (info, state) = (MemberInfo::of(&member.member), place_state(member));
             let is_gone = state == PlaceState::Removed || (is_down_for_long && are_replaced);
             NodePlacement {
                 node: member.node,
                 state,
                 is_reachable: member.is_reachable,
-                roles: if is_gone { Vec::new() } else { facts.roles },
-                may_lead: matches!(facts.disk, Disk::Ok | Disk::NearlyFull),
-                ready: facts.ready,
-                in_use: if is_gone { Slots::NONE } else { facts.in_use },
+                roles: if is_gone { Vec::new() } else { info.roles },
+                may_lead: matches!(info.disk, Disk::Ok | Disk::NearlyFull),
+                ready: info.ready,
+                in_use: if is_gone { Slots::NONE } else { info.in_use },
             }
         });
-        places.collect()
+        placements.collect()
     }
 }
 
@@ -79,9 +79,9 @@ pub(super) async fn announce(membership: Membership, layout: watch::Sender<Arc<L
     let mut look = interval(LOOK_EVERY);
     loop {
         let current = members.borrow_and_update().clone();
-        let places = down.places(&current, Instant::now());
+        let placements = down.placements(&current, Instant::now());
         layout.send_replace(Arc::new(Layout::new(
-            places,
+            placements,
             replication_at(level_of(&current)),
         )));
         tokio::select! {
@@ -94,12 +94,14 @@ pub(super) async fn announce(membership: Membership, layout: watch::Sender<Arc<L
 
 #[cfg(test)]
 mod tests {
-    use super::super::facts::tests::members;
+    use super::super::member_info::tests::members;
     use super::*;
 
-    fn without_vote(places: &[NodePlacement]) -> Vec<u64> {
-        let places = places.iter().filter(|place| place.roles.is_empty());
-        places.map(|place| place.node.0).collect()
+    fn without_vote(placements: &[NodePlacement]) -> Vec<u64> {
+        let placements = placements
+            .iter()
+            .filter(|placement| placement.roles.is_empty());
+        placements.map(|placement| placement.node.0).collect()
     }
 
     #[tokio::test(start_paused = true)]
@@ -107,13 +109,13 @@ mod tests {
         let mut down = DownTimes::default();
         let one_down = members(&[true, true, false]);
         let start = Instant::now();
-        assert!(without_vote(&down.places(&one_down, start)).is_empty());
+        assert!(without_vote(&down.placements(&one_down, start)).is_empty());
         let late = start + REPLACED_AFTER;
-        assert_eq!(without_vote(&down.places(&one_down, late)), [3]);
+        assert_eq!(without_vote(&down.placements(&one_down, late)), [3]);
         let two_down = members(&[true, false, false]);
-        assert!(without_vote(&down.places(&two_down, late)).is_empty());
+        assert!(without_vote(&down.placements(&two_down, late)).is_empty());
         // The time counts from the last time that it was down.
-        down.places(&members(&[true; 3]), late);
-        assert!(without_vote(&down.places(&one_down, late)).is_empty());
+        down.placements(&members(&[true; 3]), late);
+        assert!(without_vote(&down.placements(&one_down, late)).is_empty());
     }
 }

@@ -1,4 +1,4 @@
-//! `/internal/v1/questions` and `/internal/v1/answers`: nodes fetch questions about devices, and answer them. Signed by
+//! `/internal/v1/questions` and `/internal/v1/answers`: nodes poll for requests, and send their responses. Signed by
 //! the frame key both ways, and not part of the API document.
 
 use std::sync::Arc;
@@ -16,36 +16,36 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::json::read_json;
+use crate::permits::RequestPermits;
 use crate::routes::push::check_signature;
-use crate::slot::Slot;
 
-/// Longest call for questions, in bytes.
-const CALL_LEN_MAX: usize = 1_024;
-/// How long a call waits for a question. Then the node calls again.
-const CALL_LIMIT: Duration = Duration::from_secs(20);
+/// Longest poll, in bytes.
+const POLL_LEN_MAX: usize = 1_024;
+/// How long a poll waits for a request. Then the node polls again.
+const POLL_LIMIT: Duration = Duration::from_secs(20);
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new()
-        .route("/internal/v1/questions", post(give_questions))
-        .route("/internal/v1/answers", post(take_answer))
+        .route("/internal/v1/questions", post(give_requests))
+        .route("/internal/v1/answers", post(take_response))
 }
 
-/// Answers when there is a question for the node, or none for some time.
-async fn give_questions(
+/// Answers when there is a request for the node, or none for some time.
+async fn give_requests(
     State(app): State<Arc<App>>,
-    Extension(slot): Extension<Slot>,
+    Extension(permits): Extension<RequestPermits>,
     request: Request,
 ) -> Result<Response, ApiError> {
     let headers = request.headers().clone();
-    let bytes = read_body(request, CALL_LEN_MAX).await?;
+    let bytes = read_body(request, POLL_LEN_MAX).await?;
     check_signature(&app, &headers, &bytes)?;
-    let call: RequestPoll = read_json(&bytes, |_| Vec::new())?;
-    slot.give_up();
-    let waiting = app.questions.next(call.node, CALL_LIMIT);
-    let questions = app.stopping.run_until_cancelled(waiting).await;
+    let poll: RequestPoll = read_json(&bytes, |_| Vec::new())?;
+    permits.release();
+    let waiting = app.node_requests.next(poll.node, POLL_LIMIT);
+    let requests = app.stopping.run_until_cancelled(waiting).await;
     let batch = RequestBatch {
-        nonce: call.nonce,
-        questions: questions.unwrap_or_default(),
+        nonce: poll.nonce,
+        requests: requests.unwrap_or_default(),
     };
     // Serialising these types cannot fail: no map has keys that are not text.
     let body = serde_json::to_vec(&batch).unwrap_or_default();
@@ -57,14 +57,14 @@ async fn give_questions(
     Ok((headers, body).into_response())
 }
 
-async fn take_answer(
+async fn take_response(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
     let headers = request.headers().clone();
     let bytes = read_body(request, ResponseEnvelope::BYTES_MAX).await?;
     check_signature(&app, &headers, &bytes)?;
-    let answer: ResponseEnvelope = read_json(&bytes, |_| Vec::new())?;
-    app.questions.take_answer(answer);
+    let envelope: ResponseEnvelope = read_json(&bytes, |_| Vec::new())?;
+    app.node_requests.take_response(envelope);
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,4 +1,4 @@
-//! Carries out the orders of operators. Any member takes one, and asks the others for their parts.
+//! Carries out the requests of operators. Any member takes one, and sends the others requests for their parts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,22 +17,22 @@ use tessera_tenancy::{ClusterRequest, NodeId};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::facts::ClusterLevel;
-use super::rules::{Refused, check_level, check_order, present};
+use super::member_info::ClusterLevel;
+use super::rules::{Refused, check_change, check_level, present};
 use super::serving::Serving;
 use super::status::{MemberReport, ReplicaReport, Status};
 
 /// How long a member has for its report.
 const REPORT_MAX: Duration = Duration::from_millis(1_500);
 
-/// What a member is asked. JSON, so that later versions can add to it. No `Debug`: it may hold a key.
+/// A request to a member. JSON, so that later versions can add to it. No `Debug`: it may hold a key.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Request {
+pub(super) enum MemberRequest {
     /// From an operator.
     #[serde(rename = "order")]
     Operator(ClusterRequest),
-    /// The answer is a [`MemberReport`].
+    /// The response is a [`MemberReport`].
     Report,
     ChooseLeader {
         shard: u64,
@@ -45,11 +45,11 @@ pub(super) enum Request {
 }
 
 /// What was asked for, or why it was refused.
-pub(super) type Answer = Result<Value, String>;
+pub(super) type MemberResponse = Result<Value, String>;
 
-/// See the module.
+/// Carries out the requests of operators, and this node's part of those that other members have taken.
 #[derive(Debug)]
-pub(crate) struct Orders {
+pub(crate) struct OperatorRequests {
     pub(super) link: Link,
     pub(super) membership: Membership,
     pub(super) folder: MemberFolder,
@@ -60,45 +60,48 @@ pub(crate) struct Orders {
     pub(super) changing_keys: Mutex<()>,
 }
 
-impl Orders {
+impl OperatorRequests {
     /// The level of the cluster, as far as this node knows.
     pub(crate) fn level(&self) -> ClusterLevel {
-        super::places::level_of(&self.membership.members().borrow())
+        super::layout::level_of(&self.membership.members().borrow())
     }
 
     /// Returns the status if that was asked for, otherwise null.
-    pub(crate) async fn follow(self: &Arc<Self>, order: ClusterRequest) -> Answer {
-        self.handle(Request::Operator(order))
+    pub(crate) async fn respond(self: &Arc<Self>, request: ClusterRequest) -> MemberResponse {
+        self.handle(MemberRequest::Operator(request))
             .await
             .map_err(|refused| refused.to_string())
     }
 
-    /// Answers an encoded [`Request`].
-    pub(super) async fn answer(self: &Arc<Self>, request: &[u8]) -> Bytes {
-        let answer: Answer = match serde_json::from_slice(request) {
+    /// Answers an encoded [`MemberRequest`].
+    pub(super) async fn handle_encoded(self: &Arc<Self>, request: &[u8]) -> Bytes {
+        let response: MemberResponse = match serde_json::from_slice(request) {
             Ok(request) => self
                 .handle(request)
                 .await
                 .map_err(|refused| refused.to_string()),
             Err(_unknown) => Err("the member does not know this request".to_owned()),
         };
-        json!(answer).to_string().into()
+        json!(response).to_string().into()
     }
 
-    /// Boxed, because an order asks this node for its own part.
-    fn handle<'a>(self: &'a Arc<Self>, request: Request) -> BoxFuture<'a, Result<Value, Refused>> {
+    /// Boxed, because a request may need this node's own part.
+    fn handle<'a>(
+        self: &'a Arc<Self>,
+        request: MemberRequest,
+    ) -> BoxFuture<'a, Result<Value, Refused>> {
         async move {
             match request {
-                Request::Operator(order) => return self.carry_out(order).await,
-                Request::Report => return Ok(json!(self.report())),
-                Request::ChooseLeader { shard, leader } => {
+                MemberRequest::Operator(request) => return self.carry_out(request).await,
+                MemberRequest::Report => return Ok(json!(self.report())),
+                MemberRequest::ChooseLeader { shard, leader } => {
                     let chosen = self
                         .serving
                         .engine
                         .choose_leader(ShardId::from_u64(shard), leader);
                     chosen.await.map_err(Refused::failed)?;
                 }
-                Request::KeyStep { step, key } => {
+                MemberRequest::KeyStep { step, key } => {
                     let this = Arc::clone(self);
                     let taken = tokio::task::spawn_blocking(move || this.take_key_step(step, &key));
                     taken.await.map_err(Refused::failed)??;
@@ -109,8 +112,8 @@ impl Orders {
         .boxed()
     }
 
-    async fn carry_out(self: &Arc<Self>, order: ClusterRequest) -> Result<Value, Refused> {
-        match order {
+    async fn carry_out(self: &Arc<Self>, request: ClusterRequest) -> Result<Value, Refused> {
+        match request {
             ClusterRequest::Greet => return Ok(Value::Null),
             ClusterRequest::Status => return Ok(json!(self.status().await)),
             ClusterRequest::Leave { node } => self.change_member(node, MemberChange::Leave)?,
@@ -123,30 +126,30 @@ impl Orders {
             ClusterRequest::RaiseLevel { level } => {
                 check_level(&self.members(), ClusterLevel(level))?;
                 self.serving
-                    .facts
-                    .change(|facts| facts.level = facts.level.max(ClusterLevel(level)));
+                    .info
+                    .change(|info| info.level = info.level.max(ClusterLevel(level)));
             }
             ClusterRequest::RotateKey => self.rotate_key().await?,
             ClusterRequest::Unknown => {
                 return Err(Refused::failed("the member does not know this order"));
             }
         }
-        tracing::info!(?order, "an order of an operator was carried out");
+        tracing::info!(?request, "a request of an operator was carried out");
         Ok(Value::Null)
     }
 
     async fn status(self: &Arc<Self>) -> Status {
         let members = self.members();
-        let asking = self
+        let reporting = self
             .nodes()
             .into_iter()
             .map(async |node| Some((node, self.report_of(node).await?)));
-        let reports = join_all(asking).await.into_iter().flatten().collect();
+        let reports = join_all(reporting).await.into_iter().flatten().collect();
         Status::new(&members, &reports, &self.serving.view.layout())
     }
 
     async fn report_of(self: &Arc<Self>, node: NodeId) -> Option<MemberReport> {
-        let report = timeout(REPORT_MAX, self.ask(node, Request::Report)).await;
+        let report = timeout(REPORT_MAX, self.send_to(node, MemberRequest::Report)).await;
         serde_json::from_value(report.ok()?.ok()?).ok()
     }
 
@@ -163,9 +166,9 @@ impl Orders {
         }
     }
 
-    fn change_member(&self, node: NodeId, order: MemberChange) -> Result<(), Refused> {
-        check_order(&self.members(), node, order)?;
-        self.membership.order(node, order);
+    fn change_member(&self, node: NodeId, change: MemberChange) -> Result<(), Refused> {
+        check_change(&self.members(), node, change)?;
+        self.membership.order(node, change);
         Ok(())
     }
 
@@ -187,7 +190,7 @@ impl Orders {
             .find(|node| Some(node.to_string()) == range.leader);
         // The new leader must know first, or it might hand the range back.
         for node in [leader, former.ok_or(Refused::NoLeader)?] {
-            self.ask(node, Request::ChooseLeader { shard, leader })
+            self.send_to(node, MemberRequest::ChooseLeader { shard, leader })
                 .await?;
         }
         Ok(())
@@ -204,7 +207,7 @@ impl Orders {
             .filter(|first| **first != self.link.node())
         {
             return self
-                .ask(*first, Request::Operator(ClusterRequest::RotateKey))
+                .send_to(*first, MemberRequest::Operator(ClusterRequest::RotateKey))
                 .await
                 .map(drop);
         }
@@ -214,9 +217,9 @@ impl Orders {
         let key = ClusterKey::generate().map_err(Refused::failed)?.to_pem();
         for step in KeyStep::ALL {
             let take = |node| {
-                self.ask(
+                self.send_to(
                     node,
-                    Request::KeyStep {
+                    MemberRequest::KeyStep {
                         step,
                         key: key.clone(),
                     },
@@ -239,20 +242,24 @@ impl Orders {
         self.link.set_keys(keys).map_err(Refused::failed)
     }
 
-    async fn ask(self: &Arc<Self>, node: NodeId, request: Request) -> Result<Value, Refused> {
+    async fn send_to(
+        self: &Arc<Self>,
+        node: NodeId,
+        request: MemberRequest,
+    ) -> Result<Value, Refused> {
         if node == self.link.node() {
             return self.handle(request).await;
         }
         let request = json!(request).to_string().into();
-        let answer = self
+        let response = self
             .link
             .call(node, Lane::Log, Service::Operators, request)
             .await;
-        let answer = answer
+        let response = response
             .ok()
-            .and_then(|answer| serde_json::from_slice::<Answer>(&answer).ok());
-        let answer = answer.ok_or(Refused::NoAnswer(node))?;
-        answer.map_err(|why| Refused::Failed(format!("node {node}: {why}")))
+            .and_then(|response| serde_json::from_slice::<MemberResponse>(&response).ok());
+        let response = response.ok_or(Refused::NoAnswer(node))?;
+        response.map_err(|why| Refused::Failed(format!("node {node}: {why}")))
     }
 
     fn members(&self) -> Arc<[MemberStatus]> {

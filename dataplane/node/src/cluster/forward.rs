@@ -1,4 +1,4 @@
-//! Passes the connections of devices on to nodes that serve their tenants, and takes those of other nodes.
+//! Forwards the connections of devices to nodes that serve their tenants, and takes those of other nodes.
 //!
 //! ```text
 //! length u32, Introduction ──>
@@ -44,9 +44,9 @@ pub(super) struct Introduction {
     peer: Peer,
 }
 
-/// See the module.
+/// Both ends of forwarded connections: opens streams to other nodes, and takes theirs.
 #[derive(Debug)]
-pub(super) struct Passing {
+pub(super) struct ConnectionForwarder {
     view: ClusterView,
     link: Link,
     metrics: Arc<Metrics>,
@@ -54,33 +54,33 @@ pub(super) struct Passing {
     turn: AtomicUsize,
 }
 
-impl Passing {
-    /// Has the front end pass connections on. The future takes those of other nodes, until it is dropped.
+impl ConnectionForwarder {
+    /// Has the front end forward connections. The future takes those of other nodes, until it is dropped.
     pub(super) fn start(
         view: ClusterView,
         link: Link,
         frontend: Frontend,
     ) -> impl Future<Output = ()> + Send {
         let (mut streams, metrics) = (link.streams(), Arc::clone(frontend.metrics()));
-        let passing = Arc::new(Self {
+        let forwarder = Arc::new(Self {
             view,
             link,
             metrics,
             turn: AtomicUsize::new(0),
         });
-        frontend.pass_on_to(Arc::<Self>::clone(&passing));
+        frontend.pass_on_to(Arc::<Self>::clone(&forwarder));
         let room = Arc::new(Semaphore::new(OPENING_MAX));
         async move {
-            while let (Ok(place), Some(stream)) = (
+            while let (Ok(permit), Some(stream)) = (
                 Arc::clone(&room).acquire_owned().await,
                 streams.recv().await,
             ) {
-                let (passing, frontend) = (Arc::clone(&passing), frontend.clone());
+                let (forwarder, frontend) = (Arc::clone(&forwarder), frontend.clone());
                 tokio::spawn(async move {
-                    if let Err(error) = in_time(passing.take(stream, &frontend)).await {
-                        tracing::debug!(%error, "a connection that another node passed on was not taken");
+                    if let Err(error) = in_time(forwarder.take(stream, &frontend)).await {
+                        tracing::debug!(%error, "a connection that another node forwarded was not taken");
                     }
-                    drop(place);
+                    drop(permit);
                 });
             }
         }
@@ -102,7 +102,7 @@ impl Passing {
         Ok(())
     }
 
-    async fn pass_on(
+    async fn forward(
         self: Arc<Self>,
         tenant: TenantId,
         peer: Peer,
@@ -159,7 +159,7 @@ impl Passing {
     }
 }
 
-impl Forwarder for Passing {
+impl Forwarder for ConnectionForwarder {
     fn is_served_here(&self, tenant: TenantId) -> bool {
         self.view.serves(Slot::of(tenant))
     }
@@ -169,7 +169,7 @@ impl Forwarder for Passing {
         tenant: TenantId,
         peer: Peer,
     ) -> BoxFuture<'static, io::Result<ForwardedConnection>> {
-        self.pass_on(tenant, peer).boxed()
+        self.forward(tenant, peer).boxed()
     }
 }
 

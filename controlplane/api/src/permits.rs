@@ -1,4 +1,4 @@
-//! The places for requests that are handled at once: of all callers together, and of one tenant.
+//! The permits for requests that are handled at once: of all callers together, and of one tenant.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -12,40 +12,40 @@ pub(crate) const REQUESTS_MAX: usize = 256;
 /// Requests of one tenant that are handled at once: half of the connections to the database. More wait.
 pub(crate) const TENANT_REQUESTS_MAX: usize = 8;
 
-/// The places that a request has. A request that only waits gives them back, so that waiting requests do not keep
+/// The permits that a request has. A request that only waits gives them back, so that waiting requests do not keep
 /// others out.
 #[derive(Debug, Clone)]
-pub(crate) struct Slot(Arc<Mutex<Vec<OwnedSemaphorePermit>>>);
+pub(crate) struct RequestPermits(Arc<Mutex<Vec<OwnedSemaphorePermit>>>);
 
-impl Slot {
-    /// Takes one of the places of all callers.
-    pub(crate) fn take(of_all: &Arc<Semaphore>) -> Result<Self, ApiError> {
-        Ok(Self(Arc::new(Mutex::new(vec![free_place(of_all)?]))))
+impl RequestPermits {
+    /// Takes one of the permits of all callers.
+    pub(crate) fn try_acquire(of_all: &Arc<Semaphore>) -> Result<Self, ApiError> {
+        Ok(Self(Arc::new(Mutex::new(vec![free_permit(of_all)?]))))
     }
 
-    /// Waits for one of a tenant's places too.
+    /// Waits for one of a tenant's permits too.
     pub(crate) async fn wait_for(
         &self,
         of_tenant: Arc<Semaphore>,
         of_all: &Arc<Semaphore>,
     ) -> Result<(), ApiError> {
-        self.give_up();
-        let place = of_tenant.acquire_owned().await;
-        let place = place.map_err(|_closed| ApiError::unavailable())?;
-        self.replace(vec![place, free_place(of_all)?]);
+        self.release();
+        let permit = of_tenant.acquire_owned().await;
+        let permit = permit.map_err(|_closed| ApiError::unavailable())?;
+        self.replace(vec![permit, free_permit(of_all)?]);
         Ok(())
     }
 
-    pub(crate) fn give_up(&self) {
+    pub(crate) fn release(&self) {
         self.replace(Vec::new());
     }
 
-    fn replace(&self, places: Vec<OwnedSemaphorePermit>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = places;
+    fn replace(&self, permits: Vec<OwnedSemaphorePermit>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = permits;
     }
 }
 
-fn free_place(of_all: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, ApiError> {
+fn free_permit(of_all: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, ApiError> {
     Arc::clone(of_all).try_acquire_owned().map_err(|_none| {
         let detail = format!("{REQUESTS_MAX} requests are being worked on already");
         ApiError::new(ErrorCode::Overloaded, detail)
@@ -61,15 +61,15 @@ mod tests {
     #[test]
     fn requests_that_wait_for_their_tenant_leave_room_for_others() {
         let (of_all, of_tenant) = (Arc::new(Semaphore::new(2)), Arc::new(Semaphore::new(1)));
-        let first = Slot::take(&of_all).unwrap();
+        let first = RequestPermits::try_acquire(&of_all).unwrap();
         let entering = first.wait_for(Arc::clone(&of_tenant), &of_all);
         entering.now_or_never().unwrap().unwrap();
-        let second = Slot::take(&of_all).unwrap();
-        assert!(Slot::take(&of_all).is_err());
+        let second = RequestPermits::try_acquire(&of_all).unwrap();
+        assert!(RequestPermits::try_acquire(&of_all).is_err());
         let mut waiting = Box::pin(second.wait_for(of_tenant, &of_all));
         assert!((&mut waiting).now_or_never().is_none());
-        let _of_another_tenant = Slot::take(&of_all).unwrap();
-        first.give_up();
+        let _of_another_tenant = RequestPermits::try_acquire(&of_all).unwrap();
+        first.release();
         waiting.now_or_never().unwrap().unwrap();
     }
 }

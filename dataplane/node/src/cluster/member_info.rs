@@ -10,7 +10,7 @@ pub use tessera_tenancy::ClusterLevel;
 
 /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
 pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Option<ClusterLevel> {
-    members.map(|member| Facts::of(member).level).max()
+    members.map(|member| MemberInfo::of(member).level).max()
 }
 
 pub(super) fn replication_at(level: ClusterLevel) -> Replication {
@@ -32,10 +32,10 @@ pub(super) enum Disk {
     Slow,
 }
 
-/// They travel as JSON, so that later versions can add fields. New values of an enum need a new level.
+/// What a member tells the others about itself. It travels as JSON, so that later versions can add fields. New values of an enum need a new level.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Facts {
+pub(super) struct MemberInfo {
     /// The version of its program.
     pub(super) version: String,
     /// The level of the cluster, as far as it knows.
@@ -44,14 +44,14 @@ pub(super) struct Facts {
     pub(super) level_max: ClusterLevel,
     pub(super) roles: Vec<Role>,
     pub(super) disk: Disk,
-    /// See [`NodePlacement::ready`](tessera_shard::Place::ready).
+    /// See [`NodePlacement::ready`](tessera_shard::NodePlacement::ready).
     pub(super) ready: Slots,
-    /// See [`NodePlacement::in_use`](tessera_shard::Place::in_use).
+    /// See [`NodePlacement::in_use`](tessera_shard::NodePlacement::in_use).
     pub(super) in_use: Slots,
 }
 
-impl Facts {
-    /// A member whose facts cannot be read has no roles, and so gets no work.
+impl MemberInfo {
+    /// A member whose info cannot be read has no roles, and so gets no work.
     pub(super) fn of(member: &Member) -> Self {
         serde_json::from_slice(&member.record.facts).unwrap_or_default()
     }
@@ -62,17 +62,17 @@ impl Facts {
     }
 }
 
-/// The facts of this node. Cheap to clone.
+/// This node's own [`MemberInfo`]. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct OwnMemberInfo {
-    facts: Arc<Mutex<Facts>>,
+    info: Arc<Mutex<MemberInfo>>,
     membership: Membership,
 }
 
 impl OwnMemberInfo {
-    pub(super) fn new(facts: Facts, membership: Membership) -> Self {
+    pub(super) fn new(info: MemberInfo, membership: Membership) -> Self {
         Self {
-            facts: Arc::new(Mutex::new(facts)),
+            info: Arc::new(Mutex::new(info)),
             membership,
         }
     }
@@ -84,11 +84,11 @@ impl OwnMemberInfo {
         highest_level(members.iter().map(|status| &status.member)).unwrap_or_default()
     }
 
-    /// Changes them, and tells the other members if they differ.
-    pub(super) fn change(&self, change: impl FnOnce(&mut Facts)) {
-        let mut facts = self.facts.lock();
-        change(&mut facts);
-        self.membership.set_facts(facts.encode());
+    /// Changes the info, and tells the other members if it differs.
+    pub(super) fn change(&self, change: impl FnOnce(&mut MemberInfo)) {
+        let mut info = self.info.lock();
+        change(&mut info);
+        self.membership.set_facts(info.encode());
     }
 }
 
@@ -101,17 +101,17 @@ pub(super) mod tests {
 
     /// Members with all roles, numbered from 1.
     pub(in crate::cluster) fn members(reachable: &[bool]) -> Vec<MemberStatus> {
-        let facts = Facts {
+        let info = MemberInfo {
             level: ClusterLevel::FIRST,
             level_max: ClusterLevel::LATEST,
             roles: Role::ALL.to_vec(),
-            ..Facts::default()
+            ..MemberInfo::default()
         };
         let record = Record {
             life: Life::default(),
             changes: 0,
             address: String::new(),
-            facts: facts.encode(),
+            facts: info.encode(),
         };
         let member = Member {
             record,
@@ -131,17 +131,17 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn facts_of_a_later_version_are_read_as_far_as_they_are_known() {
+    fn info_of_a_later_version_is_read_as_far_as_it_is_known() {
         let mut member = members(&[true]).remove(0).member;
         member.record.facts =
             br#"{"level":2,"level_max":9,"roles":["inbox"],"disk":"slow","zone":"a"}"#.to_vec();
-        let expected = Facts {
+        let expected = MemberInfo {
             level: ClusterLevel(2),
             level_max: ClusterLevel(9),
             roles: vec![Role::Inbox],
             disk: Disk::Slow,
-            ..Facts::default()
+            ..MemberInfo::default()
         };
-        assert_eq!(Facts::of(&member), expected);
+        assert_eq!(MemberInfo::of(&member), expected);
     }
 }
