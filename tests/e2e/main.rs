@@ -28,6 +28,7 @@ mod listeners;
 mod monitoring;
 mod neighbours;
 mod outage;
+mod pages;
 mod provided_limits;
 mod refusals;
 mod released;
