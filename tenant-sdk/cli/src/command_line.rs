@@ -184,6 +184,9 @@ fn on_all_cores(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Resul
     runtime.block_on(work)
 }
 
+#[cfg(feature = "server")]
+#[cfg(test)]
+mod reference;
 #[cfg(test)]
 mod released;
 #[cfg(test)]

@@ -24,3 +24,8 @@ pub mod mqtt;
 pub mod rest;
 
 pub use tessera_api_types as types;
+
+/// Makes the programs of the SDK's page doc tests.
+#[cfg(all(doctest, feature = "tls"))]
+#[doc = include_str!("../../../docs/rust-sdk.md")]
+struct Page;
