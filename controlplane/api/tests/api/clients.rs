@@ -1,5 +1,7 @@
 //! The clients of a tenant, as nodes tell them.
 
+use std::time::{Duration, Instant};
+
 use reqwest::{Client, Method};
 use tessera_tenancy::{
     ClientPage, ClientRequest, ClientState, ClusterLevel, ConfigReport, Incarnation, NodeId,
@@ -47,6 +49,19 @@ impl AnsweringNode {
     /// One that has no clients.
     pub(crate) async fn without_clients(rig: &Rig) -> Self {
         Self::start(rig, 1, answer_from(Vec::new())).await
+    }
+}
+
+/// The control plane waits only for nodes that have polled before. So until the first poll of a new node has arrived, the
+/// response of another node is enough for it.
+async fn until_all_nodes_respond(rig: &Rig) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        let page = rig.get("/v1/tenants/acme/clients").expect(200).await;
+        if page.number("/nodes_missing") == 0 {
+            return;
+        }
+        assert!(Instant::now() < deadline, "{}", page.text);
     }
 }
 
@@ -163,6 +178,7 @@ async fn the_nodes_answers_are_one_list_with_pages() {
     let other = vec![connected("a"), offline("b"), connected("c"), offline("aa")];
     let _one = AnsweringNode::start(&rig, 1, answer_from(one)).await;
     let _other = AnsweringNode::start(&rig, 2, answer_from(other)).await;
+    until_all_nodes_respond(&rig).await;
     let (mut path, mut found) = ("/v1/tenants/acme/clients?limit=3".to_owned(), Vec::new());
     loop {
         let page = rig.get(&path).expect(200).await.json();
@@ -218,6 +234,7 @@ async fn the_node_with_the_connection_gets_the_request() {
     let stored = noted(1, vec![offline("a"), offline("b")]);
     let _stored = AnsweringNode::start(&rig, 1, stored).await;
     let _connected = AnsweringNode::start(&rig, 2, noted(2, vec![connected("a")])).await;
+    until_all_nodes_respond(&rig).await;
     let path = "/v1/tenants/acme/clients";
     for (below, requested) in [
         ("a/connection", Some((2, "a", ClientRequest::Disconnect))),

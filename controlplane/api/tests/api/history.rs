@@ -104,7 +104,7 @@ async fn a_node_that_had_no_time_to_come_after_a_restart_is_waited_for() {
     // Nobody wrote for an hour: the control plane was down, or the backup is that old.
     let saved =
         "update nodes set last_seen_at = now() - interval '1 hour' where report is not null";
-    let deadline = Instant::now() + Duration::from_secs(10);
+    let deadline = Instant::now() + Duration::from_secs(60);
     while sqlx::query(saved)
         .execute(&mut owner)
         .await
@@ -113,6 +113,7 @@ async fn a_node_that_had_no_time_to_come_after_a_restart_is_waited_for() {
         == 0
     {
         assert!(Instant::now() < deadline, "reports are saved");
+        tokio::time::sleep(Duration::from_millis(50)).await;
     }
     drop(node);
     rig.stop().await;

@@ -126,12 +126,18 @@ async fn objects_are_bounded_and_their_names_checked() {
             .await;
         assert_eq!(refused.field("/errors/0/code"), "invalid_name");
     }
-    for at in 0..256 {
-        let path = format!("{TENANT}/policies/p{at}");
-        rig.put(&path, &rules("a")).expect(201).await;
-    }
-    let refused = rig.put(&format!("{TENANT}/policies/last"), &rules("a"));
-    refused.refused(403, "quota_exceeded").await;
+    let put = |name: &str| rig.put(&format!("{TENANT}/policies/{name}"), &rules("a"));
+    put("p0").expect(201).await;
+    // Each request reads all policies of the tenant, so the next 254 are copied in the database.
+    let copy = "insert into tenant_objects (tenant_id, object_id, type, name, body) \
+                select tenant_id, decode(md5(n::text), 'hex'), type, 'p' || n::text, \
+                       jsonb_set(body, '{name}', to_jsonb('p' || n::text)) \
+                from tenant_objects, generate_series(1, 254) as n";
+    let mut owner = rig.database.owner().await;
+    let copied = sqlx::query(copy).execute(&mut owner).await.unwrap();
+    assert_eq!(copied.rows_affected(), 254);
+    put("p255").expect(201).await;
+    put("last").refused(403, "quota_exceeded").await;
     rig.put(&format!("{TENANT}/policies/p0"), &rules("b"))
         .expect(200)
         .await;

@@ -212,7 +212,7 @@ impl Cluster {
             .args(words)
             .arg("-D")
             .arg(data)
-            .args(["-c", "fsync=off", "-c", "max_connections=200"])
+            .args(["-c", "fsync=off", "-c", "max_connections=400"])
             .arg("-c")
             .arg(format!("unix_socket_directories={}", folder.display()))
             .current_dir(folder)

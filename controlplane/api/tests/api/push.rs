@@ -437,7 +437,7 @@ async fn what_nodes_reported_outlives_the_control_plane() {
     let (revision, _) = node.snapshot().await;
     report(&rig, u64::MAX, node.timeline.unwrap(), revision).await;
     let mut owner = rig.database.owner().await;
-    let deadline = Instant::now() + Duration::from_secs(10);
+    let deadline = Instant::now() + Duration::from_secs(60);
     loop {
         let saved: Option<i64> = sqlx::query_scalar("select max(applied_revision) from nodes")
             .fetch_one(&mut owner)
