@@ -1,7 +1,10 @@
 //! What is wrong in a packet's frame or in CONNECT gets its answer on every kind of port, and nobody else notices.
 
+use std::rc::Rc;
+
 use tessera_listeners::Carrier;
 use tessera_mqtt::{Packet, ProtocolVersion};
+use tokio::task::{JoinSet, LocalSet};
 
 use crate::broker::{Broker, CARRIERS, connect};
 use crate::line::{Line, Neighbour, bytes_of};
@@ -14,6 +17,9 @@ const LAST_ROW: u8 = 47;
 const OTHER_LIMITS: &str = "of the test";
 /// Longer packets are not sent byte by byte.
 const SINGLE_BYTES_MAX: usize = 200;
+/// Clients that send at the same time on each port. Some cases wait for a timeout of the server: a packet that begins with
+/// a capital letter could be the start of an HTTP request.
+const CLIENTS: usize = 8;
 
 /// A packet, and what the server says before it closes the connection.
 struct Case {
@@ -38,29 +44,41 @@ enum ExpectedReply {
 
 #[tokio::test]
 async fn a_wrong_packet_is_answered_on_every_port_and_disturbs_nobody() {
-    let broker = Broker::start().await;
-    let cases = cases();
+    let broker = Rc::new(Broker::start().await);
+    let cases: Rc<[Case]> = cases().into();
     assert!(cases.len() > 200, "{}", cases.len());
+    let (local, mut clients) = (LocalSet::new(), JoinSet::new());
     for carrier in CARRIERS {
-        let mut neighbour = Neighbour::connect(&broker, carrier, "neighbour").await;
-        for case in &cases {
-            let whole = case.bytes.len();
-            let single = if whole > SINGLE_BYTES_MAX { whole } else { 1 };
-            for piece in [whole, single] {
-                case.run(&broker, carrier, piece).await;
-            }
-            neighbour.exchange().await;
+        for client in 0..CLIENTS {
+            let share = run_share(Rc::clone(&broker), Rc::clone(&cases), carrier, client);
+            clients.spawn_local_on(share, &local);
         }
     }
-    broker.stop().await;
+    local.run_until(clients.join_all()).await;
+    Rc::into_inner(broker).unwrap().stop().await;
+}
+
+/// Each packet is sent as a whole and byte by byte. This runs one client's share of that, beside a neighbour of its own.
+async fn run_share(broker: Rc<Broker>, cases: Rc<[Case]>, carrier: Carrier, client: usize) {
+    let mut neighbour = Neighbour::connect(&broker, carrier, &format!("neighbour-{client}")).await;
+    let runs = cases.iter().flat_map(|case| {
+        let whole = case.bytes.len();
+        let single = if whole > SINGLE_BYTES_MAX { whole } else { 1 };
+        [(case, whole), (case, single)]
+    });
+    for (case, piece) in runs.skip(client).step_by(CLIENTS) {
+        case.run(&broker, carrier, piece, client).await;
+        neighbour.exchange().await;
+    }
 }
 
 impl Case {
-    async fn run(&self, broker: &Broker, carrier: Carrier, piece: usize) {
+    async fn run(&self, broker: &Broker, carrier: Carrier, piece: usize, client: usize) {
         let what = format!("{} over {carrier:?}, {piece} bytes at once", self.what);
         let mut line = Line::open(broker, carrier).await;
         if !self.is_first {
-            let connect = Packet::Connect(Box::new(connect(self.version, "hostile")));
+            let client_id = format!("{carrier:?}-{client}");
+            let connect = Packet::Connect(Box::new(connect(self.version, &client_id)));
             line.send(&bytes_of(&connect, self.version)).await.unwrap();
             assert_eq!(line.receive().await.first(), Some(&0x20), "{what}");
         }
