@@ -1,11 +1,5 @@
 //! Every limit and setting of a tenant, on one node and on three. With `--nocapture` the figures are printed.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::print_stdout,
-    reason = "a test that fails says where"
-)]
-
 use tessera_sim::limits::Check;
 
 fn holds(check: Check, nodes: u64) {

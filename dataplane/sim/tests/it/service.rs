@@ -1,12 +1,6 @@
 //! The whole data plane holds its contract where nothing goes wrong, and a seed decides on everything.
 //! Briefly, for debug builds: whole runs of many seeds are a stage of their own.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    reason = "a test that fails says where"
-)]
-
 use tessera_sim::{Course, ServiceTally, run_service_seed};
 
 /// One node and three.

@@ -1,8 +1,6 @@
 //! The store over a real engine: what is on disk, what readers see and when, and what a restart
 //! keeps.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

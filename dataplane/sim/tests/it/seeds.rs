@@ -1,12 +1,6 @@
 //! Fixed seeds pass, and a seed decides on everything. Briefly, for debug builds: whole runs of many
 //! seeds are a stage of their own.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    reason = "a test that fails says where"
-)]
-
 use tessera_sim::{Course, FaultKind, Outcome, Tally, run_seed};
 
 /// Of each size of cluster several.

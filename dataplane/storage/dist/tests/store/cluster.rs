@@ -1,7 +1,5 @@
 //! Several nodes: what a node must have applied before it has a session.
 
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
