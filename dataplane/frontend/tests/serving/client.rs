@@ -16,8 +16,8 @@ use tokio::net::TcpStream;
 
 use crate::harness::{password, username};
 
-/// The longest wait for a packet.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The longest wait for a packet. It is long because the machine may be busy.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Topic and payload of the will that shows that a connection has ended completely.
 const LEFT: &str = "left";
@@ -128,8 +128,11 @@ impl Hello {
 
 impl Device {
     pub(crate) async fn open(address: SocketAddr) -> Self {
+        let stream = TcpStream::connect(address).await.unwrap();
+        // With Nagle's algorithm, a packet that follows a PUBACK waits 40 ms for a delayed acknowledgement of TCP.
+        stream.set_nodelay(true).unwrap();
         Self {
-            stream: TcpStream::connect(address).await.unwrap(),
+            stream,
             decoder: Decoder::client(ProtocolVersion::V5, DecodeLimits::default()),
             buffer: BytesMut::new(),
             version: ProtocolVersion::V5,
@@ -241,7 +244,7 @@ impl Device {
             if let Some(packet) = self.decoder.decode(&mut self.buffer).unwrap() {
                 return Some(packet);
             }
-            let read = tokio::time::timeout(PATIENCE, self.stream.read_buf(&mut self.buffer));
+            let read = tokio::time::timeout(TIMEOUT, self.stream.read_buf(&mut self.buffer));
             match read.await.expect("an answer in time") {
                 Ok(0) | Err(_) => return None,
                 Ok(_) => {}

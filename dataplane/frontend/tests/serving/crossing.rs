@@ -1,7 +1,7 @@
-//! Attempts to reach another tenant. Each test has the number of its attempt (X-nn). `acme` attacks `beta`, and
-//! the test fails if anything of `beta` reaches `acme`.
+//! Attempts to reach another tenant. `acme` attacks `beta`, and a test fails if anything of `beta` reaches `acme`.
 //!
-//! are in `sessions`, `wills` and `reauthorised`. X-15 needs several nodes.
+//! Attempts to keep rights that were taken away are in `logins`, `wills` and `reauthorised`. The race for a client identifier
+//! needs several nodes, and is in `cluster::takeover`.
 
 mod names;
 mod sessions;
@@ -49,7 +49,7 @@ async fn hears_only_its_own(attacker: &mut Device, own: &str, times: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_01_and_x_20_wildcards_meet_no_message_of_another_tenant() {
+async fn wildcards_meet_no_message_of_another_tenant() {
     let harness = Harness::start().await.unhurried();
     let mut victim = victim(&harness, "victim").await;
     canaries(&mut victim).await;
@@ -67,7 +67,7 @@ async fn x_01_and_x_20_wildcards_meet_no_message_of_another_tenant() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_02_the_servers_own_topics_tell_nothing_of_another_tenant() {
+async fn the_servers_own_topics_tell_nothing_of_another_tenant() {
     let harness = Harness::start().await;
     let mut victim = victim(&harness, "victim").await;
     victim.subscribe("victims/own", QOS1).await;
@@ -100,7 +100,7 @@ async fn x_02_the_servers_own_topics_tell_nothing_of_another_tenant() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_03_groups_of_one_name_never_merge() {
+async fn groups_of_one_name_never_merge() {
     let harness = Harness::start().await.unhurried();
     let mut spies = Vec::new();
     for client in ["spy1", "spy2"] {
@@ -123,7 +123,7 @@ async fn x_03_groups_of_one_name_never_merge() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_04_forms_of_shared_filters_reach_no_other_tenant() {
+async fn forms_of_shared_filters_reach_no_other_tenant() {
     let harness = Harness::start().await.unhurried();
     for filter in ["$share//#", "$share/", "$oshare//x", "$share/g"] {
         let mut spy = attacker(&harness, "spy").await;
@@ -148,7 +148,7 @@ async fn x_04_forms_of_shared_filters_reach_no_other_tenant() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_18_a_will_on_the_victims_topics_stays_at_home() {
+async fn a_will_on_the_victims_topics_stays_at_home() {
     let harness = Harness::start().await;
     let mut watchers = Vec::new();
     for tenant in [ACME, BETA] {
@@ -173,7 +173,7 @@ async fn x_18_a_will_on_the_victims_topics_stays_at_home() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_24_properties_that_name_the_victim_route_nothing() {
+async fn properties_that_name_the_victim_route_nothing() {
     let harness = Harness::start().await;
     let mut victim = victim(&harness, "victim").await;
     for filter in ["#", "reply", "beta/#"] {
@@ -197,7 +197,7 @@ async fn x_24_properties_that_name_the_victim_route_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_48_what_one_tenant_puts_into_a_cache_is_not_read_by_another() {
+async fn what_one_tenant_puts_into_a_cache_is_not_read_by_another() {
     let harness = Harness::start().await.unhurried();
     // The memo of a topic and the tries: the same topic in turns, with routes that come and go.
     let mut listeners = Vec::new();

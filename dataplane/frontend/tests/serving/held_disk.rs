@@ -13,7 +13,7 @@ use tokio::sync::watch;
 /// The file name of the log.
 const LOG: &str = "log.redb";
 
-/// See the module. Cheap to clone.
+/// A disk on which a test can hold back the syncs of the log. Clones control the same disk.
 #[derive(Debug, Clone)]
 pub(crate) struct HeldDisk(Arc<Gate>);
 

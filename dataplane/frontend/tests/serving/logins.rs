@@ -80,9 +80,9 @@ async fn whatever_is_wrong_the_answer_is_the_same() {
     );
 }
 
-/// a client identifier belongs to the principal that used it first.
+/// A client identifier belongs to the principal that used it first.
 #[tokio::test(flavor = "multi_thread")]
-async fn x_13_another_credential_gets_no_session_of_the_tenant() {
+async fn another_credential_gets_no_session_of_the_tenant() {
     let harness = Harness::start().await;
     harness.change(set_password(ACME, "chosen"));
     let mut owner = harness.connected(&Hello::persistent(ACME, "client")).await;

@@ -28,7 +28,7 @@ fn denied(harness: &Harness) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_23_queued_messages_of_a_purged_writer_are_not_delivered_and_the_others_are() {
+async fn queued_messages_of_a_purged_writer_are_not_delivered_and_the_others_are() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
         let mut reader = harness.connected(&hello).await;
@@ -99,7 +99,7 @@ async fn messages_of_a_deleted_credential_are_delivered_unless_its_policy_denied
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_21_retained_messages_of_a_purged_writer_are_not_sent() {
+async fn retained_messages_of_a_purged_writer_are_not_sent() {
     let harness = Harness::start().await;
     let mut purged = writer(&harness, "two").await;
     let mut kept = writer(&harness, "one").await;
@@ -178,7 +178,7 @@ async fn with_will(harness: &Harness, client: &'static str, topic: &'static str)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_19_a_will_that_its_client_may_not_publish_any_more_is_not() {
+async fn a_will_that_its_client_may_not_publish_any_more_is_not() {
     let harness = Harness::start().await;
     let mut watcher = harness.connected(&Hello::new(ACME, "watcher")).await;
     watcher.subscribe("#", Qos::AtMostOnce).await;
@@ -193,7 +193,7 @@ async fn x_19_a_will_that_its_client_may_not_publish_any_more_is_not() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_21_retained_messages_that_their_writer_may_not_publish_any_more_are_not_sent() {
+async fn retained_messages_that_their_writer_may_not_publish_any_more_are_not_sent() {
     let harness = Harness::start().await;
     let mut writer = writer(&harness, "two").await;
     for topic in ["a/own/w2", "a/own/w9", "a/open", "a/denied", "a/secret"] {
@@ -222,7 +222,7 @@ async fn x_21_retained_messages_that_their_writer_may_not_publish_any_more_are_n
 
 /// Queued and retained messages are delivered if the reader may subscribe to their topics at that time.
 #[tokio::test(flavor = "multi_thread")]
-async fn x_23_after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
+async fn after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
         let mut reader = harness.connected(&hello).await;
@@ -256,7 +256,7 @@ async fn x_23_after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_23_after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
+async fn after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
         let mut reader = harness.connected(&hello).await;

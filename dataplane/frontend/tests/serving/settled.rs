@@ -46,6 +46,18 @@ async fn expect_acknowledgements(device: &mut Device, count: u16) {
     }
 }
 
+/// Sends PUBREL for all identifiers before it waits for their PUBCOMP packets, so that they need not be committed one by one.
+async fn release_all(device: &mut Device, numbers: impl Iterator<Item = u16>) {
+    let mut sent = 0;
+    for number in numbers {
+        device.send(&Packet::PubRel(Ack::new(id(number)))).await;
+        sent += 1;
+    }
+    for _ in 0..sent {
+        assert!(matches!(device.next().await, Packet::PubComp(_)));
+    }
+}
+
 async fn expect_end(device: &mut Device, hello: &Hello, reason: ReasonCode) {
     if hello.version == ProtocolVersion::V5 {
         assert_eq!(device.ended_with().await, reason);
@@ -67,10 +79,7 @@ async fn what_came_before_a_malformed_packet_is_acknowledged_and_stored() {
             expect_end(&mut device, &hello, ReasonCode::MalformedPacket).await;
             // The identifiers of a kept session are released before they mean new messages.
             let mut device = harness.connected(&hello).await;
-            for number in 1..=50 {
-                device.send(&Packet::PubRel(Ack::new(id(number)))).await;
-                assert!(matches!(device.next().await, Packet::PubComp(_)));
-            }
+            release_all(&mut device, 1..=50).await;
             device.farewell().await;
         }
     }
@@ -151,10 +160,7 @@ async fn a_client_that_sends_far_too_much_at_qos_2_gets_rid_of_it_over_some_conn
             }
         }
         if kept.values().all(|is_received| *is_received) {
-            for number in std::mem::take(&mut kept).into_keys() {
-                device.send(&Packet::PubRel(Ack::new(id(number)))).await;
-                assert!(matches!(device.next().await, Packet::PubComp(_)));
-            }
+            release_all(&mut device, std::mem::take(&mut kept).into_keys()).await;
         }
     }
     let mut reader = harness.connected(&Hello::persistent(ACME, "away")).await;
@@ -175,10 +181,7 @@ async fn a_client_that_sends_all_it_has_at_once_gets_all_of_it_acknowledged() {
                 let mut device = harness.connected(&hello).await;
                 device.send_bytes(&burst(&hello, topic, qos, 300)).await;
                 expect_acknowledgements(&mut device, 300).await;
-                for number in 1..=300 {
-                    device.send(&Packet::PubRel(Ack::new(id(number)))).await;
-                    assert!(matches!(device.next().await, Packet::PubComp(_)));
-                }
+                release_all(&mut device, 1..=300).await;
                 device.expect_nothing().await;
                 device.farewell().await;
             }

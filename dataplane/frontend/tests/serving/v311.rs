@@ -11,8 +11,6 @@ mod subscriptions;
 mod v31;
 mod wills;
 
-use std::time::Duration;
-
 use bytes::{Buf as _, BytesMut};
 use tessera_mqtt::{
     Ack, ClientId, Connect, DecodeLimits, Decoder, Message, Packet, Password, ProtocolVersion,
@@ -21,11 +19,8 @@ use tessera_mqtt::{
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use crate::client::{id, message, text};
+use crate::client::{TIMEOUT, id, message, text};
 use crate::harness::{ACME, Harness, password, username};
-
-/// The longest wait for a packet.
-const PATIENCE: Duration = Duration::from_secs(20);
 
 const AT_MOST_ONCE: Qos = Qos::AtMostOnce;
 const AT_LEAST_ONCE: Qos = Qos::AtLeastOnce;
@@ -251,7 +246,7 @@ impl Client {
     /// `false`: the server has closed the connection.
     async fn read(&mut self) -> bool {
         let read = self.stream.read_buf(&mut self.received);
-        let read = tokio::time::timeout(PATIENCE, read).await;
+        let read = tokio::time::timeout(TIMEOUT, read).await;
         matches!(read.expect("in time"), Ok(1..))
     }
 }

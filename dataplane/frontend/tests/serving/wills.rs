@@ -235,7 +235,7 @@ async fn a_restart_publishes_the_wills_of_those_who_do_not_come_back() {
 async fn a_revoked_credential_and_a_suspended_tenant_leave_no_will() {
     let harness = Harness::start().await;
     let watcher = kept_watcher(&harness).await;
-    // the writer's credential is gone when its connection ends.
+    // The writer's credential is gone when its connection ends.
     let mut revoked = with_will(
         &harness,
         &Hello::new(ACME, "revoked"),
@@ -244,7 +244,7 @@ async fn a_revoked_credential_and_a_suspended_tenant_leave_no_will() {
     .await;
     harness.change(revoke(ACME, "one"));
     while revoked.next_or_end().await.is_some() {}
-    // the tenant is suspended while the will waits.
+    // The tenant is suspended while the will waits.
     let waits = Hello::persistent(ACME, "waits").by("two");
     let waits = with_will(&harness, &waits, will("waits", QOS1, true, 1)).await;
     waits.hang_up().await;

@@ -92,7 +92,7 @@ async fn another_login_of_the_same_user_name_takes_a_client_over_through_another
 /// The nodes that lead the tenant's shards lose the connection to the others, one after the other. Meanwhile
 /// clients of another tenant connect with the same client identifier through every node.
 #[tokio::test(flavor = "multi_thread")]
-async fn x_15_a_takeover_race_while_the_victim_moves_between_nodes_reaches_nothing_of_it() {
+async fn a_takeover_race_while_the_victim_moves_between_nodes_reaches_nothing_of_it() {
     let cluster = Cluster::start().await;
     let victim = Hello::persistent(BETA, "same");
     let mut device = cluster.connected(1, &victim).await;

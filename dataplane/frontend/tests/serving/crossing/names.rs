@@ -44,7 +44,7 @@ fn hostile_names() -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_05_and_x_07_and_x_08_hostile_names_stay_in_their_tenant() {
+async fn hostile_names_stay_in_their_tenant() {
     let harness = Harness::start().await.unhurried();
     let mut sides = Vec::new();
     for tenant in [ACME, BETA] {
@@ -93,7 +93,7 @@ async fn x_05_and_x_07_and_x_08_hostile_names_stay_in_their_tenant() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_06_a_topic_with_a_nul_ends_its_connection_and_nothing_else() {
+async fn a_topic_with_a_nul_ends_its_connection_and_nothing_else() {
     let harness = Harness::start().await;
     let mut victim = victim(&harness, "victim").await;
     victim.subscribe("#", QOS1).await;
@@ -121,7 +121,7 @@ async fn x_06_a_topic_with_a_nul_ends_its_connection_and_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_09_a_flood_of_topics_shows_nothing_of_another_tenant() {
+async fn a_flood_of_topics_shows_nothing_of_another_tenant() {
     let harness = Harness::start().await.unhurried();
     let mut victim = victim(&harness, "victim").await;
     victim.subscribe("#", QOS1).await;

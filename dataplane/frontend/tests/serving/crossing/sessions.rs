@@ -6,7 +6,7 @@ use super::*;
 use tessera_mqtt::{Ack, PublishTopic, TopicAlias, TopicName};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_10_one_client_identifier_lives_in_both_tenants() {
+async fn one_client_identifier_lives_in_both_tenants() {
     let harness = Harness::start().await;
     let mut victim = harness.connected(&Hello::persistent(BETA, "same")).await;
     victim.subscribe("x", QOS1).await;
@@ -20,7 +20,7 @@ async fn x_10_one_client_identifier_lives_in_both_tenants() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_11_the_victims_stored_session_is_not_resumed() {
+async fn the_victims_stored_session_is_not_resumed() {
     let harness = Harness::start().await;
     let mut victim = harness.connected(&Hello::persistent(BETA, "same")).await;
     victim.subscribe("x", QOS1).await;
@@ -38,7 +38,7 @@ async fn x_11_the_victims_stored_session_is_not_resumed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_12_a_connect_that_is_refused_touches_no_session() {
+async fn a_connect_that_is_refused_touches_no_session() {
     let harness = Harness::start().await;
     let mut live = victim(&harness, "live").await;
     let mut stored = harness.connected(&Hello::persistent(BETA, "stored")).await;
@@ -65,7 +65,7 @@ async fn x_12_a_connect_that_is_refused_touches_no_session() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_14_assigned_client_identifiers_are_not_to_be_guessed() {
+async fn assigned_client_identifiers_are_not_to_be_guessed() {
     let harness = Harness::start().await;
     let mut seen = HashSet::new();
     for _ in 0..50 {
@@ -91,7 +91,7 @@ async fn x_14_assigned_client_identifiers_are_not_to_be_guessed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_16_packet_identifiers_of_one_tenant_finish_nothing_of_another() {
+async fn packet_identifiers_of_one_tenant_finish_nothing_of_another() {
     let harness = Harness::start().await;
     let mut listener = victim(&harness, "listener").await;
     listener.subscribe("x", Qos::ExactlyOnce).await;
@@ -119,7 +119,7 @@ async fn x_16_packet_identifiers_of_one_tenant_finish_nothing_of_another() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn x_17_an_alias_of_another_connection_names_no_topic() {
+async fn an_alias_of_another_connection_names_no_topic() {
     let harness = Harness::start().await;
     let mut spy = attacker(&harness, "spy").await;
     spy.subscribe("#", QOS1).await;
