@@ -22,7 +22,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use crate::engine_host::nodes::Nodes;
-use crate::engine_wire::{Answer, ROWS_PER_ANSWER, Request, put_line, read_line};
+use crate::engine_wire::{HostResponse, ROWS_PER_ANSWER, Request, put_line, read_line};
 
 /// Largest number of unanswered requests of one connection.
 const REQUESTS_IN_FLIGHT_MAX: usize = 256;
@@ -108,35 +108,37 @@ async fn serve(stream: TcpStream, nodes: Arc<Nodes>) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn answer(nodes: &Nodes, request: Request) -> Vec<Answer> {
+async fn answer(nodes: &Nodes, request: Request) -> Vec<HostResponse> {
     let answer = match request {
         Request::Write { node, id, text } => nodes.write(node, id, &text).await,
         Request::Split { id, if_larger } => nodes.split(id, if_larger).await,
         Request::Replicas => match nodes.replicas().await {
-            Ok(replicas) => Answer::Replicas(replicas),
+            Ok(replicas) => HostResponse::Replicas(replicas),
             Err(error) => not_ready(&error),
         },
         Request::Rows { node } => match nodes.rows(node).await {
             Ok(rows) => {
                 let some = rows.chunks(ROWS_PER_ANSWER);
-                let answers = some.map(|rows| Answer::Rows(rows.to_vec()));
-                return answers.chain(std::iter::once(Answer::RowsEnd)).collect();
+                let answers = some.map(|rows| HostResponse::Rows(rows.to_vec()));
+                return answers
+                    .chain(std::iter::once(HostResponse::RowsEnd))
+                    .collect();
             }
             Err(error) => not_ready(&error),
         },
-        Request::IsOwned { node, id } => Answer::IsOwned(nodes.is_owned(node, id)),
+        Request::IsOwned { node, id } => HostResponse::IsOwned(nodes.is_owned(node, id)),
     };
     vec![answer]
 }
 
-fn not_ready(error: &anyhow::Error) -> Answer {
+fn not_ready(error: &anyhow::Error) -> HostResponse {
     let why = format!("{error:#}");
-    Answer::NotReady { why }
+    HostResponse::NotReady { why }
 }
 
 async fn write_answers(
     mut writer: OwnedWriteHalf,
-    mut queued: mpsc::Receiver<Answer>,
+    mut queued: mpsc::Receiver<HostResponse>,
 ) -> anyhow::Result<()> {
     let (mut some, mut out) = (Vec::new(), Vec::new());
     while queued.recv_many(&mut some, ANSWERS_QUEUED_MAX).await > 0 {

@@ -96,9 +96,9 @@ pub(crate) enum Request {
     IsOwned { node: u64, id: WriteId },
 }
 
-/// An answer of the host.
+/// The host's response to a [`Request`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) enum Answer {
+pub(crate) enum HostResponse {
     /// The write is durable. `applied` says how often it was applied.
     Written {
         id: WriteId,

@@ -72,7 +72,7 @@ pub(crate) fn mqtt_address(node: usize) -> String {
     address(node, MQTT_PORT).to_string()
 }
 
-/// See the module. Use it on the main thread only: see [`Child::start`].
+/// The nodes of a cluster and their control plane, as child processes. Use it on the main thread only: see [`Child::start`].
 #[derive(Debug)]
 pub(crate) struct Machines {
     program: PathBuf,

@@ -14,7 +14,7 @@ const CONNECT_MAX: Duration = Duration::from_secs(10);
 /// Largest number of bytes for one read.
 const READ_BYTES: usize = 4_096;
 
-/// See the module.
+/// A TCP connection to a node, for the clients of the simulation.
 #[derive(Debug)]
 pub(crate) struct Tcp(TcpStream);
 

@@ -13,7 +13,7 @@ use tessera_shard::{
 use tessera_tenancy::NodeId;
 
 use crate::engine_host::machine::{self, Writes};
-use crate::engine_wire::{Answer, Replica, Row, WriteId};
+use crate::engine_wire::{HostResponse, Replica, Row, WriteId};
 
 /// Short timeouts, so that a round does not wait long for elections. If they were shorter, a busy machine would lose
 /// its leaders.
@@ -79,7 +79,7 @@ impl Nodes {
         }
     }
 
-    pub(super) async fn write(&self, node: u64, id: WriteId, text: &str) -> Answer {
+    pub(super) async fn write(&self, node: u64, id: WriteId, text: &str) -> HostResponse {
         let answered = match self.node(node) {
             Ok(node) => {
                 let (rest, command) = (machine::rest_of(id), machine::command(id, text));
@@ -89,7 +89,7 @@ impl Nodes {
         };
         match answered {
             Ok(answer) => match machine::applied(&answer) {
-                Some(applied) => Answer::Written { id, applied },
+                Some(applied) => HostResponse::Written { id, applied },
                 None => unknown(id, &"the answer is not that of a write"),
             },
             Err(
@@ -109,7 +109,7 @@ impl Nodes {
     }
 
     /// Splits a range on the node that is its leader.
-    pub(super) async fn split(&self, id: WriteId, if_larger: Option<u64>) -> Answer {
+    pub(super) async fn split(&self, id: WriteId, if_larger: Option<u64>) -> HostResponse {
         let mut why = "the range has no leader".to_owned();
         for node in self.nodes.values() {
             let Some(shard) = node.store.find_shard(id.tenant(), &machine::rest_of(id)) else {
@@ -121,7 +121,7 @@ impl Nodes {
             };
             match split {
                 Ok(Some(child)) => {
-                    return Answer::Split {
+                    return HostResponse::Split {
                         child: child.as_u64(),
                     };
                 }
@@ -130,7 +130,7 @@ impl Nodes {
                 Err(error) => why = error.to_string(),
             }
         }
-        Answer::NotSplit { why }
+        HostResponse::NotSplit { why }
     }
 
     /// All replicas of all nodes, each after a linearizable read.
@@ -238,12 +238,12 @@ async fn confirm(node: u64, shard: &Shard<Writes>) -> anyhow::Result<()> {
     read.with_context(|| format!("{shard:?} on node {node}"))
 }
 
-fn refused(id: WriteId, why: &impl ToString) -> Answer {
+fn refused(id: WriteId, why: &impl ToString) -> HostResponse {
     let why = why.to_string();
-    Answer::Refused { id, why }
+    HostResponse::Refused { id, why }
 }
 
-fn unknown(id: WriteId, why: &impl ToString) -> Answer {
+fn unknown(id: WriteId, why: &impl ToString) -> HostResponse {
     let why = why.to_string();
-    Answer::Unknown { id, why }
+    HostResponse::Unknown { id, why }
 }

@@ -14,7 +14,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
 use crate::engine_rounds::ledger::Violation;
-use crate::engine_wire::{Answer, Replica, Request, Row, WriteId, put_line, read_line};
+use crate::engine_wire::{HostResponse, Replica, Request, Row, WriteId, put_line, read_line};
 
 /// Longest time from the start of the host until it has recovered.
 pub(super) const RECOVERY_MAX: Duration = Duration::from_secs(60);
@@ -136,7 +136,7 @@ impl Connection {
     }
 
     /// Sends a request and returns the first answer.
-    pub(super) async fn ask(&mut self, request: &Request) -> anyhow::Result<Answer> {
+    pub(super) async fn ask(&mut self, request: &Request) -> anyhow::Result<HostResponse> {
         let mut line = Vec::new();
         put_line(&mut line, request)?;
         self.writer.write_all(&line).await?;
@@ -145,7 +145,7 @@ impl Connection {
 
     pub(super) async fn replicas(&mut self) -> anyhow::Result<Vec<Replica>> {
         let answer = self.ask(&Request::Replicas).await?;
-        if let Answer::Replicas(replicas) = answer {
+        if let HostResponse::Replicas(replicas) = answer {
             return Ok(replicas);
         }
         Err(unexpected(answer))
@@ -154,11 +154,11 @@ impl Connection {
     pub(super) async fn rows(&mut self, node: u64) -> anyhow::Result<Vec<Row>> {
         let mut answer = self.ask(&Request::Rows { node }).await?;
         let mut rows = Vec::new();
-        while let Answer::Rows(some) = answer {
+        while let HostResponse::Rows(some) = answer {
             rows.extend(some);
             answer = self.next().await?;
         }
-        if let Answer::RowsEnd = answer {
+        if let HostResponse::RowsEnd = answer {
             return Ok(rows);
         }
         Err(unexpected(answer))
@@ -166,13 +166,13 @@ impl Connection {
 
     pub(super) async fn is_owned(&mut self, node: u64, id: WriteId) -> anyhow::Result<bool> {
         let answer = self.ask(&Request::IsOwned { node, id }).await?;
-        if let Answer::IsOwned(is_owned) = answer {
+        if let HostResponse::IsOwned(is_owned) = answer {
             return Ok(is_owned);
         }
         Err(unexpected(answer))
     }
 
-    async fn next(&mut self) -> anyhow::Result<Answer> {
+    async fn next(&mut self) -> anyhow::Result<HostResponse> {
         match read_line(&mut self.reader).await? {
             Some(answer) => Ok(answer),
             None => bail!("the host closed the connection"),
@@ -180,8 +180,8 @@ impl Connection {
     }
 }
 
-fn unexpected(answer: Answer) -> anyhow::Error {
-    if let Answer::NotReady { why } = answer {
+fn unexpected(answer: HostResponse) -> anyhow::Error {
+    if let HostResponse::NotReady { why } = answer {
         return anyhow!(why);
     }
     anyhow!("unexpected answer: {answer:?}")

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use crate::engine_rounds::host::{Connection, Host};
 use crate::engine_rounds::ledger::{Ledger, Violation};
 use crate::engine_rounds::plan::{Kill, Load, Split};
-use crate::engine_wire::{Answer, Request, WriteId, put_line, read_line};
+use crate::engine_wire::{HostResponse, Request, WriteId, put_line, read_line};
 
 /// Longest time of a load. The engine answers or refuses each write within 10 s, and needs up to 5 s more if the range
 /// moves.
@@ -29,7 +29,7 @@ pub(super) struct Counts {
 enum Event {
     Sent(WriteId),
     SplitAsked,
-    Answered(Answer),
+    Answered(HostResponse),
 }
 
 /// Runs a load on the host and kills it. The ids of the writes begin with `first`.
@@ -168,29 +168,29 @@ impl Running<'_> {
         }
     }
 
-    fn take_answer(&mut self, answer: Answer) {
+    fn take_answer(&mut self, answer: HostResponse) {
         match answer {
-            Answer::Written { id, applied } => {
+            HostResponse::Written { id, applied } => {
                 self.answers += 1;
                 self.counts.acknowledged += 1;
                 self.ledger.acknowledged(id, applied);
             }
-            Answer::Refused { id, why: _ } => {
+            HostResponse::Refused { id, why: _ } => {
                 self.answers += 1;
                 self.counts.refused += 1;
                 self.ledger.refused(id);
             }
-            Answer::Unknown { id: _, why: _ } => {
+            HostResponse::Unknown { id: _, why: _ } => {
                 self.answers += 1;
                 self.counts.answered_unknown += 1;
             }
-            Answer::Split { child } => self.ledger.split(child),
-            Answer::NotSplit { .. }
-            | Answer::NotReady { .. }
-            | Answer::Replicas(_)
-            | Answer::Rows(_)
-            | Answer::RowsEnd
-            | Answer::IsOwned(_) => {}
+            HostResponse::Split { child } => self.ledger.split(child),
+            HostResponse::NotSplit { .. }
+            | HostResponse::NotReady { .. }
+            | HostResponse::Replicas(_)
+            | HostResponse::Rows(_)
+            | HostResponse::RowsEnd
+            | HostResponse::IsOwned(_) => {}
         }
     }
 }

@@ -518,8 +518,8 @@ fn v5_mqtt_3_6_2_1_pubrec_of_nothing_is_answered_with_pubrel_0x92() {
 
 #[test]
 fn an_acknowledgement_of_the_wrong_kind_is_a_protocol_error() {
-    type Answer = fn(u16) -> Packet;
-    let cases: [(Qos, &[Answer], Answer); 6] = [
+    type MakeAck = fn(u16) -> Packet;
+    let cases: [(Qos, &[MakeAck], MakeAck); 6] = [
         (QOS1, &[], pubrec),
         (QOS1, &[], pubcomp),
         (QOS2, &[], puback),
