@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::clients::{Login, v311};
 use crate::cluster;
-use crate::dev::{Place, kill, until};
+use crate::dev::{Sandbox, kill, until};
 
 use operator::{Operator, QUEUED, retained, take_everything};
 use s3::S3;
@@ -47,16 +47,20 @@ fn the_tests_run_the_commands_of_the_page() {
     assert_eq!(operator::commands().collect::<Vec<_>>(), tested);
 }
 
-fn operator<'a>(place: &'a Place, backups: &'a Path) -> Operator<'a> {
+fn operator<'a>(sandbox: &'a Sandbox, backups: &'a Path) -> Operator<'a> {
     let s3 = None;
-    Operator { place, backups, s3 }
+    Operator {
+        sandbox,
+        backups,
+        s3,
+    }
 }
 
 #[tokio::test]
 async fn a_node_that_has_lost_its_folder_gets_everything_back() {
-    let (place, backups) = (Place::new(), tempfile::tempdir().unwrap());
-    let mut dev = place.start().await;
-    let operator = operator(&place, backups.path());
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let mut dev = sandbox.start().await;
+    let operator = operator(&sandbox, backups.path());
     let (device, demo) = (operator.create_acme().await, Login::of(&dev.ready, 0));
     let mut online = v311::Client::connect(&demo, "online", false).await;
     online.subscribe("news", QoS::AtLeastOnce).await;
@@ -77,8 +81,8 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
     operator.run("tenant delete tiny --yes").await;
 
     dev.stop().await;
-    fs::remove_dir_all(place.data().join("node")).unwrap();
-    let mut dev = place.start().await;
+    fs::remove_dir_all(sandbox.data().join("node")).unwrap();
+    let mut dev = sandbox.start().await;
     assert_eq!(retained(&device, "state").await, BTreeSet::new());
     let restored = operator.run(RESTORE_NODE).await;
     assert_eq!(
@@ -98,9 +102,9 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
 
 #[tokio::test]
 async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
-    let (place, backups) = (Place::new(), tempfile::tempdir().unwrap());
-    let mut dev = cluster::start(&place).await;
-    let operator = operator(&place, backups.path());
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let mut dev = cluster::start(&sandbox).await;
+    let operator = operator(&sandbox, backups.path());
     let (device, demo) = (operator.create_acme().await, cluster::logins(&dev));
     let through = |node: usize| Login {
         port: demo[node].port,
@@ -157,7 +161,7 @@ async fn damage(operator: &Operator<'_>, device: &Login) -> Login {
 
 #[tokio::test]
 async fn a_tenant_moves_to_another_installation_and_its_devices_keep_their_secrets() {
-    let (old, new, backups) = (Place::new(), Place::new(), tempfile::tempdir().unwrap());
+    let (old, new, backups) = (Sandbox::new(), Sandbox::new(), tempfile::tempdir().unwrap());
     let mut dev = old.start().await;
     let (former, operator) = (
         operator(&old, backups.path()),
@@ -191,8 +195,8 @@ async fn a_tenant_moves_to_another_installation_and_its_devices_keep_their_secre
     operator.run("tenant delete acme --yes").await;
 
     dev.stop().await;
-    let key_file = |place: &Place| place.data().join("keys/server.key");
-    let keys = [&new, &old].map(|place| fs::read_to_string(key_file(place)).unwrap());
+    let key_file = |sandbox: &Sandbox| sandbox.data().join("keys/server.key");
+    let keys = [&new, &old].map(|sandbox| fs::read_to_string(key_file(sandbox)).unwrap());
     fs::write(key_file(&new), keys.join("\n")).unwrap();
     let mut dev = new.start().await;
     let new_id = operator.run(RESTORE_TENANT).await[0]["id"].clone();
@@ -254,13 +258,13 @@ async fn refuses_damaged_backups(operator: &Operator<'_>, tenant: &str) {
 
 #[tokio::test]
 async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() {
-    let (place, backups, s3) = (
-        Place::new(),
+    let (sandbox, backups, s3) = (
+        Sandbox::new(),
         tempfile::tempdir().unwrap(),
         S3::start().await,
     );
-    let mut dev = place.start().await;
-    let mut operator = operator(&place, backups.path());
+    let mut dev = sandbox.start().await;
+    let mut operator = operator(&sandbox, backups.path());
     let device = operator.create_acme().await;
     let without_key = BACKUP_TO_S3.replace("https://s3.example.com", &s3.endpoint);
     operator

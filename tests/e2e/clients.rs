@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use rumqttc::{AsyncClient, EventLoop, MqttOptions, NetworkOptions};
 use serde_json::Value;
 use tokio::time::timeout;
 
@@ -29,15 +30,13 @@ impl Login {
 
     /// Whether the server accepts a client with this login.
     pub(crate) async fn is_accepted(&self) -> bool {
-        use rumqttc::{
-            AsyncClient, ConnectReturnCode, ConnectionError, Event, MqttOptions, Packet,
-        };
+        use rumqttc::{ConnectReturnCode, ConnectionError, Event, Packet};
         // Each user has a client identifier of its own. The server may not have noticed yet that the client of the last
         // call has left, and while a client is connected, no other user may take its identifier.
         let client_id = format!("probe-{}", self.username);
         let mut options = MqttOptions::new(client_id, "127.0.0.1", self.port);
         options.set_credentials(&self.username, &self.password);
-        let (_client, mut events) = AsyncClient::new(options, 16);
+        let (_client, mut events) = open(options);
         match timeout(TIMEOUT, events.poll()).await.unwrap() {
             Ok(Event::Incoming(Packet::ConnAck(_))) => true,
             Err(ConnectionError::ConnectionRefused(ConnectReturnCode::NotAuthorized)) => false,
@@ -46,13 +45,29 @@ impl Login {
     }
 }
 
+/// Creates a client of MQTT 3.1.1. It connects when its event loop is polled.
+pub(crate) fn open(options: MqttOptions) -> (AsyncClient, EventLoop) {
+    let (client, mut events) = AsyncClient::new(options, 16);
+    events.set_network_options(network_options());
+    (client, events)
+}
+
+fn network_options() -> NetworkOptions {
+    let mut options = NetworkOptions::new();
+    // With Nagle's algorithm, a packet that follows a PUBACK waits 40 ms for a delayed acknowledgement of TCP.
+    options.set_tcp_nodelay(true);
+    // The default of 5 s is too short for a busy machine.
+    options.set_connection_timeout(TIMEOUT.as_secs());
+    options
+}
+
 /// A client of MQTT 3.1.1.
 pub(crate) mod v311 {
     use rumqttc::{
         AsyncClient, Event, EventLoop, LastWill, MqttOptions, Packet, Publish, QoS, SubscribeFilter,
     };
 
-    use super::{Login, PACKET_BYTES_MAX, TIMEOUT, VecDeque, timeout};
+    use super::{Login, PACKET_BYTES_MAX, TIMEOUT, VecDeque, open, timeout};
 
     pub(crate) struct Client {
         client: AsyncClient,
@@ -95,7 +110,7 @@ pub(crate) mod v311 {
             // This client sends PINGREQ only while a test waits for it, and a test may do other things for minutes.
             options.set_keep_alive(std::time::Duration::from_mins(10));
             set(&mut options);
-            let (client, events) = AsyncClient::new(options, 16);
+            let (client, events) = open(options);
             let mut connected = Self {
                 client,
                 events,
@@ -111,7 +126,7 @@ pub(crate) mod v311 {
         pub(crate) async fn refused(login: &Login, client_id: &str) -> bool {
             let mut options = MqttOptions::new(client_id, "127.0.0.1", login.port);
             options.set_credentials(&login.username, &login.password);
-            let (_client, mut events) = AsyncClient::new(options, 16);
+            let (_client, mut events) = open(options);
             timeout(TIMEOUT, events.poll()).await.unwrap().is_err()
         }
 
@@ -206,7 +221,7 @@ pub(crate) mod v5 {
     use rumqttc::v5::mqttbytes::v5::{Packet, PubAckReason, Publish};
     use rumqttc::v5::{AsyncClient, Event, EventLoop, MqttOptions};
 
-    use super::{Login, PACKET_BYTES_MAX, TIMEOUT, VecDeque, timeout};
+    use super::{Login, PACKET_BYTES_MAX, TIMEOUT, VecDeque, network_options, timeout};
 
     pub(crate) struct Client {
         client: AsyncClient,
@@ -231,6 +246,8 @@ pub(crate) mod v5 {
             options.set_clean_start(clean);
             options.set_session_expiry_interval(Some(u32::MAX));
             options.set_max_packet_size(Some(PACKET_BYTES_MAX));
+            options.set_network_options(network_options());
+            options.set_connection_timeout(TIMEOUT.as_secs());
             let (client, events) = AsyncClient::new(options, 16);
             let mut connected = Self {
                 client,

@@ -2,24 +2,24 @@
 
 use std::time::Duration;
 
-use rumqttc::{AsyncClient, Event, MqttOptions, Packet, QoS};
+use rumqttc::{Event, MqttOptions, Packet, QoS};
 use rustix::process::Signal;
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
-use crate::clients::{Login, v311};
-use crate::dev::{Dev, Place, TIMEOUT, kill, text, until};
+use crate::clients::{Login, open, v311};
+use crate::dev::{Dev, Sandbox, TIMEOUT, kill, text, until};
 
 const NODES: usize = 3;
 
-pub(crate) async fn start(place: &Place) -> Dev {
-    start_nodes(place, NODES).await
+pub(crate) async fn start(sandbox: &Sandbox) -> Dev {
+    start_nodes(sandbox, NODES).await
 }
 
-async fn start_nodes(place: &Place, count: usize) -> Dev {
-    let mut command = place.command();
+async fn start_nodes(sandbox: &Sandbox, count: usize) -> Dev {
+    let mut command = sandbox.command();
     command.args(["--nodes", &count.to_string()]);
-    place.start_with(command).await
+    sandbox.start_with(command).await
 }
 
 /// The login of the first device on each node.
@@ -37,7 +37,7 @@ pub(crate) fn logins(dev: &Dev) -> Vec<Login> {
 pub(crate) async fn publish(login: &Login, topic: &str) {
     let mut options = MqttOptions::new(topic, "127.0.0.1", login.port);
     options.set_credentials(&login.username, &login.password);
-    let (client, mut events) = AsyncClient::new(options, 1);
+    let (client, mut events) = open(options);
     client
         .publish(topic, QoS::AtLeastOnce, false, topic)
         .await
@@ -56,8 +56,8 @@ pub(crate) async fn publish(login: &Login, topic: &str) {
 
 #[tokio::test]
 async fn nothing_is_lost_when_any_of_three_nodes_is_killed() {
-    let place = Place::new();
-    let mut dev = start(&place).await;
+    let sandbox = Sandbox::new();
+    let mut dev = start(&sandbox).await;
     let nodes = logins(&dev);
     assert_eq!(nodes.len(), NODES);
     let mut keeper = v311::Client::connect(&nodes[0], "keeper", false).await;
@@ -91,8 +91,8 @@ async fn nothing_is_lost_when_any_of_three_nodes_is_killed() {
 
 #[tokio::test]
 async fn a_node_that_was_alone_becomes_a_cluster_of_three_and_keeps_its_data() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
@@ -102,7 +102,7 @@ async fn a_node_that_was_alone_becomes_a_cluster_of_three_and_keeps_its_data() {
     dev.signal(Signal::KILL);
     dev.ended().await;
 
-    let mut dev = start(&place).await;
+    let mut dev = start(&sandbox).await;
     publish(&logins(&dev)[1], "kept/together").await;
     let mut keeper = v311::Client::connect(&logins(&dev)[2], "keeper", false).await;
     let mut received = Vec::new();
@@ -114,7 +114,7 @@ async fn a_node_that_was_alone_becomes_a_cluster_of_three_and_keeps_its_data() {
         assert!(received.iter().any(|topic| topic == other), "{received:?}");
     }
     until("the acknowledgements are stored", async || {
-        let listed = place.tessera("client list demo -o json").await;
+        let listed = sandbox.tessera("client list demo -o json").await;
         let clients: Vec<Value> = serde_json::from_slice(&listed.stdout).unwrap_or_default();
         let keeper = clients
             .iter()
@@ -128,7 +128,7 @@ async fn a_node_that_was_alone_becomes_a_cluster_of_three_and_keeps_its_data() {
     dev.stop().await;
 
     // The folder has three nodes, whether the option is repeated or not.
-    let mut dev = place.start().await;
+    let mut dev = sandbox.start().await;
     publish(&logins(&dev)[2], "kept/again").await;
     let mut keeper = v311::Client::connect(&logins(&dev)[1], "keeper", false).await;
     assert_eq!(text(&keeper.next().await.payload), "kept/again");
@@ -137,12 +137,12 @@ async fn a_node_that_was_alone_becomes_a_cluster_of_three_and_keeps_its_data() {
 
 #[tokio::test]
 async fn a_node_leaves_when_an_operator_says_so() {
-    let place = Place::new();
-    let mut dev = start_nodes(&place, NODES + 1).await;
-    let member = place.data().join("node-2");
+    let sandbox = Sandbox::new();
+    let mut dev = start_nodes(&sandbox, NODES + 1).await;
+    let member = sandbox.data().join("node-2");
     let cluster = async |line: &str| {
         let line = format!("cluster {line} --data-dir {}", member.display());
-        place.tessera(&line).await
+        sandbox.tessera(&line).await
     };
     let members = async || -> Vec<Value> {
         let status = cluster("status -o json").await;
@@ -181,8 +181,8 @@ async fn a_node_leaves_when_an_operator_says_so() {
 
 #[tokio::test]
 async fn the_last_node_goes_on_when_the_others_are_gone_for_ever() {
-    let place = Place::new();
-    let mut dev = start(&place).await;
+    let sandbox = Sandbox::new();
+    let mut dev = start(&sandbox).await;
     let mut keeper = v311::Client::connect(&logins(&dev)[0], "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
     drop(keeper);
@@ -190,15 +190,15 @@ async fn the_last_node_goes_on_when_the_others_are_gone_for_ever() {
     // A clean stop: the first node has everything.
     dev.stop().await;
     for lost in ["node-2", "node-3"] {
-        std::fs::remove_dir_all(place.data().join(lost)).unwrap();
+        std::fs::remove_dir_all(sandbox.data().join(lost)).unwrap();
     }
-    let first = place.data().join("node");
+    let first = sandbox.data().join("node");
     let line = format!("cluster recover --yes --data-dir {}", first.display());
-    let recovered = place.tessera(&line).await;
+    let recovered = sandbox.tessera(&line).await;
     assert!(recovered.status.success(), "{}", text(&recovered.stderr));
 
     // Two new nodes join it.
-    let mut dev = place.start().await;
+    let mut dev = sandbox.start().await;
     publish(&logins(&dev)[2], "kept/after").await;
     let mut keeper = v311::Client::connect(&logins(&dev)[1], "keeper", false).await;
     for topic in ["kept/before", "kept/after"] {

@@ -6,23 +6,25 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::clients::{Login, v311};
-use crate::dev::{Dev, Place, TIMEOUT, kill, text, until};
+use crate::dev::{Dev, Sandbox, TIMEOUT, kill, text, until};
 use crate::figures::{admin_address, get};
 
 /// The number of sessions with a queue, and of retained messages. The node needs several steps to remove them.
 const SESSIONS: usize = 300;
+/// The sessions are divided into this many groups, and each message is queued for one group. That makes 9,000 rows.
+const GROUPS: usize = 10;
 
 /// Runs a command that prints JSON.
-async fn json(place: &Place, line: &str) -> Value {
-    let output = place.tessera(&format!("{line} -o json")).await;
+async fn json(sandbox: &Sandbox, line: &str) -> Value {
+    let output = sandbox.tessera(&format!("{line} -o json")).await;
     assert!(output.status.success(), "{line}: {}", text(&output.stderr));
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-async fn login(place: &Place, tenant: &str, device: &str) -> Login {
-    let created = json(place, &format!("credential create {tenant} {device}")).await;
+async fn login(sandbox: &Sandbox, tenant: &str, device: &str) -> Login {
+    let created = json(sandbox, &format!("credential create {tenant} {device}")).await;
     Login {
-        port: place.mqtt_port,
+        port: sandbox.mqtt_port,
         username: created["mqtt_username"].as_str().unwrap().to_owned(),
         password: created["secret"].as_str().unwrap().to_owned(),
     }
@@ -40,28 +42,25 @@ fn figures(dev: &Dev, tenant: &str) -> Option<Value> {
 
 #[tokio::test]
 async fn all_data_of_a_deleted_tenant_is_removed_even_if_the_node_is_killed() {
-    let place = Place::new();
-    let mut dev = place.start().await;
-    let tenant = json(&place, "tenant create gone --plan dev").await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let tenant = json(&sandbox, "tenant create gone --plan dev").await;
     let id = tenant["id"].as_str().unwrap();
-    let device = login(&place, "gone", "device").await;
+    let device = login(&sandbox, "gone", "device").await;
     for number in 0..SESSIONS {
         let name = format!("keeper-{number}");
         let mut keeper = v311::Client::connect(&device, &name, false).await;
-        keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
+        let filter = format!("kept/{}/#", number % GROUPS);
+        keeper.subscribe(&filter, QoS::AtLeastOnce).await;
     }
     let mut publisher = v311::Client::connect(&device, "publisher", true).await;
-    for number in 0..SESSIONS {
-        let topic = format!("kept/{number}");
-        publisher
-            .publish(&topic, QoS::AtLeastOnce, true, "kept")
-            .await;
-    }
+    let topics = (0..SESSIONS).map(|number| format!("kept/{}/{number}", number % GROUPS));
+    publisher.retain_all(topics.collect()).await;
     let kept = figures(&dev, id).unwrap();
     assert_eq!(kept["sessions"], SESSIONS);
     assert_eq!(kept["retained_messages"], SESSIONS);
 
-    let deleted = place.tessera("tenant delete gone --yes").await;
+    let deleted = sandbox.tessera("tenant delete gone --yes").await;
     let message = text(&deleted.stderr);
     assert!(deleted.status.success(), "{message}");
     let (_, operation) = message.rsplit_once("operation get ").unwrap();
@@ -74,7 +73,7 @@ async fn all_data_of_a_deleted_tenant_is_removed_even_if_the_node_is_killed() {
     dev.until_ready_again(&before).await;
 
     let finished = json(
-        &place,
+        &sandbox,
         &format!("operation get --wait {}", operation.trim()),
     )
     .await;
@@ -84,9 +83,9 @@ async fn all_data_of_a_deleted_tenant_is_removed_even_if_the_node_is_killed() {
     assert_eq!(figures(&dev, id), None);
 
     // A new tenant with the same slug gets no data of the old one.
-    let next = json(&place, "tenant create gone --plan dev").await;
+    let next = json(&sandbox, "tenant create gone --plan dev").await;
     assert_ne!(next["id"], id);
-    let device = login(&place, "gone", "device").await;
+    let device = login(&sandbox, "gone", "device").await;
     let mut keeper = v311::Client::connect(&device, "keeper-0", false).await;
     keeper.subscribe("#", QoS::AtLeastOnce).await;
     keeper
@@ -98,15 +97,15 @@ async fn all_data_of_a_deleted_tenant_is_removed_even_if_the_node_is_killed() {
 
 #[tokio::test]
 async fn messages_of_a_deleted_device_are_kept_unless_they_are_purged() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     for (device, purge, left) in [("kept", "", true), ("purged", " --purge-messages", false)] {
-        let writer = login(&place, "demo", device).await;
+        let writer = login(&sandbox, "demo", device).await;
         let topic = format!("messages/{device}");
         let mut writer = v311::Client::connect(&writer, device, true).await;
         writer.publish(&topic, QoS::AtLeastOnce, true, device).await;
         let line = format!("credential delete demo {device}{purge}");
-        let deleted = place.tessera(&line).await;
+        let deleted = sandbox.tessera(&line).await;
         assert!(deleted.status.success(), "{}", text(&deleted.stderr));
         let reader = Login::of(&dev.ready, 0);
         let mut reader = v311::Client::connect(&reader, "reader", true).await;

@@ -21,11 +21,14 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) const TESSERA: &str = env!("CARGO_BIN_EXE_tessera");
 
 /// A temporary folder for the files of one `tessera dev`, and its ports. Other users cannot enter the folder.
-pub(crate) struct Place {
+pub(crate) struct Sandbox {
     root: TempDir,
     pub(crate) mqtt_port: u16,
     pub(crate) api_port: u16,
 }
+
+/// The name that `cluster_page` uses.
+pub(crate) type Place = Sandbox;
 
 /// A running `dev`. It is killed when this value is dropped, and then its child processes end too.
 pub(crate) struct Dev {
@@ -36,7 +39,7 @@ pub(crate) struct Dev {
     pub(crate) ready: Value,
 }
 
-impl Place {
+impl Sandbox {
     pub(crate) fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
         Self {
@@ -192,24 +195,24 @@ pub(crate) fn processes_of(folder: &Path) -> Vec<String> {
         .collect()
 }
 
-/// Checks a condition repeatedly until it is true.
+/// Checks a condition repeatedly until it is true. The pauses grow with the wait, because many checks start a process.
 pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl FnMut() -> F) {
-    let deadline = Instant::now() + TIMEOUT;
+    let start = Instant::now();
     while !holds().await {
-        assert!(
-            Instant::now() < deadline,
-            "timeout while waiting until {what}"
-        );
-        sleep(Duration::from_millis(20)).await;
+        let waited = start.elapsed();
+        assert!(waited < TIMEOUT, "timeout while waiting until {what}");
+        sleep((waited / 10).clamp(Duration::from_millis(20), Duration::from_millis(250))).await;
     }
 }
 
 /// Returns a free port that no other test uses. It is below the range from which the kernel chooses ports.
+///
+/// No test gets the port after it: `dev` takes that one if it finds this one in use.
 pub(crate) fn free_port() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let start = u16::try_from(std::process::id() % 1_000).unwrap() * 16;
     loop {
-        let port = 10_000 + (start + NEXT.fetch_add(1, Ordering::Relaxed)) % 20_000;
+        let port = 10_000 + (start + NEXT.fetch_add(2, Ordering::Relaxed)) % 20_000;
         if TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
             return port;
         }

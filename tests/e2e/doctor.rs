@@ -7,16 +7,16 @@ use serde_json::Value;
 use tokio::process::Command;
 
 use crate::clients::Login;
-use crate::dev::{Place, TESSERA, text};
+use crate::dev::{Sandbox, TESSERA, text};
 
 #[tokio::test]
 async fn all_commands_work_over_tls_and_the_doctor_names_what_is_wrong() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let ready = dev.ready.clone();
 
     let api = format!("--api-url {}", ready["api_tls_url"].as_str().unwrap());
-    succeeded(&place.tessera(&format!("whoami {api}")).await);
+    succeeded(&sandbox.tessera(&format!("whoami {api}")).await);
     let key = ready["platform_api_key"].as_str().unwrap();
     let away = Command::new(TESSERA)
         .args([
@@ -25,7 +25,7 @@ async fn all_commands_work_over_tls_and_the_doctor_names_what_is_wrong() {
             ready["api_tls_url"].as_str().unwrap(),
         ])
         .env("TESSERA_API_KEY", key)
-        .current_dir(place.path("."))
+        .current_dir(sandbox.path("."))
         .output();
     let away = text(&away.await.unwrap().stderr);
     assert!(
@@ -38,10 +38,10 @@ async fn all_commands_work_over_tls_and_the_doctor_names_what_is_wrong() {
         ("wss", "wss_port"),
     ] {
         let line = format!("pub --url {scheme}://localhost:{} a 1", ready[port]);
-        succeeded(&place.tessera(&line).await);
+        succeeded(&sandbox.tessera(&line).await);
     }
 
-    let well = place.tessera("doctor -o json").await;
+    let well = sandbox.tessera("doctor -o json").await;
     succeeded(&well);
     let well: Value = serde_json::from_slice(&well.stdout).unwrap();
     let names = well["checks"].as_array().unwrap().iter().map(|check| {
@@ -61,19 +61,19 @@ async fn all_commands_work_over_tls_and_the_doctor_names_what_is_wrong() {
     ];
     assert_eq!(names.collect::<Vec<_>>(), expected);
 
-    check_refusals(&place, &ready).await;
+    check_refusals(&sandbox, &ready).await;
     dev.stop().await;
 }
 
-async fn check_refusals(place: &Place, ready: &Value) {
-    let password = place.path("password");
+async fn check_refusals(sandbox: &Sandbox, ready: &Value) {
+    let password = sandbox.path("password");
     let login = Login::of(ready, 0);
     let server = format!("--url mqtts://localhost:{}", ready["mqtts_port"]);
     let diagnose = async |username: &str, secret: &str, more: &str| {
         fs::write(&password, secret).unwrap();
         let file = password.display();
         let line = format!("doctor {server} -u {username} --password-file {file} {more}");
-        let output = place.tessera(&line).await;
+        let output = sandbox.tessera(&line).await;
         assert_eq!(output.status.code(), Some(1), "{}", text(&output.stdout));
         let found = text(&output.stdout);
         assert!(!found.contains(secret), "{found}");
@@ -85,7 +85,7 @@ async fn check_refusals(place: &Place, ready: &Value) {
         "{found}"
     );
 
-    let made = place.tessera("credential create demo limited --allow publish=up/# -o json");
+    let made = sandbox.tessera("credential create demo limited --allow publish=up/# -o json");
     let made: Value = serde_json::from_slice(&made.await.stdout).unwrap();
     let secret = made["secret"].as_str().unwrap();
     let found = diagnose("demo.limited", secret, "--topic up/1").await;

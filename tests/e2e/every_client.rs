@@ -8,13 +8,14 @@ use std::process::{Output, Stdio};
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use rumqttc::{AsyncClient, Event, MqttOptions, Packet, QoS, TlsConfiguration, Transport};
+use rumqttc::{Event, MqttOptions, Packet, QoS, TlsConfiguration, Transport};
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-use crate::dev::{Place, TIMEOUT, text};
+use crate::clients::open;
+use crate::dev::{Sandbox, TIMEOUT, text};
 use crate::listeners::{trust, trust_with_certificate};
 
 use Port::{Mqtt, Mqtts, Ws, Wss};
@@ -75,9 +76,9 @@ struct Attempt {
 #[tokio::test]
 async fn every_client_connects_to_every_port_with_every_credential() {
     let folder = installed().await;
-    let place = Place::new();
-    let mut dev = place.start().await;
-    let proofs = Proofs::create(&place, &dev.ready).await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let proofs = Proofs::create(&sandbox, &dev.ready).await;
     let runs = TABLE.iter().map(async |(client, ports, credentials)| {
         let mut attempts = Vec::new();
         for port in *ports {
@@ -259,7 +260,7 @@ async fn rumqttc(attempt: &Attempt, ready: &Value) -> String {
         let trust = TlsConfiguration::Rustls(Arc::new(trust));
         options.set_transport(Transport::tls_with_config(trust));
     }
-    let (client, mut events) = AsyncClient::new(options, 16);
+    let (client, mut events) = open(options);
     let topic = format!("rumqttc/{attempt}");
     let qos = QoS::AtLeastOnce;
     client.subscribe(&topic, qos).await.unwrap();

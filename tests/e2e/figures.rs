@@ -7,7 +7,7 @@ use rumqttc::QoS;
 use serde_json::{Value, json};
 
 use crate::clients::{Login, v311};
-use crate::dev::{Dev, Place, arguments_of, text};
+use crate::dev::{Dev, Sandbox, arguments_of, text};
 
 /// Sends a GET request and returns the status and the body.
 pub(crate) fn get(address: &str, path: &str) -> (u16, String) {
@@ -33,8 +33,8 @@ pub(crate) fn admin_address(dev: &Dev) -> String {
 
 #[tokio::test]
 async fn the_figures_of_a_tenant_count_its_sessions_and_messages() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
@@ -47,7 +47,7 @@ async fn the_figures_of_a_tenant_count_its_sessions_and_messages() {
             .publish("kept/a", QoS::AtLeastOnce, at == 0, &payload)
             .await;
     }
-    let tenant = place.tessera("tenant get demo -o json").await;
+    let tenant = sandbox.tessera("tenant get demo -o json").await;
     let tenant: Value = serde_json::from_slice(&tenant.stdout).unwrap();
     let id = tenant["id"].as_str().unwrap();
     let address = &admin_address(&dev);
@@ -87,8 +87,8 @@ async fn the_figures_of_a_tenant_count_its_sessions_and_messages() {
 
 #[tokio::test]
 async fn parallel_reads_of_the_metrics_do_not_change_them() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let address = admin_address(&dev);
     let mut publisher = v311::Client::connect(&login, "publisher", true).await;

@@ -9,13 +9,13 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
 use crate::clients::{Login, v5, v311};
-use crate::dev::{Place, TESSERA, is_running, processes_of, text};
+use crate::dev::{Sandbox, TESSERA, is_running, processes_of, text};
 
 #[tokio::test]
 async fn dev_starts_everything_and_real_clients_exchange_messages() {
-    let place = Place::new();
-    let mut dev = place.start().await;
-    check_ready_file(&place, &dev.ready);
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    check_ready_file(&sandbox, &dev.ready);
 
     let (first, second) = (Login::of(&dev.ready, 0), Login::of(&dev.ready, 1));
     let mut old = v311::Client::connect(&first, "old", true).await;
@@ -39,7 +39,7 @@ async fn dev_starts_everything_and_real_clients_exchange_messages() {
     new.publish("sensors/2/temp", "from 5").await;
     assert_eq!(text(&old.next().await.payload), "from 5");
 
-    check_pub_and_sub(&place).await;
+    check_pub_and_sub(&sandbox).await;
     check_banner(&dev.stdout());
 
     let pids = dev.pids();
@@ -47,24 +47,24 @@ async fn dev_starts_everything_and_real_clients_exchange_messages() {
     assert!(
         pids.into_iter().all(|pid| !is_running(pid)),
         "{:?}",
-        processes_of(&place.data())
+        processes_of(&sandbox.data())
     );
-    assert!(!place.path("ready.json").exists());
+    assert!(!sandbox.path("ready.json").exists());
 }
 
-fn check_ready_file(place: &Place, ready: &serde_json::Value) {
-    let mode = fs::metadata(place.path("ready.json"))
+fn check_ready_file(sandbox: &Sandbox, ready: &serde_json::Value) {
+    let mode = fs::metadata(sandbox.path("ready.json"))
         .unwrap()
         .permissions()
         .mode();
     assert_eq!(mode & 0o777, 0o600);
     assert_eq!(
         ready["api_url"],
-        format!("http://127.0.0.1:{}", place.api_port)
+        format!("http://127.0.0.1:{}", sandbox.api_port)
     );
     assert_eq!(
         (&ready["mqtt_host"], &ready["mqtt_port"]),
-        (&"127.0.0.1".into(), &place.mqtt_port.into())
+        (&"127.0.0.1".into(), &sandbox.mqtt_port.into())
     );
     assert_eq!(ready["tenant"], "demo");
     assert_eq!(ready["credentials"].as_array().unwrap().len(), 2);
@@ -80,18 +80,18 @@ fn check_ready_file(place: &Place, ready: &serde_json::Value) {
         let arguments = fs::read(format!("/proc/{pid}/cmdline")).unwrap();
         let arguments = String::from_utf8_lossy(&arguments).into_owned();
         assert!(
-            arguments.contains(place.data().to_str().unwrap()),
+            arguments.contains(sandbox.data().to_str().unwrap()),
             "{arguments}"
         );
     }
 }
 
-async fn check_pub_and_sub(place: &Place) {
+async fn check_pub_and_sub(sandbox: &Sandbox) {
     let mut subscriber = Command::new(TESSERA)
         .args([
             "sub", "--as", "device-2", "--count", "2", "-o", "json", "cli/#",
         ])
-        .env("TESSERA_CONTEXT", place.data().join("dev.json"))
+        .env("TESSERA_CONTEXT", sandbox.data().join("dev.json"))
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .kill_on_drop(true)
@@ -103,7 +103,7 @@ async fn check_pub_and_sub(place: &Place) {
         "subscribed to cli/# with QoS 1"
     );
     for line in ["pub cli/a hello", "pub -V 3.1.1 -q 2 cli/b world"] {
-        let done = place.tessera(line).await;
+        let done = sandbox.tessera(line).await;
         assert!(done.status.success(), "{}", text(&done.stderr));
         assert_eq!(text(&done.stderr), "1 sent, 1 accepted\n");
     }

@@ -10,7 +10,7 @@ use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::{Instant, sleep};
 
 use crate::clients::{Login, v5, v311};
-use crate::dev::{Place, TESSERA, TIMEOUT, arguments_of, text};
+use crate::dev::{Sandbox, TESSERA, TIMEOUT, arguments_of, text};
 use crate::standalone::listens;
 
 /// Runs a node on a small file system. Reads one order from each input line. Node and file system exist only for this
@@ -46,8 +46,8 @@ struct SmallDisk {
 
 impl SmallDisk {
     /// Copies the data folder in `arguments` to the small disk. The node will use the copy.
-    fn new(place: &Place, mut arguments: Vec<String>) -> Self {
-        let small = place.path("small");
+    fn new(sandbox: &Sandbox, mut arguments: Vec<String>) -> Self {
+        let small = sandbox.path("small");
         std::fs::create_dir(&small).unwrap();
         let option = arguments.iter().position(|option| option == "--data-dir");
         let folder = &mut arguments[option.unwrap() + 1];
@@ -62,7 +62,7 @@ impl SmallDisk {
             .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(std::fs::File::create(place.path("node.log")).unwrap())
+            .stderr(std::fs::File::create(sandbox.path("node.log")).unwrap())
             .kill_on_drop(true)
             .spawn()
             .unwrap();
@@ -109,12 +109,12 @@ async fn until_answered(publisher: &mut v5::Client, payload: &str, expected: Pub
 
 #[tokio::test]
 async fn a_node_on_a_full_disk_refuses_only_messages_that_must_be_stored() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let arguments = arguments_of(dev.pids()[0]);
     dev.stop().await;
-    let mut disk = SmallDisk::new(&place, arguments);
+    let mut disk = SmallDisk::new(&sandbox, arguments);
     disk.start(&login).await;
     let payload = "x".repeat(PAYLOAD_LEN);
     let mut publisher = v5::Client::connect(&login, "publisher").await;

@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use crate::clients::Login;
-use crate::dev::{Place, text};
+use crate::dev::{Sandbox, text};
 
 /// `mosquitto_passwd` made these hashes.
 const PASSWORDS: &str = "\
@@ -23,9 +23,9 @@ Pump 4,ef0a1e6d93ba7bdbc7c749a6062377c4d8c7a928fe458a3395a667ecf8f9afcc,de1024f4
 
 #[tokio::test]
 async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
-    let place = Place::new();
-    let mut dev = place.start().await;
-    let (passwords, rules) = (place.path("passwd"), place.path("acl"));
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let (passwords, rules) = (sandbox.path("passwd"), sandbox.path("acl"));
     fs::write(&passwords, PASSWORDS).unwrap();
     fs::write(&rules, RULES).unwrap();
     let line = format!(
@@ -33,7 +33,7 @@ async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
         passwords.display(),
         rules.display()
     );
-    let done = place.tessera(&line).await;
+    let done = sandbox.tessera(&line).await;
     let said = text(&done.stderr);
     assert_eq!(done.status.code(), Some(1), "{said}");
     assert!(
@@ -41,9 +41,9 @@ async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
         "{said}"
     );
     assert!(said.contains("4 credentials imported"), "{said}");
-    let users = place.path("users.csv");
+    let users = sandbox.path("users.csv");
     fs::write(&users, EMQX_USERS).unwrap();
-    let done = place
+    let done = sandbox
         .tessera(&format!("import emqx demo {}", users.display()))
         .await;
     assert!(done.status.success(), "{}", text(&done.stderr));
@@ -56,45 +56,45 @@ async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
         ("demo.alice", "secret two", false),
     ] {
         let login = Login {
-            port: place.mqtt_port,
+            port: sandbox.mqtt_port,
             username: username.to_owned(),
             password: password.to_owned(),
         };
         assert_eq!(login.is_accepted().await, is_right, "{username}");
     }
-    let shown = place.tessera("credential get demo alice").await;
+    let shown = sandbox.tessera("credential get demo alice").await;
     let shown = text(&shown.stdout);
     assert!(
         shown.contains("publish=up/alice") && shown.contains("subscribe=down/{username}"),
         "{shown}"
     );
-    let tenant = json(&place, "tenant get demo").await;
+    let tenant = json(&sandbox, "tenant get demo").await;
     assert_eq!(tenant["settings"]["wide_subscriptions"], "filter");
 
     // A further import uses the shared policy again, unless somebody has changed it.
-    let shared = json(&place, "credential get demo bob").await["policy_name"].clone();
+    let shared = json(&sandbox, "credential get demo bob").await["policy_name"].clone();
     let change = format!(
         "policy set demo {} --allow subscribe=#",
         shared.as_str().unwrap()
     );
     for expected in [&shared, &Value::Null] {
         for name in ["bob", "carol"] {
-            place
+            sandbox
                 .tessera(&format!("credential delete demo {name}"))
                 .await;
         }
-        place.tessera(&line).await;
-        let carol = json(&place, "credential get demo carol").await;
+        sandbox.tessera(&line).await;
+        let carol = json(&sandbox, "credential get demo carol").await;
         assert_eq!(&carol["policy_name"], expected);
         assert_eq!(
             carol["policy"]["statements"][0]["topics"][0],
             "down/{username}"
         );
-        assert!(place.tessera(&change).await.status.success());
+        assert!(sandbox.tessera(&change).await.status.success());
     }
     dev.stop().await;
 }
 
-async fn json(place: &Place, line: &str) -> Value {
-    serde_json::from_slice(&place.tessera(&format!("{line} -o json")).await.stdout).unwrap()
+async fn json(sandbox: &Sandbox, line: &str) -> Value {
+    serde_json::from_slice(&sandbox.tessera(&format!("{line} -o json")).await.stdout).unwrap()
 }

@@ -10,7 +10,7 @@ use tessera_api_types::{CredentialCreate, TenantCreate};
 use tessera_sdk::rest::{Client, Wait};
 
 use crate::clients::Login;
-use crate::dev::{Place, TESSERA, free_port, until};
+use crate::dev::{Sandbox, TESSERA, free_port, until};
 
 /// The database of the control plane.
 pub(crate) const DATABASE: &str = "tessera";
@@ -26,7 +26,7 @@ pub(crate) struct Postgres {
 
 /// A control plane and a node. The symbolic link `address` in the folder leads to the database.
 pub(crate) struct Installation {
-    pub(crate) place: Place,
+    pub(crate) sandbox: Sandbox,
     control: Option<Process>,
     node: Option<Process>,
 }
@@ -190,11 +190,11 @@ impl Drop for Postgres {
 impl Installation {
     /// Starts both and creates the tenant `acme`.
     pub(crate) async fn start(postgres: &Postgres) -> Self {
-        let place = Place::new();
-        fs::write(place.path("push.key"), "11".repeat(32)).unwrap();
-        fs::write(place.path("server.key"), "22".repeat(32)).unwrap();
+        let sandbox = Sandbox::new();
+        fs::write(sandbox.path("push.key"), "11".repeat(32)).unwrap();
+        fs::write(sandbox.path("server.key"), "22".repeat(32)).unwrap();
         let mut installation = Self {
-            place,
+            sandbox,
             control: None,
             node: None,
         };
@@ -215,20 +215,20 @@ impl Installation {
 
     /// Makes the control plane use this database server.
     pub(crate) fn use_database(&self, postgres: &Postgres) {
-        let next = self.place.path("next");
+        let next = self.sandbox.path("next");
         symlink(postgres.folder.path(), &next).unwrap();
-        fs::rename(next, self.place.path("address")).unwrap();
+        fs::rename(next, self.sandbox.path("address")).unwrap();
     }
 
     pub(crate) async fn start_control(&mut self) {
-        let address = self.place.path("address");
+        let address = self.sandbox.path("address");
         let database = format!(
             "postgres://tess@localhost/{DATABASE}?host={}",
             address.display()
         );
-        let listen = format!("127.0.0.1:{}", self.place.api_port);
-        let key = self.place.path("admin.key");
-        let mut command = self.command("control", &self.place.path("."));
+        let listen = format!("127.0.0.1:{}", self.sandbox.api_port);
+        let key = self.sandbox.path("admin.key");
+        let mut command = self.command("control", &self.sandbox.path("."));
         command.args(["--database-url", &database, "--listen", &listen]);
         command.arg("--bootstrap-platform-key-file").arg(key);
         self.control = Some(Process(command.spawn().unwrap()));
@@ -248,9 +248,9 @@ impl Installation {
     }
 
     async fn start_node(&mut self) {
-        let (mqtt, admin) = (self.place.mqtt_port, free_port());
-        let key = |name| self.place.path(name);
-        let mut command = self.command("node", &self.place.path("node"));
+        let (mqtt, admin) = (self.sandbox.mqtt_port, free_port());
+        let key = |name| self.sandbox.path(name);
+        let mut command = self.command("node", &self.sandbox.path("node"));
         command
             .args(["--init-cluster", "--control-url", &self.url()])
             .args(["--mqtt-listen", &format!("127.0.0.1:{mqtt}")])
@@ -286,7 +286,7 @@ impl Installation {
     }
 
     fn log(&self, what: &str) -> PathBuf {
-        self.place.path(&format!("{what}.log"))
+        self.sandbox.path(&format!("{what}.log"))
     }
 
     /// The log of a process.
@@ -295,12 +295,12 @@ impl Installation {
     }
 
     fn url(&self) -> String {
-        format!("http://127.0.0.1:{}", self.place.api_port)
+        format!("http://127.0.0.1:{}", self.sandbox.api_port)
     }
 
     /// A client with the key of the platform administrator.
     pub(crate) fn rest(&self) -> Client {
-        let key = fs::read_to_string(self.place.path("admin.key")).unwrap();
+        let key = fs::read_to_string(self.sandbox.path("admin.key")).unwrap();
         Client::builder(self.url())
             .api_key(key.trim())
             .build()
@@ -319,7 +319,7 @@ impl Installation {
             .await
             .unwrap();
         let login = Login {
-            port: self.place.mqtt_port,
+            port: self.sandbox.mqtt_port,
             username: format!("acme.{name}"),
             password: made.secret.expose().to_owned(),
         };

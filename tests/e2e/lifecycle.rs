@@ -7,13 +7,13 @@ use rumqttc::QoS;
 use rustix::process::Signal;
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, is_running, kill, processes_of, text, until};
+use crate::dev::{Sandbox, is_running, kill, processes_of, text, until};
 use crate::figures::admin_address;
 
 #[tokio::test]
 async fn a_killed_process_is_restarted_and_the_ready_file_is_updated() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
@@ -35,7 +35,7 @@ async fn a_killed_process_is_restarted_and_the_ready_file_is_updated() {
         publisher
             .publish("kept/a", QoS::AtLeastOnce, false, &at.to_string())
             .await;
-        let quotas = place.tessera("quota get demo -o json").await;
+        let quotas = sandbox.tessera("quota get demo -o json").await;
         assert!(quotas.status.success(), "{}", text(&quotas.stderr));
     }
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
@@ -44,16 +44,16 @@ async fn a_killed_process_is_restarted_and_the_ready_file_is_updated() {
     }
     dev.signal(Signal::INT);
     assert!(dev.ended().await.success());
-    assert_eq!(processes_of(&place.data()), [] as [String; 0]);
+    assert_eq!(processes_of(&sandbox.data()), [] as [String; 0]);
 }
 
 #[tokio::test]
 async fn after_dev_was_killed_the_next_start_ends_its_processes_and_keeps_the_data() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // Without `setpriv`, PostgreSQL continues to run until the next start.
-    let mut command = place.command();
-    command.env("PATH", place.path("no programs"));
-    let mut dev = place.start_with(command).await;
+    let mut command = sandbox.command();
+    command.env("PATH", sandbox.path("no programs"));
+    let mut dev = sandbox.start_with(command).await;
     let login = Login::of(&dev.ready, 0);
     let mut publisher = v311::Client::connect(&login, "publisher", true).await;
     publisher
@@ -64,7 +64,7 @@ async fn after_dev_was_killed_the_next_start_ends_its_processes_and_keeps_the_da
     dev.ended().await;
     assert!(is_running(previous[2]), "PostgreSQL still runs");
 
-    let mut dev = place.start().await;
+    let mut dev = sandbox.start().await;
     assert!(
         previous.into_iter().all(|pid| !is_running(pid)),
         "{}",
@@ -97,15 +97,15 @@ async fn after_dev_was_killed_the_next_start_ends_its_processes_and_keeps_the_da
         pids.into_iter().all(|pid| !is_running(pid))
     })
     .await;
-    assert_eq!(processes_of(&place.data()), [] as [String; 0]);
+    assert_eq!(processes_of(&sandbox.data()), [] as [String; 0]);
 }
 
 /// Clients that send half a request must not delay the stop. A process that takes longer than 10 s is killed.
 #[tokio::test]
 async fn incomplete_requests_do_not_delay_the_stop() {
-    let place = Place::new();
-    let mut dev = place.start().await;
-    let api = format!("127.0.0.1:{}", place.api_port);
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let api = format!("127.0.0.1:{}", sandbox.api_port);
     let addresses = [api, admin_address(&dev)];
     let halves = [
         "",
@@ -123,7 +123,7 @@ async fn incomplete_requests_do_not_delay_the_stop() {
     let _waiting: Vec<TcpStream> = clients.collect();
     dev.stop().await;
     for process in ["node", "control"] {
-        let log = place.data().join(format!("logs/{process}.log"));
+        let log = sandbox.data().join(format!("logs/{process}.log"));
         let log = std::fs::read_to_string(log).unwrap();
         assert!(
             log.ends_with("stopped\n"),
@@ -134,25 +134,25 @@ async fn incomplete_requests_do_not_delay_the_stop() {
 
 #[tokio::test]
 async fn an_ephemeral_dev_removes_its_folder() {
-    let place = Place::new();
-    let temporary = place.path("tmp");
+    let sandbox = Sandbox::new();
+    let temporary = sandbox.path("tmp");
     std::fs::create_dir(&temporary).unwrap();
     let ephemeral = || {
         let mut command = tokio::process::Command::new(crate::dev::TESSERA);
         command
             .args(["dev", "--ephemeral", "--ready-file"])
-            .arg(place.path("ready.json"))
-            .args(["--mqtt-port", &place.mqtt_port.to_string()])
-            .args(["--api-port", &place.api_port.to_string()])
+            .arg(sandbox.path("ready.json"))
+            .args(["--mqtt-port", &sandbox.mqtt_port.to_string()])
+            .args(["--api-port", &sandbox.api_port.to_string()])
             .env("TMPDIR", &temporary)
             .env_remove("DATABASE_URL")
             .kill_on_drop(true);
         command
     };
-    let mut killed = place.start_with(ephemeral()).await;
+    let mut killed = sandbox.start_with(ephemeral()).await;
     killed.signal(Signal::KILL);
     killed.ended().await;
-    let mut dev = place.start_with(ephemeral()).await;
+    let mut dev = sandbox.start_with(ephemeral()).await;
     // The folder of the killed one was removed.
     assert_eq!(std::fs::read_dir(&temporary).unwrap().count(), 1);
     let login = Login::of(&dev.ready, 0);

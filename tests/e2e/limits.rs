@@ -1,13 +1,13 @@
 //! Quotas: a device learns why it is refused, and a higher limit applies at once. Also the exit codes.
 
-use crate::dev::{Place, text};
+use crate::dev::{Sandbox, text};
 
 #[tokio::test]
 async fn a_refusal_names_the_quota_and_a_higher_limit_applies_at_once() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let storm = "pub --tenant tiny --repeat 1000 -o json storm hello";
-    let refused = place.tessera(storm).await;
+    let refused = sandbox.tessera(storm).await;
     assert_eq!(refused.status.code(), Some(7), "{}", text(&refused.stderr));
     let reason = "publishes_per_second 100 reached on plan free (quota exceeded, 0x97)";
     assert!(
@@ -19,19 +19,19 @@ async fn a_refusal_names_the_quota_and_a_higher_limit_applies_at_once() {
     assert_eq!(outcome["sent"], 1_000);
     assert!(outcome["refused"].as_u64().unwrap() > 0 && outcome["accepted"].as_u64().unwrap() > 0);
 
-    let raised = place
+    let raised = sandbox
         .tessera("quota set tiny publishes_per_second=100000")
         .await;
     assert!(raised.status.success(), "{}", text(&raised.stderr));
     assert_eq!(text(&raised.stderr), "changed: applied on 1 of 1 nodes\n");
-    let accepted = place.tessera(storm).await;
+    let accepted = sandbox.tessera(storm).await;
     assert!(accepted.status.success(), "{}", text(&accepted.stderr));
 
-    let few = place
+    let few = sandbox
         .tessera("quota set tiny connections=1 --reason test")
         .await;
     assert!(few.status.success(), "{}", text(&few.stderr));
-    let table = place.tessera("quota get tiny").await;
+    let table = sandbox.tessera("quota get tiny").await;
     assert!(
         text(&table.stdout).contains("override: test"),
         "{}",
@@ -42,8 +42,8 @@ async fn a_refusal_names_the_quota_and_a_higher_limit_applies_at_once() {
 
 #[tokio::test]
 async fn commands_return_the_documented_exit_codes() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     for (line, code) in [
         ("tenant create acme --plan pro --label env=test", 0),
         ("tenant create acme", 5),
@@ -74,7 +74,7 @@ async fn commands_return_the_documented_exit_codes() {
         ("quota set demo connections=few", 2),
         ("--version", 0),
     ] {
-        let output = place.tessera(line).await;
+        let output = sandbox.tessera(line).await;
         assert_eq!(
             output.status.code(),
             Some(code),

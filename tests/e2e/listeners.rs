@@ -22,14 +22,14 @@ use tokio_tungstenite::tungstenite::http::HeaderValue;
 use tokio_tungstenite::tungstenite::{Error, Message};
 
 use crate::clients::Login;
-use crate::dev::{Place, TIMEOUT, text};
+use crate::dev::{Sandbox, TIMEOUT, text};
 
 const TOPIC: &str = "room/1";
 
 #[tokio::test]
 async fn clients_publish_and_subscribe_on_every_port() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let ready = dev.ready.clone();
     let login = Login::of(&ready, 0);
 
@@ -72,8 +72,8 @@ async fn clients_publish_and_subscribe_on_every_port() {
 
 #[tokio::test]
 async fn other_protocols_are_refused_and_do_not_disturb_mqtt_clients() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let ready = dev.ready.clone();
     let login = Login::of(&ready, 0);
 

@@ -15,7 +15,7 @@ mod dev;
 mod devices;
 mod doctor;
 mod every_client;
-mod every_limit;
+mod every_limit_kind;
 mod figures;
 mod first_message;
 mod full_disk;

@@ -10,7 +10,7 @@ use rumqttc::QoS;
 use serde_json::Value;
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, TESSERA, TIMEOUT, text, until};
+use crate::dev::{Sandbox, TESSERA, TIMEOUT, text, until};
 use crate::figures::{admin_address, get};
 
 /// Tenants that are added to those of `dev`.
@@ -19,14 +19,14 @@ const TRACE_ID: &str = "0123456789abcdef";
 
 #[tokio::test]
 async fn a_tenant_reads_its_metrics_and_more_tenants_add_no_series_to_a_node() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut devices = vec![busy_device(&login).await];
     let before = series(&admin_address(&dev));
     for number in 0..MORE_TENANTS {
-        json(&place, &format!("tenant create more-{number}")).await;
-        let made = json(&place, &format!("credential create more-{number} device")).await;
+        json(&sandbox, &format!("tenant create more-{number}")).await;
+        let made = json(&sandbox, &format!("credential create more-{number} device")).await;
         let login = Login {
             port: login.port,
             username: format!("more-{number}.device"),
@@ -46,18 +46,18 @@ async fn a_tenant_reads_its_metrics_and_more_tenants_add_no_series_to_a_node() {
     let own = format!("tenant metrics demo --api-key {key}");
     let connected = "tessera_tenant_quota_usage{quota=\"connections\",tenant=\"demo\"} 1\n";
     until("the tenant sees its device", || async {
-        text(&place.tessera(&own).await.stdout).contains(connected)
+        text(&sandbox.tessera(&own).await.stdout).contains(connected)
     })
     .await;
-    let foreign = place.tessera(&own.replace("demo", "more-0")).await;
+    let foreign = sandbox.tessera(&own.replace("demo", "more-0")).await;
     assert_eq!(foreign.status.code(), Some(4), "{foreign:?}");
     dev.stop().await;
 }
 
 #[tokio::test]
 async fn messages_commits_and_changes_are_timed() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut stored = v311::Client::connect(&login, "stored", false).await;
     stored.subscribe("private/#", QoS::AtLeastOnce).await;
@@ -78,9 +78,9 @@ async fn messages_commits_and_changes_are_timed() {
     }
     assert!(!page.contains("commit_seconds_count{kind=\"inbox\"} 0\n"));
 
-    json(&place, "tenant create timed").await;
+    json(&sandbox, "tenant create timed").await;
     until("the control plane has timed the change", || async {
-        let page = text(&place.tessera("platform metrics").await.stdout);
+        let page = text(&sandbox.tessera("platform metrics").await.stdout);
         let count = "tessera_config_propagation_seconds_count";
         page.contains(count) && !page.contains(&format!("{count} 0\n"))
     })
@@ -90,14 +90,14 @@ async fn messages_commits_and_changes_are_timed() {
 
 #[tokio::test]
 async fn both_servers_send_traces_and_log_as_json() {
-    let (collector, place) = (Collector::start(), Place::new());
-    let mut command = place.command();
+    let (collector, sandbox) = (Collector::start(), Sandbox::new());
+    let mut command = sandbox.command();
     command.env("TESSERA_LOG_FORMAT", "json");
     command
         .env("TESSERA_TRACES_URL", &collector.url)
         .env("NO_PROXY", "127.0.0.1");
-    let mut dev = place.start_with(command).await;
-    let tenant = json(&place, "tenant get demo").await;
+    let mut dev = sandbox.start_with(command).await;
+    let tenant = json(&sandbox, "tenant get demo").await;
     let tenant = tenant["id"].as_str().unwrap();
     let _device = busy_device(&Login::of(&dev.ready, 0)).await;
     let parent: String = TRACE_ID.bytes().map(|byte| format!("{byte:02x}")).collect();
@@ -140,7 +140,8 @@ async fn both_servers_send_traces_and_log_as_json() {
     dev.stop().await;
 
     for (server, message) in [("node", "configuration applied"), ("control", "request")] {
-        let log = std::fs::read_to_string(place.data().join(format!("logs/{server}.log"))).unwrap();
+        let log =
+            std::fs::read_to_string(sandbox.data().join(format!("logs/{server}.log"))).unwrap();
         let lines = log.lines().map(|line| serde_json::from_str(line).unwrap());
         let lines: Vec<Value> = lines.collect();
         let is_it = |line: &Value| line["message"] == message && line["level"] == "INFO";
@@ -151,16 +152,16 @@ async fn both_servers_send_traces_and_log_as_json() {
 
 #[tokio::test]
 async fn a_collector_that_is_down_is_logged_and_devices_are_served() {
-    let place = Place::new();
-    let mut command = place.command();
+    let sandbox = Sandbox::new();
+    let mut command = sandbox.command();
     let nobody = format!("http://127.0.0.1:{}/v1/traces", crate::dev::free_port());
     command
         .env("TESSERA_TRACES_URL", nobody)
         .env("NO_PROXY", "127.0.0.1");
-    let mut dev = place.start_with(command).await;
+    let mut dev = sandbox.start_with(command).await;
     let login = Login::of(&dev.ready, 0);
     drop(busy_device(&login).await);
-    let log = || std::fs::read_to_string(place.data().join("logs/node.log")).unwrap();
+    let log = || std::fs::read_to_string(sandbox.data().join("logs/node.log")).unwrap();
     until("the node warns", || async {
         log().contains("the collector takes no spans")
     })
@@ -198,8 +199,8 @@ async fn busy_device(login: &Login) -> v311::Client {
     device
 }
 
-async fn json(place: &Place, line: &str) -> Value {
-    let output = place.tessera(&format!("{line} -o json")).await;
+async fn json(sandbox: &Sandbox, line: &str) -> Value {
+    let output = sandbox.tessera(&format!("{line} -o json")).await;
     assert!(output.status.success(), "{output:?}");
     serde_json::from_slice(&output.stdout).unwrap()
 }

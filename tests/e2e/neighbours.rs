@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::clients::Login;
 use crate::clients::v311::Client;
-use crate::dev::Place;
+use crate::dev::Sandbox;
 
 /// The number of retained messages. Each filter is compared with all of them.
 const RETAINED: usize = 20_000;
@@ -16,8 +16,8 @@ const RETAINED: usize = 20_000;
 const FILTERS: usize = 250;
 
 /// A login of the second tenant.
-fn neighbour(place: &Place, ready: &Value) -> Login {
-    let context = fs::read(place.data().join("dev.json")).unwrap();
+fn neighbour(sandbox: &Sandbox, ready: &Value) -> Login {
+    let context = fs::read(sandbox.data().join("dev.json")).unwrap();
     let context: Value = serde_json::from_slice(&context).unwrap();
     let credential = &context["tenants"][1]["credentials"][0];
     Login {
@@ -29,13 +29,13 @@ fn neighbour(place: &Place, ready: &Value) -> Login {
 
 #[tokio::test]
 async fn messages_are_delivered_while_another_tenant_searches_its_retained_messages() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut writer = Client::connect(&login, "writer", true).await;
     let topics = (0..RETAINED).map(|at| format!("r/{}/{}", at / 100, at % 100));
     writer.retain_all(topics.collect()).await;
-    let mut neighbour = Client::connect(&neighbour(&place, &dev.ready), "neighbour", true).await;
+    let mut neighbour = Client::connect(&neighbour(&sandbox, &dev.ready), "neighbour", true).await;
     neighbour.subscribe("echo", QoS::AtMostOnce).await;
     // There are more clients than threads in the node. If each search blocked a thread, no thread would be left.
     let mut searchers = Vec::new();

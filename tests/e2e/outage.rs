@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, TIMEOUT, text};
+use crate::dev::{Sandbox, TIMEOUT, text};
 
 const KEPT: u16 = 300;
 const TOPIC: &str = "site/log";
@@ -18,8 +18,8 @@ const MALFORMED: [u8; 2] = [0, 0];
 
 #[tokio::test]
 async fn a_client_can_send_all_stored_messages_at_once_after_an_outage() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut reader = v311::Client::connect(&login, "reader", false).await;
     reader.subscribe("site/#", QoS::AtLeastOnce).await;

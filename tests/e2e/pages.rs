@@ -14,7 +14,7 @@ use std::process::Stdio;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-use crate::dev::{Place, TESSERA, TIMEOUT, text};
+use crate::dev::{Sandbox, TESSERA, TIMEOUT, text};
 
 const README: &str = include_str!("../../README.md");
 const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
@@ -56,14 +56,14 @@ struct Step<'a> {
 #[tokio::test]
 async fn the_commands_of_the_pages_print_what_the_pages_show() {
     let clients = install_clients().await;
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     for (link, original) in [
-        (".tessera/dev", place.data()),
+        (".tessera/dev", sandbox.data()),
         ("target/release/tessera", PathBuf::from(TESSERA)),
         ("node_modules", clients.join("node_modules")),
     ] {
-        let link = place.path(link);
+        let link = sandbox.path(link);
         fs::create_dir_all(link.parent().unwrap()).unwrap();
         symlink(original, link).unwrap();
     }
@@ -71,7 +71,7 @@ async fn the_commands_of_the_pages_print_what_the_pages_show() {
         .replace("=8883 ", &format!("={} ", dev.ready["mqtts_port"]))
         .replace(":8084/", &format!(":{}/", dev.ready["wss_port"]));
     for page in [README, TUTORIAL, &devices] {
-        follow(page, &place.path("."), &clients).await;
+        follow(page, &sandbox.path("."), &clients).await;
     }
     dev.stop().await;
 }

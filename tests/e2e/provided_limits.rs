@@ -3,25 +3,25 @@
 use std::fs;
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, arguments_of, until};
+use crate::dev::{Sandbox, arguments_of, until};
 use crate::standalone::start_node;
 
 #[tokio::test]
 async fn a_limit_from_the_operators_file_holds_until_the_file_changes() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut arguments = arguments_of(dev.pids()[0]);
     dev.stop().await;
 
-    let (limits, config) = (place.path("tenants.json"), place.path("node.toml"));
+    let (limits, config) = (sandbox.path("tenants.json"), sandbox.path("node.toml"));
     let (slug, _) = login.username.split_once('.').unwrap();
     let one = format!(r#"{{"{slug}":{{"limits":{{"connections":1}}}}}}"#);
     fs::write(&limits, one).unwrap();
     let source = format!("tenant-settings = {{ from = \"file\", file = {limits:?} }}");
     fs::write(&config, source).unwrap();
     arguments.push(format!("--config={}", config.display()));
-    let _node = start_node(&arguments, &place.path("node.log"), login.port).await;
+    let _node = start_node(&arguments, &sandbox.path("node.log"), login.port).await;
     let _first = v311::Client::connect(&login, "first", true).await;
     let is_refused = || v311::Client::refused(&login, "second");
     until("the limit holds", is_refused).await;

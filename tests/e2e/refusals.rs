@@ -5,10 +5,10 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Output, Stdio};
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, text};
+use crate::dev::{Sandbox, text};
 
-async fn refused(place: &Place) -> String {
-    let Output { status, stderr, .. } = place
+async fn refused(sandbox: &Sandbox) -> String {
+    let Output { status, stderr, .. } = sandbox
         .command()
         .stderr(Stdio::piped())
         .stdout(Stdio::null())
@@ -21,20 +21,20 @@ async fn refused(place: &Place) -> String {
 
 #[tokio::test]
 async fn a_second_dev_is_refused_and_free_ports_replace_ports_in_use() {
-    let place = Place::new();
-    let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, place.mqtt_port)).unwrap();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, sandbox.mqtt_port)).unwrap();
+    let mut dev = sandbox.start().await;
     let port = dev.ready["mqtt_port"].as_u64().unwrap();
-    assert!(port > u64::from(place.mqtt_port));
+    assert!(port > u64::from(sandbox.mqtt_port));
     let said = format!(
         "port {} is in use: MQTT is on port {port} instead",
-        place.mqtt_port
+        sandbox.mqtt_port
     );
     assert!(dev.stderr().contains(&said), "{}", dev.stderr());
     v311::Client::connect(&Login::of(&dev.ready, 0), "guest", true).await;
 
-    let text = refused(&place).await;
-    let folder = place.data().display().to_string();
+    let text = refused(&sandbox).await;
+    let folder = sandbox.data().display().to_string();
     assert!(
         text.contains(&format!(
             "another `tessera dev` is running on {folder} (process "
@@ -43,30 +43,30 @@ async fn a_second_dev_is_refused_and_free_ports_replace_ports_in_use() {
     );
     // The first `dev` still runs, and its ready file still exists.
     v311::Client::connect(&Login::of(&dev.ready, 0), "guest", true).await;
-    assert!(place.path("ready.json").exists());
+    assert!(sandbox.path("ready.json").exists());
     drop(taken);
     dev.stop().await;
 }
 
 #[tokio::test]
 async fn other_folders_and_newer_formats_are_refused_and_not_changed() {
-    let place = Place::new();
-    fs::create_dir(place.data()).unwrap();
-    fs::write(place.data().join("thesis.tex"), "x").unwrap();
-    let text = refused(&place).await;
+    let sandbox = Sandbox::new();
+    fs::create_dir(sandbox.data()).unwrap();
+    fs::write(sandbox.data().join("thesis.tex"), "x").unwrap();
+    let text = refused(&sandbox).await;
     assert!(
         text.contains("is not empty and is not a data folder of `tessera dev`"),
         "{text}"
     );
     fs::write(
-        place.data().join("tessera-dev.json"),
+        sandbox.data().join("tessera-dev.json"),
         r#"{"format":99,"made_by":"9.9"}"#,
     )
     .unwrap();
-    let text = refused(&place).await;
+    let text = refused(&sandbox).await;
     assert!(
         text.contains("was written by a newer Tessera (format 99"),
         "{text}"
     );
-    assert_eq!(fs::read_dir(place.data()).unwrap().count(), 2);
+    assert_eq!(fs::read_dir(sandbox.data()).unwrap().count(), 2);
 }

@@ -12,7 +12,7 @@ use serde_json::Value;
 use tokio::process::Child;
 
 use crate::clients::{Login, v5, v311};
-use crate::dev::{Place, TIMEOUT, text};
+use crate::dev::{Sandbox, TIMEOUT, text};
 use crate::standalone::start_node;
 
 mod backup;
@@ -73,8 +73,8 @@ impl Release {
 }
 
 /// The arguments of a node without a control plane, for this folder of the unpacked data.
-fn node_arguments(place: &Place, folder: &str, mqtt_port: u16, admin_port: u16) -> Vec<String> {
-    let data = place.data();
+fn node_arguments(sandbox: &Sandbox, folder: &str, mqtt_port: u16, admin_port: u16) -> Vec<String> {
+    let data = sandbox.data();
     let file = |name: &str| data.join(name).display().to_string();
     let options = [
         ("--data-dir", file(folder)),
@@ -82,7 +82,7 @@ fn node_arguments(place: &Place, folder: &str, mqtt_port: u16, admin_port: u16) 
         ("--admin-listen", format!("127.0.0.1:{admin_port}")),
         (
             "--control-url",
-            format!("http://127.0.0.1:{}", place.api_port),
+            format!("http://127.0.0.1:{}", sandbox.api_port),
         ),
         ("--push-key-file", file("keys/push.key")),
         ("--server-key-file", file("keys/server.key")),
@@ -92,10 +92,10 @@ fn node_arguments(place: &Place, folder: &str, mqtt_port: u16, admin_port: u16) 
     std::iter::once("node".to_owned()).chain(options).collect()
 }
 
-async fn node_of_first_release(place: &Place) -> Child {
-    FIRST.unpack("node.tar.gz", &place.data());
-    let arguments = node_arguments(place, "node", place.mqtt_port, 0);
-    start_node(&arguments, &place.path("node.log"), place.mqtt_port).await
+async fn node_of_first_release(sandbox: &Sandbox) -> Child {
+    FIRST.unpack("node.tar.gz", &sandbox.data());
+    let arguments = node_arguments(sandbox, "node", sandbox.mqtt_port, 0);
+    start_node(&arguments, &sandbox.path("node.log"), sandbox.mqtt_port).await
 }
 
 /// A text with its length, as MQTT writes it.
@@ -176,17 +176,17 @@ impl Resumed {
 
 #[tokio::test]
 async fn a_program_written_for_the_first_release_works() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     program::run(&dev.ready).await.unwrap();
     dev.stop().await;
 }
 
 #[tokio::test]
 async fn a_node_reads_all_sessions_queues_and_retained_messages_of_the_first_release() {
-    let place = Place::new();
-    let _node = node_of_first_release(&place).await;
-    assert_sessions_and_messages(FIRST, place.mqtt_port).await;
+    let sandbox = Sandbox::new();
+    let _node = node_of_first_release(&sandbox).await;
+    assert_sessions_and_messages(FIRST, sandbox.mqtt_port).await;
 }
 
 /// Looks for all that `content.py` has left in the tenant `acme`.
@@ -253,9 +253,9 @@ async fn assert_sessions_and_messages(release: Release, port: u16) {
 
 #[tokio::test]
 async fn a_node_accepts_the_same_credentials_as_the_first_release() {
-    let place = Place::new();
-    let _node = node_of_first_release(&place).await;
-    assert_credentials(FIRST, place.mqtt_port).await;
+    let sandbox = Sandbox::new();
+    let _node = node_of_first_release(&sandbox).await;
+    assert_credentials(FIRST, sandbox.mqtt_port).await;
 }
 
 async fn assert_credentials(release: Release, port: u16) {

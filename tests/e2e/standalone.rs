@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use tokio::process::{Child, Command};
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, TESSERA, arguments_of, is_running, kill, text, until};
+use crate::dev::{Sandbox, TESSERA, arguments_of, is_running, kill, text, until};
 
 /// Starts only the node of an installation.
 pub(crate) async fn start_node(arguments: &[String], log: &Path, port: u16) -> Child {
@@ -38,8 +38,8 @@ pub(crate) async fn listens(port: u16) {
 
 #[tokio::test]
 async fn devices_exchange_messages_while_control_plane_and_postgres_are_paused() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let [_node, control, postgres] = dev.pids();
     let login = Login::of(&dev.ready, 0);
     let mut before = v311::Client::connect(&login, "before", true).await;
@@ -58,14 +58,14 @@ async fn devices_exchange_messages_while_control_plane_and_postgres_are_paused()
 
 #[tokio::test]
 async fn node_and_control_plane_outlive_sighup() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let [node, control, _postgres] = dev.pids();
     let mut device = v311::Client::connect(&Login::of(&dev.ready, 0), "device", true).await;
     device.subscribe("still/#", QoS::AtLeastOnce).await;
     for (pid, log) in [(node, "logs/node.log"), (control, "logs/control.log")] {
         kill(pid, Signal::HUP);
-        let log = place.data().join(log);
+        let log = sandbox.data().join(log);
         let is_logged = || async {
             fs::read_to_string(&log)
                 .unwrap()
@@ -77,15 +77,15 @@ async fn node_and_control_plane_outlive_sighup() {
         .publish("still/here", QoS::AtLeastOnce, false, "yes")
         .await;
     assert_eq!(text(&device.next().await.payload), "yes");
-    assert!(place.tessera("whoami").await.status.success());
+    assert!(sandbox.tessera("whoami").await.status.success());
     assert!(is_running(node) && is_running(control));
     dev.stop().await;
 }
 
 #[tokio::test]
 async fn a_node_restarts_without_control_plane_and_postgres() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
@@ -93,7 +93,7 @@ async fn a_node_restarts_without_control_plane_and_postgres() {
     let arguments = arguments_of(dev.pids()[0]);
     dev.stop().await;
 
-    let log = place.path("node.log");
+    let log = sandbox.path("node.log");
     for round in ["first", "second"] {
         let mut node = start_node(&arguments, &log, login.port).await;
         let mut publisher = v311::Client::connect(&login, "publisher", true).await;
@@ -116,8 +116,8 @@ async fn a_node_restarts_without_control_plane_and_postgres() {
 
 #[tokio::test]
 async fn after_a_node_was_killed_it_publishes_the_wills_of_clients_that_do_not_reconnect() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut watcher = v311::Client::connect(&login, "watcher", false).await;
     watcher.subscribe("gone/#", QoS::AtLeastOnce).await;
@@ -125,7 +125,7 @@ async fn after_a_node_was_killed_it_publishes_the_wills_of_clients_that_do_not_r
     let arguments = arguments_of(dev.pids()[0]);
     dev.stop().await;
 
-    let log = place.path("node.log");
+    let log = sandbox.path("node.log");
     let mut node = start_node(&arguments, &log, login.port).await;
     let _gone = v311::Client::connect_with_will(&login, "gone", "gone/gone", "gone").await;
     let _back = v311::Client::connect_with_will(&login, "back", "gone/back", "back").await;

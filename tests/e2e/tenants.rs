@@ -7,13 +7,13 @@ use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpListener;
 
 use crate::clients::{Login, v311};
-use crate::dev::{Place, text};
+use crate::dev::{Sandbox, text};
 
 #[tokio::test]
 async fn tenants_with_the_same_client_identifiers_and_topics_are_isolated() {
-    let place = Place::new();
-    let mut dev = place.start().await;
-    let created = place.tessera("credential create tiny same -o json").await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let created = sandbox.tessera("credential create tiny same -o json").await;
     let created: Value = serde_json::from_slice(&created.stdout).unwrap();
     let demo = Login::of(&dev.ready, 0);
     let tiny = Login {
@@ -53,33 +53,33 @@ async fn tenants_with_the_same_client_identifiers_and_topics_are_isolated() {
     fresh.subscribe("topic", QoS::AtLeastOnce).await;
     assert_eq!(text(&fresh.next().await.payload), "demo");
     // The password of one tenant's device is not valid in another tenant.
-    let crossed = place
+    let crossed = sandbox
         .tessera(&format!("pub -u tiny.same -P {} a b", demo.password))
         .await;
     assert_eq!(crossed.status.code(), Some(3), "{}", text(&crossed.stderr));
     dev.stop().await;
 }
 
-async fn json_of(place: &Place, line: &str) -> Value {
-    let output = place.tessera(&format!("{line} -o json")).await;
+async fn json_of(sandbox: &Sandbox, line: &str) -> Value {
+    let output = sandbox.tessera(&format!("{line} -o json")).await;
     assert!(output.status.success(), "{line}: {}", text(&output.stderr));
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
 #[tokio::test]
 async fn tenants_are_listed_by_status_and_protected_and_dots_delete_nothing() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     for line in [
         "client delete tiny ..",
         "credential delete tiny ..",
         "policy delete tiny ..",
     ] {
-        assert!(!place.tessera(line).await.status.success(), "{line}");
+        assert!(!sandbox.tessera(line).await.status.success(), "{line}");
     }
-    json_of(&place, "tenant protect tiny").await;
-    json_of(&place, "tenant suspend tiny").await;
-    let listed = json_of(&place, "tenant list --status suspended").await;
+    json_of(&sandbox, "tenant protect tiny").await;
+    json_of(&sandbox, "tenant suspend tiny").await;
+    let listed = json_of(&sandbox, "tenant list --status suspended").await;
     let [tiny] = listed.as_array().unwrap().as_slice() else {
         panic!("{listed}")
     };
@@ -88,22 +88,22 @@ async fn tenants_are_listed_by_status_and_protected_and_dots_delete_nothing() {
         (&"tiny".into(), &true.into())
     );
     let delete = async || {
-        place
+        sandbox
             .tessera("tenant delete tiny --yes")
             .await
             .status
             .code()
     };
     assert_eq!(delete().await, Some(5));
-    json_of(&place, "tenant unprotect tiny").await;
+    json_of(&sandbox, "tenant unprotect tiny").await;
     assert_eq!(delete().await, Some(0));
     dev.stop().await;
 }
 
 #[tokio::test]
 async fn dev_sends_events_to_this_machine_and_signs_with_both_secrets_after_a_rotation() {
-    let place = Place::new();
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
     let receiver = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!(
         "http://localhost:{}/",
@@ -111,9 +111,9 @@ async fn dev_sends_events_to_this_machine_and_signs_with_both_secrets_after_a_ro
     );
     let set =
         format!("event-webhook set demo mine --url {url} --event tessera.client.connected.v1");
-    let former = json_of(&place, &set).await;
+    let former = json_of(&sandbox, &set).await;
     let new = json_of(
-        &place,
+        &sandbox,
         "event-webhook rotate demo mine --overlap-seconds 600",
     )
     .await;

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 use super::s3::{KEY_ID, S3};
 use crate::clients::{Login, v311};
-use crate::dev::{Place, TESSERA, TIMEOUT, text};
+use crate::dev::{Sandbox, TESSERA, TIMEOUT, text};
 
 const PAGE: &str = include_str!("../../../docs/backup.md");
 
@@ -26,7 +26,7 @@ pub(super) fn commands() -> impl Iterator<Item = &'static str> {
 }
 
 pub(super) struct Operator<'a> {
-    pub(super) place: &'a Place,
+    pub(super) sandbox: &'a Sandbox,
     /// Stands for `/var/backups/tessera`.
     pub(super) backups: &'a Path,
     pub(super) s3: Option<&'a S3>,
@@ -56,7 +56,7 @@ impl Operator<'_> {
         let line = line.replace("https://s3.example.com", endpoint);
         let mut command = Command::new(TESSERA);
         command.args(line.split(' ')).env_clear();
-        command.env("TESSERA_CONTEXT", self.place.data().join("dev.json"));
+        command.env("TESSERA_CONTEXT", self.sandbox.data().join("dev.json"));
         if self.s3.is_some() {
             command.envs([
                 ("AWS_ACCESS_KEY_ID", KEY_ID),
@@ -73,7 +73,7 @@ impl Operator<'_> {
             .run(&format!("credential create acme {name_and_options}"))
             .await;
         Login {
-            port: self.place.mqtt_port,
+            port: self.sandbox.mqtt_port,
             username: created["mqtt_username"].as_str().unwrap().to_owned(),
             password: created["secret"].as_str().unwrap().to_owned(),
         }
@@ -139,7 +139,7 @@ impl Operator<'_> {
 
     /// The files that the nodes keep for backups.
     pub(super) fn files_on_nodes(&self) -> usize {
-        let nodes = fs::read_dir(self.place.data()).unwrap();
+        let nodes = fs::read_dir(self.sandbox.data()).unwrap();
         let folders =
             nodes.filter_map(|node| fs::read_dir(node.unwrap().path().join("backups")).ok());
         let counts: Vec<usize> = folders.map(Iterator::count).collect();

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tessera_api_types::{NewCredential, Secret, TokenIssuerPut};
 use tessera_sdk::rest::{Client, TenantClient, Wait};
 
-use crate::dev::Place;
+use crate::dev::Sandbox;
 
 /// A kind of credential.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub(super) struct Proofs {
 
 impl Proofs {
     /// Creates a credential of each kind.
-    pub(super) async fn create(place: &Place, ready: &Value) -> Self {
+    pub(super) async fn create(sandbox: &Sandbox, ready: &Value) -> Self {
         let text = |member: &str| ready[member].as_str().unwrap().to_owned();
         let rest = Client::builder(text("api_url")).api_key(text("platform_api_key"));
         let tenant = rest.build().unwrap().tenant(text("tenant"));
@@ -50,7 +50,7 @@ impl Proofs {
             secret: with_secret(&tenant).await,
             password: with_password(&tenant).await,
             token: with_token(&tenant).await,
-            certificate: with_certificate(&tenant, place).await,
+            certificate: with_certificate(&tenant, sandbox).await,
         }
     }
 
@@ -114,10 +114,10 @@ async fn with_token(tenant: &TenantClient) -> Proof {
 }
 
 /// A self-signed certificate, which the credential accepts by its fingerprint.
-async fn with_certificate(tenant: &TenantClient, place: &Place) -> Proof {
+async fn with_certificate(tenant: &TenantClient, sandbox: &Sandbox) -> Proof {
     let key = KeyPair::generate().unwrap();
     let certificate = CertificateParams::default().self_signed(&key).unwrap();
-    let files = [place.path("device.pem"), place.path("device.key")];
+    let files = [sandbox.path("device.pem"), sandbox.path("device.key")];
     fs::write(&files[0], certificate.pem()).unwrap();
     fs::write(&files[1], key.serialize_pem()).unwrap();
     let mut new = NewCredential::new("with-certificate");

@@ -6,17 +6,17 @@ use serde_json::Value;
 
 use super::SECOND;
 use super::devices::{Server, assert_all_resume};
-use crate::dev::{Place, text};
+use crate::dev::{Sandbox, text};
 
-async fn run(place: &Place, line: &str) -> String {
-    let output = place.tessera(line).await;
+async fn run(sandbox: &Sandbox, line: &str) -> String {
+    let output = sandbox.tessera(line).await;
     assert!(output.status.success(), "{line}: {}", text(&output.stderr));
     text(&output.stdout)
 }
 
 /// The secrets in a backup are hashed with the key of its installation.
-fn add_released_server_key(place: &Place) {
-    let file = place.data().join("keys/server.key");
+fn add_released_server_key(sandbox: &Sandbox) {
+    let file = sandbox.data().join("keys/server.key");
     let own = fs::read_to_string(&file).unwrap();
     let secrets = SECOND.json("secrets.json");
     let released = secrets["keys"]["server"].as_str().unwrap();
@@ -25,10 +25,10 @@ fn add_released_server_key(place: &Place) {
 
 #[tokio::test]
 async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
-    let place = Place::new();
-    place.start().await.stop().await;
-    add_released_server_key(&place);
-    let mut dev = place.start().await;
+    let sandbox = Sandbox::new();
+    sandbox.start().await.stop().await;
+    add_released_server_key(&sandbox);
+    let mut dev = sandbox.start().await;
     for member in SECOND.json("names.json")["ready file"].as_array().unwrap() {
         assert!(
             dev.ready.get(member.as_str().unwrap()).is_some(),
@@ -36,13 +36,13 @@ async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
         );
     }
 
-    SECOND.unpack("backups.tar.gz", &place.path("released"));
+    SECOND.unpack("backups.tar.gz", &sandbox.path("released"));
     // Plans are not part of a tenant's backup.
-    run(&place, "plan set custom --like free").await;
+    run(&sandbox, "plan set custom --like free").await;
     for tenant in ["fleet", "hooks"] {
-        let backup = place.path("released/backups").join(tenant);
+        let backup = sandbox.path("released/backups").join(tenant);
         run(
-            &place,
+            &sandbox,
             &format!("restore tenant {tenant} --from {} --yes", backup.display()),
         )
         .await;
@@ -70,7 +70,7 @@ async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
             ],
         ),
     ] {
-        let listed = run(&place, &format!("{kind} list hooks -o json")).await;
+        let listed = run(&sandbox, &format!("{kind} list hooks -o json")).await;
         let listed: Vec<Value> = serde_json::from_str(&listed).unwrap();
         let found: Vec<&str> = listed
             .iter()
@@ -79,7 +79,10 @@ async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
         assert_eq!(found, expected);
     }
 
-    SECOND.assert_metrics("platform metrics", &run(&place, "platform metrics").await);
-    SECOND.assert_metrics("tenant metrics", &run(&place, "tenant metrics demo").await);
+    SECOND.assert_metrics("platform metrics", &run(&sandbox, "platform metrics").await);
+    SECOND.assert_metrics(
+        "tenant metrics",
+        &run(&sandbox, "tenant metrics demo").await,
+    );
     dev.stop().await;
 }

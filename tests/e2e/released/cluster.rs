@@ -10,7 +10,7 @@ use tokio::process::Child;
 
 use super::devices::{Server, assert_all_resume};
 use super::{SECOND, assert_credentials, assert_sessions_and_messages, node_arguments};
-use crate::dev::{Place, TIMEOUT, free_port, text, until};
+use crate::dev::{Sandbox, TIMEOUT, free_port, text, until};
 use crate::figures::get;
 use crate::standalone::start_node;
 
@@ -20,19 +20,19 @@ struct Cluster {
     servers: Vec<Server>,
     admin_addresses: Vec<String>,
     _nodes: Vec<Child>,
-    place: Place,
+    sandbox: Sandbox,
 }
 
 impl Cluster {
     /// `tenant_settings` is the operator's file of limits and settings.
     async fn start(tenant_settings: &Value) -> Self {
-        let place = Place::new();
-        SECOND.unpack("nodes.tar.gz", &place.data());
+        let sandbox = Sandbox::new();
+        SECOND.unpack("nodes.tar.gz", &sandbox.data());
         let secrets = SECOND.json("secrets.json");
         let pem = |name: &str| secrets["server"][name].as_str().unwrap();
         let write = |name: &str, content: &str| {
-            fs::write(place.path(name), content).unwrap();
-            place.path(name).display().to_string()
+            fs::write(sandbox.path(name), content).unwrap();
+            sandbox.path(name).display().to_string()
         };
         let settings = write("tenants.json", &tenant_settings.to_string());
         let config = format!("tenant-settings = {{ from = \"file\", file = {settings:?} }}");
@@ -46,13 +46,13 @@ impl Cluster {
             "--ask-client-certificates".to_owned(),
         ];
         let (mut servers, mut admin_addresses, mut starting) = (Vec::new(), Vec::new(), Vec::new());
-        for (folder, address) in move_to_free_ports(&place, &secrets["addresses"]) {
+        for (folder, address) in move_to_free_ports(&sandbox, &secrets["addresses"]) {
             let [mqtt_port, mqtts_port, admin_port] = [(); 3].map(|()| free_port());
-            let mut arguments = node_arguments(&place, &folder, mqtt_port, admin_port);
+            let mut arguments = node_arguments(&sandbox, &folder, mqtt_port, admin_port);
             arguments.push(format!("--cluster-listen={address}"));
             arguments.push(format!("--listen=mqtts://127.0.0.1:{mqtts_port}"));
             arguments.extend(common.clone());
-            let log = place.path(&format!("{folder}.log"));
+            let log = sandbox.path(&format!("{folder}.log"));
             starting.push(async move { start_node(&arguments, &log, mqtt_port).await });
             servers.push(Server {
                 mqtt_port,
@@ -72,7 +72,7 @@ impl Cluster {
             servers,
             admin_addresses,
             _nodes: nodes,
-            place,
+            sandbox,
         };
         cluster.operate("wait").await;
         cluster
@@ -80,9 +80,9 @@ impl Cluster {
 
     /// Runs a subcommand of `tessera cluster`, and returns its output.
     async fn operate(&self, command: &str) -> String {
-        let folder = self.place.data().join("node");
+        let folder = self.sandbox.data().join("node");
         let line = format!("cluster {command} --data-dir {}", folder.display());
-        let output = self.place.tessera(&line).await;
+        let output = self.sandbox.tessera(&line).await;
         assert!(output.status.success(), "{line}: {}", text(&output.stderr));
         text(&output.stdout)
     }
@@ -96,7 +96,7 @@ impl Cluster {
 
 /// Changes the ports in each node's list of members, because the recorded ones may be in use. A node would otherwise call
 /// the others there. Returns the folder and the new address of each node.
-fn move_to_free_ports(place: &Place, recorded: &Value) -> Vec<(String, String)> {
+fn move_to_free_ports(sandbox: &Sandbox, recorded: &Value) -> Vec<(String, String)> {
     let recorded = recorded.as_object().unwrap();
     let mut moved = Vec::new();
     for (folder, former) in recorded {
@@ -104,7 +104,7 @@ fn move_to_free_ports(place: &Place, recorded: &Value) -> Vec<(String, String)> 
         // Both ports have five digits.
         let address = format!("{}:{}", former.rsplit_once(':').unwrap().0, free_port());
         for holder in recorded.keys() {
-            let file = place.data().join(holder).join("members");
+            let file = sandbox.data().join(holder).join("members");
             let mut list = fs::read(&file).unwrap();
             let at = list
                 .windows(former.len())

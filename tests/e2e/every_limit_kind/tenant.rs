@@ -134,7 +134,7 @@ impl Tenant<'_> {
         let Err(stopped) = outcome else {
             panic!("{}: passes at {value}", self.slug)
         };
-        if self.version.is_v5() && code != 0 {
+        if self.version.is_v5() {
             let told = (
                 stopped.code,
                 stopped.properties.get("limit"),
@@ -150,7 +150,7 @@ impl Tenant<'_> {
         }
     }
 
-    /// Connects to one of the nodes, with a session that ends with the connection unless `change` says otherwise.
+    /// Connects to one of the nodes, with a transient session unless `change` says otherwise.
     pub(super) async fn connect(
         &self,
         node: usize,

@@ -2,9 +2,9 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    ConnAck, Connect, DecodeLimits, Decoder, Message, MqttString, Packet, PacketId,
-    ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, SubscriptionOptions, TopicName,
-    UserProperties, encode,
+    Connect, DecodeLimits, Decoder, Message, MqttString, Packet, PacketId, ProtocolVersion,
+    Publish, Qos, Subscribe, SubscribeFilter, SubscriptionOptions, TopicName, UserProperties,
+    encode,
 };
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -26,7 +26,6 @@ pub(super) struct Device {
     decoder: Decoder,
     unread: BytesMut,
     version: ProtocolVersion,
-    pub(super) told: Option<Box<ConnAck>>,
 }
 
 impl Device {
@@ -36,14 +35,11 @@ impl Device {
             decoder: Decoder::client(connect.version, DecodeLimits::default()),
             unread: BytesMut::new(),
             version: connect.version,
-            told: None,
         };
         device.stream.set_nodelay(true).unwrap();
         device.send([Packet::Connect(Box::new(connect))]).await;
-        let Packet::ConnAck(told) = device.next().await? else {
-            panic!("CONNACK comes first")
-        };
-        device.told = Some(told);
+        let first = device.next().await?;
+        assert!(matches!(first, Packet::ConnAck(_)), "{first:?}");
         Ok(device)
     }
 
