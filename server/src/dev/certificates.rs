@@ -67,9 +67,9 @@ impl CertificateIssuer for TenantNames {
 /// Creates the authority if it is missing, and a new certificate for the node.
 pub(crate) fn make(folder: &DataFolder) -> io::Result<CertificateFiles> {
     let files = CertificateFiles {
-        authority: folder.place("ca.pem"),
+        authority: folder.path("ca.pem"),
         authority_key: folder.key("ca.key"),
-        node: folder.place("node.pem"),
+        node: folder.path("node.pem"),
         node_key: folder.key("node-tls.key"),
     };
     let issuer = authority(&files).map_err(io::Error::other)?;

@@ -39,7 +39,7 @@ pub(crate) async fn remove_abandoned(parent: &Path, uid: u32) -> io::Result<()> 
         let Ok(folder) = DataFolder::open(&path) else {
             continue;
         };
-        let mut processes = ProcessFile::open(folder.place("processes.json"));
+        let mut processes = ProcessFile::open(folder.path("processes.json"));
         processes.end_remaining(folder.root()).await?;
         fs::remove_dir_all(folder.root())?;
         sockets::remove(Path::new(SOCKETS_PARENT), folder.root());

@@ -86,7 +86,7 @@ impl DataFolder {
         self.root.join("logs").join(format!("{process}.log"))
     }
 
-    pub(crate) fn place(&self, name: impl AsRef<OsStr>) -> PathBuf {
+    pub(crate) fn path(&self, name: impl AsRef<OsStr>) -> PathBuf {
         self.root.join(name.as_ref())
     }
 }

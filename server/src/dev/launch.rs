@@ -90,7 +90,7 @@ impl Launch<'_> {
     }
 
     fn any_node(&self, role: Role, mqtt: u16, admin: u16, probe: Client) -> OwnProgram {
-        let mut own = self.own("node", &self.folder.place(role.to_string()), probe);
+        let mut own = self.own("node", &self.folder.path(role.to_string()), probe);
         own.option("--push-key-file", &self.keys.push_key_file);
         own.option("--server-key-file", &self.keys.server_key_file);
         own.option("--mqtt-listen", local(mqtt).to_string());
@@ -110,7 +110,7 @@ impl Launch<'_> {
 
     pub(crate) fn control(&self, database_url: &str, probe: Client) -> Program {
         // The control plane stores nothing on disk. It only reads its keys there.
-        let mut own = self.own("control", &self.folder.place("keys"), probe);
+        let mut own = self.own("control", &self.folder.path("keys"), probe);
         own.option("--listen", local(self.ports.api).to_string());
         own.option("--tls-listen", local(self.ports.api_tls).to_string());
         own.option("--tls-certificate-file", &self.certificates.node);

@@ -24,7 +24,7 @@ use super::child::Program;
 use super::folder::DataFolder;
 use super::keys::{self, Keys};
 use super::launch::{Launch, Ports};
-use super::ports;
+use super::ports::ChosenPorts;
 use super::postgres;
 use super::process::{ProcessFile, Role};
 use super::ready::{Pids, Ready, ReadyFile};
@@ -52,6 +52,7 @@ pub(crate) struct Session<'a> {
     keys: Keys,
     certificates: CertificateFiles,
     state: State,
+    chosen_ports: ChosenPorts,
     previous: Option<Context>,
     executable: PathBuf,
     processes: Arc<Mutex<ProcessFile>>,
@@ -75,13 +76,14 @@ impl<'a> Session<'a> {
         folder: DataFolder,
         ready_file: ReadyFile,
     ) -> anyhow::Result<Self> {
-        let mut state = State::read(&folder.place("state.json"))?;
+        let mut state = State::read(&folder.path("state.json"))?;
         state.bind_database(args.database_url.as_deref())?;
         Ok(Self {
             keys: keys::ensure(&folder).context("creating keys")?,
             certificates: certificates::make(&folder).context("creating certificates")?,
-            previous: Context::read(&folder.place(CONTEXT_FILE))?,
+            previous: Context::read(&folder.path(CONTEXT_FILE))?,
             executable: std::env::current_exe().context("finding the path of this program")?,
+            chosen_ports: ChosenPorts::default(),
             processes: Arc::default(),
             tasks: BTreeMap::new(),
             events: mpsc::channel(EVENTS_MAX),
@@ -160,7 +162,7 @@ impl<'a> Session<'a> {
     async fn start_all(&mut self) -> anyhow::Result<(Context, Vec<Client>)> {
         let start_time = Instant::now();
         self.end_remaining().await?;
-        let ports = ports::choose_all(self.args, &mut self.state)?;
+        let ports = self.chosen_ports.choose_all(self.args, &mut self.state)?;
         let platform = Client::builder(ports.api_url())
             .api_key(self.keys.platform_key.expose())
             .build()?;
@@ -198,7 +200,7 @@ impl<'a> Session<'a> {
     }
 
     async fn end_remaining(&mut self) -> anyhow::Result<()> {
-        let mut previous = ProcessFile::open(self.folder.place("processes.json"));
+        let mut previous = ProcessFile::open(self.folder.path("processes.json"));
         let ended = previous
             .end_remaining(self.folder.root())
             .await
@@ -241,7 +243,7 @@ impl<'a> Session<'a> {
         self.until_ready(Role::Control).await?;
         // The control plane has started, so this database can be used. Only now is it stored as the one of this folder.
         self.state
-            .write(&self.folder.place("state.json"))
+            .write(&self.folder.path("state.json"))
             .context("writing state.json")?;
         self.step("control plane and database schema", start_time);
         Ok(())
@@ -264,7 +266,7 @@ impl<'a> Session<'a> {
             platform_api_key: Secret::new(self.keys.platform_key.expose().to_owned()),
             tenants: Vec::new(),
         };
-        let path = self.folder.place(CONTEXT_FILE);
+        let path = self.folder.path(CONTEXT_FILE);
         let seeded = seed::seed(platform, self.previous.as_ref(), &mut context, &path).await;
         if seeded.as_ref().is_err_and(SeedError::is_unauthenticated) {
             let file = self.keys.platform_key_file.display();
@@ -374,7 +376,7 @@ impl<'a> Session<'a> {
 
     /// The option that client commands need to find this context from the folder `here`. Empty if they need none.
     fn context_option(&self, here: &Path) -> String {
-        let file = self.folder.place(CONTEXT_FILE);
+        let file = self.folder.path(CONTEXT_FILE);
         match Context::find(here) {
             Ok(Some((found, _))) if found == file => String::new(),
             Ok(_) | Err(_) => format!(" --context {}", shell_word(&file.display().to_string())),

@@ -1,7 +1,7 @@
 //! A child process that ends with this one. The kernel signals it even if this process is killed.
 
 use std::fs::File;
-use std::net::{Ipv4Addr, SocketAddrV4, TcpListener};
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -100,16 +100,11 @@ pub(crate) fn signal(pid: u32, signal: Signal) -> anyhow::Result<()> {
     kill_process(process, signal).with_context(|| format!("sending a signal to process {pid}"))
 }
 
-/// Finds free ports of 127.0.0.1.
+/// Finds free ports of 127.0.0.1, and reserves them until this process ends.
 pub(crate) fn free_ports<const COUNT: usize>() -> anyhow::Result<[SocketAddrV4; COUNT]> {
-    let any = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0);
-    // All stay open until the last one is found, so that each is another.
-    let open: Vec<TcpListener> = (0..COUNT)
-        .map(|_| TcpListener::bind(any))
-        .collect::<Result<_, _>>()?;
-    let mut ports = [any; COUNT];
-    for (port, listener) in ports.iter_mut().zip(&open) {
-        port.set_port(listener.local_addr()?.port());
+    let mut ports = [SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0); COUNT];
+    for port in &mut ports {
+        port.set_port(tessera_ports::reserve_for_test().context("finding a free port")?);
     }
     Ok(ports)
 }

@@ -22,13 +22,13 @@ use crate::dev::process::signal_child;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A data folder that only the caller can enter, as a home folder is.
-struct Place {
+struct Fixture {
     _root: TempDir,
     data: PathBuf,
     sockets_parent: TempDir,
 }
 
-impl Place {
+impl Fixture {
     fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
         fs::set_permissions(root.path(), fs::Permissions::from_mode(0o700)).unwrap();
@@ -75,17 +75,17 @@ impl Place {
     }
 }
 
-async fn ready(cluster: &Cluster, child: &mut Child, place: &Place) {
+async fn ready(cluster: &Cluster, child: &mut Child, fixture: &Fixture) {
     let deadline = Instant::now() + TIMEOUT;
     while !cluster.is_ready(child.id().unwrap()) {
-        assert!(child.try_wait().unwrap().is_none(), "{}", log_text(place));
-        assert!(Instant::now() < deadline, "{}", log_text(place));
+        assert!(child.try_wait().unwrap().is_none(), "{}", log_text(fixture));
+        assert!(Instant::now() < deadline, "{}", log_text(fixture));
         sleep(Duration::from_millis(10)).await;
     }
 }
 
-fn log_text(place: &Place) -> String {
-    fs::read_to_string(place.data.join("log")).unwrap()
+fn log_text(fixture: &Fixture) -> String {
+    fs::read_to_string(fixture.data.join("log")).unwrap()
 }
 
 /// Connects and returns the code of the authentication that the server asks for (10 is SASL).
@@ -121,26 +121,26 @@ fn ids_of(pid: u32) -> (String, String) {
 
 #[tokio::test]
 async fn a_cluster_in_a_private_folder_can_be_created_and_started_twice() {
-    let place = Place::new();
-    let cluster = place.cluster().await;
+    let fixture = Fixture::new();
+    let cluster = fixture.cluster().await;
     cluster.create().await.unwrap();
-    let names: Vec<_> = fs::read_dir(&place.data)
+    let names: Vec<_> = fs::read_dir(&fixture.data)
         .unwrap()
         .map(|e| e.unwrap().file_name())
         .collect();
     assert_eq!(names, ["postgres"], "nothing unfinished is left");
 
     for _start in 0..2 {
-        let again = place.cluster().await;
+        let again = fixture.cluster().await;
         assert_eq!(again.run_as, cluster.run_as);
-        let mut child = again.start(place.log()).unwrap();
-        ready(&again, &mut child, &place).await;
+        let mut child = again.start(fixture.log()).unwrap();
+        ready(&again, &mut child, &fixture).await;
         let pid = child.id().unwrap();
 
         let arguments = fs::read(format!("/proc/{pid}/cmdline")).unwrap();
         let arguments = String::from_utf8(arguments).unwrap();
         assert!(
-            arguments.contains(place.data.to_str().unwrap()),
+            arguments.contains(fixture.data.to_str().unwrap()),
             "{arguments:?}"
         );
         assert!(
@@ -169,16 +169,16 @@ async fn a_cluster_in_a_private_folder_can_be_created_and_started_twice() {
         );
     }
     assert!(
-        log_text(&place).contains("fast shutdown"),
+        log_text(&fixture).contains("fast shutdown"),
         "{}",
-        log_text(&place)
+        log_text(&fixture)
     );
 }
 
 #[tokio::test]
 async fn the_server_starts_despite_an_old_pid_file() {
-    let place = Place::new();
-    let cluster = place.cluster().await;
+    let fixture = Fixture::new();
+    let cluster = fixture.cluster().await;
     cluster.create().await.unwrap();
     // Like after a crash, if this test now has the process id of the old server.
     let stale = format!(
@@ -186,18 +186,18 @@ async fn the_server_starts_despite_an_old_pid_file() {
         std::process::id()
     );
     fs::write(cluster.folder.join("postmaster.pid"), stale).unwrap();
-    let mut child = cluster.start(place.log()).unwrap();
-    ready(&cluster, &mut child, &place).await;
+    let mut child = cluster.start(fixture.log()).unwrap();
+    ready(&cluster, &mut child, &fixture).await;
     signal_child(child.id().unwrap(), rustix::process::Signal::INT);
     timeout(TIMEOUT, child.wait()).await.unwrap().unwrap();
 }
 
 #[tokio::test]
 async fn an_incomplete_cluster_is_removed_and_created_again() {
-    let place = Place::new();
-    let half = place.data.join("postgres.new-1");
+    let fixture = Fixture::new();
+    let half = fixture.data.join("postgres.new-1");
     fs::create_dir_all(half.join("base")).unwrap();
-    let cluster = place.cluster().await;
+    let cluster = fixture.cluster().await;
     cluster.create().await.unwrap();
     assert!(!half.exists());
     assert!(Existing::look(&cluster.folder).unwrap().is_some());

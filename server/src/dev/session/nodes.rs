@@ -23,7 +23,7 @@ impl Session<'_> {
 
     /// Starts the nodes that have never joined, and waits until all are ready.
     pub(super) async fn join_nodes(&mut self, ports: Ports) -> anyhow::Result<()> {
-        let node = self.folder.place(Role::Node.to_string());
+        let node = self.folder.path(Role::Node.to_string());
         if let Some(keys) = MemberFolder::new(&node).keys()? {
             let token = JoinToken::new(keys.used(), TOKEN_LASTS)?;
             let file = self.launch(ports).join_token_file();
@@ -62,7 +62,7 @@ impl Session<'_> {
         let has_token = self.launch(ports).join_token_file().exists();
         for (number, its_ports) in (2..).zip(self.state.further_nodes.clone()) {
             let role = Role::FurtherNode(number);
-            let data = self.folder.place(role.to_string());
+            let data = self.folder.path(role.to_string());
             if self.tasks.contains_key(&role) || !(has_token || data.join("identity").exists()) {
                 continue;
             }
