@@ -63,7 +63,7 @@ impl Operator {
             "/var/lib/tessera" => format!("machine-{machine}"),
             "10.0.0.1:7882" => self.address(member),
             "10.0.0.2:7882" => self.address(machine),
-            "RANGE" | "NODE" | "OTHER" => (*values.next().unwrap()).to_owned(),
+            "RANGE" | "NODE" | "OTHER" | "LEVEL" => (*values.next().unwrap()).to_owned(),
             _ => word.to_owned(),
         });
         let mut shell = Command::new("sh");
@@ -180,12 +180,12 @@ impl Operator {
     }
 
     async fn upgrade(&mut self) {
-        let refused = self.run(0, "raise-level", &[]).await.unwrap_err();
+        let refused = self.run(0, "raise-level", &["2"]).await.unwrap_err();
         assert!(refused.contains("level 1 at most"), "{refused}");
         let old = std::mem::take(&mut self.settings);
         self.stop(1, Signal::TERM).await;
         self.start(1, "--init-cluster").await;
-        self.run(0, "raise-level", &[]).await.unwrap();
+        self.run(0, "raise-level", &["2"]).await.unwrap();
         self.run(1, "cluster token", &[]).await.unwrap();
         self.settings = old;
         self.assert_cannot_join(8, "the cluster has level 2").await;
