@@ -199,7 +199,7 @@ impl Calls {
     pub(crate) fn handle_frame(&mut self, frame: Frame) -> Result<Option<Waker>, CloseReason> {
         self.has_heard = true;
         match frame {
-            Frame::Answer {
+            Frame::Response {
                 call,
                 outcome,
                 answer,

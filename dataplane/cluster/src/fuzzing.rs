@@ -43,7 +43,7 @@ fn check_frame(frame: &Frame) {
                 assert!(PROTOCOLS.contains(&common) && hello.protocols.contains(&common));
             }
         }
-        Frame::Call { request: body, .. } | Frame::Answer { answer: body, .. } => {
+        Frame::Call { request: body, .. } | Frame::Response { answer: body, .. } => {
             assert!(body.len() <= BODY_BYTES_MAX + SLACK_BYTES);
         }
         Frame::Ping | Frame::Pong => {}
@@ -100,7 +100,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
         deadline_ms: 2_000,
         request: Bytes::from_static(b"request"),
     };
-    let answer = |answer: Vec<u8>| Frame::Answer {
+    let answer = |answer: Vec<u8>| Frame::Response {
         call: 7,
         outcome: Outcome::Answered,
         answer: answer.into(),

@@ -1,5 +1,5 @@
 //! Callers that are no members: new nodes and operators. They have no certificate, and members tell them
-//! from other callers by that. They show a token instead, send one request and get one answer.
+//! from other callers by that. They show a token instead, send one request and get one response.
 
 use std::io;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use crate::join_token::JoinToken;
 use crate::key::MEMBER_NAME;
 use crate::tls::{TlsError, guest_config};
 
-/// How long a guest waits for the answer of one member, and a member for a guest that takes it.
-pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(10);
+/// How long a guest waits for the response of one member, and a member for a guest that takes it.
+pub(crate) const RESPONSE_TIME_MAX: Duration = Duration::from_secs(10);
 const REQUEST_BYTES_MAX: u64 = 64 * 1024;
-const ANSWER_BYTES_MAX: u64 = 16 * 1024 * 1024;
+const RESPONSE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// What a guest wants. Variants may be added at the end only.
 #[derive(Debug, Serialize, Deserialize)]
@@ -32,9 +32,9 @@ pub(crate) enum Request {
     Operate(Vec<u8>),
 }
 
-/// The answer of a member. Variants may be added at the end only.
+/// The response of a member. Variants may be added at the end only.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Answer {
+pub(crate) enum Response {
     /// The guest can become a member.
     Admitted {
         cluster: ClusterId,
@@ -64,22 +64,22 @@ impl Guest {
     }
 
     /// Asks the member at this address.
-    pub(crate) async fn ask(&self, address: &str, request: Request) -> io::Result<Answer> {
-        let answered = timeout(ANSWER_MAX, self.exchange(address, request)).await;
+    pub(crate) async fn ask(&self, address: &str, request: Request) -> io::Result<Response> {
+        let answered = timeout(RESPONSE_TIME_MAX, self.exchange(address, request)).await;
         answered.unwrap_or_else(|_elapsed| Err(io::ErrorKind::TimedOut.into()))
     }
 
-    async fn exchange(&self, address: &str, request: Request) -> io::Result<Answer> {
+    async fn exchange(&self, address: &str, request: Request) -> io::Result<Response> {
         let stream = TcpStream::connect(address).await?;
         let name = ServerName::try_from(MEMBER_NAME).map_err(io::Error::other)?;
         let mut stream = self.connector.connect(name, stream).await?;
         let request = postcard::to_stdvec(&(&self.token, request)).map_err(io::Error::other)?;
         stream.write_all(&request).await?;
         stream.shutdown().await?;
-        let mut answer = Vec::new();
-        let mut reader = stream.take(ANSWER_BYTES_MAX);
-        reader.read_to_end(&mut answer).await?;
-        postcard::from_bytes(&answer).map_err(io::Error::other)
+        let mut response = Vec::new();
+        let mut reader = stream.take(RESPONSE_BYTES_MAX);
+        reader.read_to_end(&mut response).await?;
+        postcard::from_bytes(&response).map_err(io::Error::other)
     }
 }
 
@@ -108,10 +108,10 @@ pub(crate) async fn read(
 /// Answers a guest.
 pub(crate) async fn write(
     stream: &mut (impl AsyncWrite + Unpin),
-    answer: &Answer,
+    response: &Response,
 ) -> io::Result<()> {
-    let answer = postcard::to_stdvec(answer).map_err(io::Error::other)?;
-    stream.write_all(&answer).await?;
+    let response = postcard::to_stdvec(response).map_err(io::Error::other)?;
+    stream.write_all(&response).await?;
     stream.shutdown().await
 }
 

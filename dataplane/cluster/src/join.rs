@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tessera_tenancy::ClusterId;
 
-use crate::guest::{Answer, Guest, Request, is_other_cluster};
+use crate::guest::{Guest, Request, Response, is_other_cluster};
 use crate::join_token::JoinToken;
 use crate::key::KeyError;
 use crate::keys::ClusterKeys;
@@ -34,7 +34,7 @@ pub enum JoinError {
     /// Whoever answers there does not belong to the cluster of the token.
     #[error("{0} does not belong to the cluster that the join token is for")]
     OtherCluster(String),
-    /// The token or the answer has a key that cannot be used.
+    /// The token or the response has a key that cannot be used.
     #[error(transparent)]
     Key(#[from] KeyError),
     /// The TLS library refuses the token's authority.
@@ -48,8 +48,8 @@ pub async fn join(addresses: &[String], token: &JoinToken) -> Result<Admission, 
     let guest = Guest::new(token)?;
     loop {
         for address in addresses {
-            let answer = guest.ask(address, Request::Join).await;
-            if let Some(admission) = admission(address, answer)? {
+            let response = guest.ask(address, Request::Join).await;
+            if let Some(admission) = admission(address, response)? {
                 return Ok(admission);
             }
         }
@@ -58,9 +58,12 @@ pub async fn join(addresses: &[String], token: &JoinToken) -> Result<Admission, 
 }
 
 /// `None`: ask again later.
-fn admission(address: &str, answer: io::Result<Answer>) -> Result<Option<Admission>, JoinError> {
-    match answer {
-        Ok(Answer::Admitted {
+fn admission(
+    address: &str,
+    response: io::Result<Response>,
+) -> Result<Option<Admission>, JoinError> {
+    match response {
+        Ok(Response::Admitted {
             cluster,
             key,
             members,
@@ -69,8 +72,8 @@ fn admission(address: &str, answer: io::Result<Answer>) -> Result<Option<Admissi
             keys: ClusterKeys::from_pem(&key)?,
             members,
         })),
-        Ok(Answer::Refused) => Err(JoinError::Refused(address.to_owned())),
-        Ok(Answer::NotReady | Answer::Operated(_)) => Ok(None),
+        Ok(Response::Refused) => Err(JoinError::Refused(address.to_owned())),
+        Ok(Response::NotReady | Response::Operated(_)) => Ok(None),
         Err(error) if is_other_cluster(&error) => Err(JoinError::OtherCluster(address.to_owned())),
         Err(error) => {
             tracing::info!(%address, %error, "this member does not let the node join yet");

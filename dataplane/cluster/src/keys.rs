@@ -16,7 +16,7 @@ use crate::key::{ClusterKey, KeyError};
 const KEYS_MAX: usize = 64;
 const PEM_END: &str = "-----END PRIVATE KEY-----";
 
-/// See the module.
+/// The keys of the cluster that a member accepts, and the one among them that it uses itself.
 #[derive(Debug, Clone)]
 pub struct ClusterKeys {
     used: Arc<ClusterKey>,

@@ -40,10 +40,11 @@ use crate::wire::{Hello, HelloError, PROTOCOLS, Service};
 /// How often a node signs a new certificate for itself.
 const RENEW_CERTIFICATE_EVERY: Duration = Duration::from_hours(7 * 24);
 
-/// How long connections stay after their key was dropped. The answer to that very order still has to leave.
+/// How long connections stay after their key was dropped. The response to the request that dropped it
+/// still has to leave.
 const OLD_KEY_GRACE: Duration = Duration::from_secs(5);
 
-/// How long an order of an operator may take.
+/// How long an operator's request may take.
 const OPERATE_MAX: Duration = Duration::from_secs(8);
 
 /// Who this node is.
@@ -282,7 +283,7 @@ impl Shared {
         to: NodeId,
         lane: Lane,
         request: Request,
-    ) -> Result<crate::outgoing::Answer, CallError> {
+    ) -> Result<crate::outgoing::ResponseFuture, CallError> {
         if self.stop.is_cancelled() {
             return Err(CallError::Disconnected);
         }
@@ -334,18 +335,18 @@ impl Shared {
     }
 
     /// Answers a guest with a valid token.
-    pub(crate) async fn answer_guest(&self, request: guest::Request) -> guest::Answer {
+    pub(crate) async fn answer_guest(&self, request: guest::Request) -> guest::Response {
         let keys = self.tls.load().keys.clone();
         match request {
             // The node would miss the next steps towards the new key.
-            guest::Request::Join if keys.is_changing() => guest::Answer::NotReady,
+            guest::Request::Join if keys.is_changing() => guest::Response::NotReady,
             guest::Request::Join => match &*self.members.load() {
-                Some(members) => guest::Answer::Admitted {
+                Some(members) => guest::Response::Admitted {
                     cluster: self.cluster,
                     key: keys.to_pem(),
                     members: members.to_vec(),
                 },
-                None => guest::Answer::NotReady,
+                None => guest::Response::NotReady,
             },
             guest::Request::Operate(request) => {
                 let (done, answer) = oneshot::channel();
@@ -355,8 +356,8 @@ impl Shared {
                 self.services
                     .answer(Service::Operators, from, request.into(), within, done);
                 let answer = answer.await.ok().flatten();
-                answer.map_or(guest::Answer::NotReady, |answer| {
-                    guest::Answer::Operated(answer.into())
+                answer.map_or(guest::Response::NotReady, |answer| {
+                    guest::Response::Operated(answer.into())
                 })
             }
         }

@@ -87,7 +87,7 @@ impl Membership {
         link: &Link,
         file: PathBuf,
         address: &str,
-        facts: Vec<u8>,
+        info: Vec<u8>,
     ) -> Result<Self, MembersError> {
         let file = MembersFile::new(file);
         let stored = file.read()?;
@@ -96,7 +96,7 @@ impl Membership {
             life,
             changes: 0,
             address: address.to_owned(),
-            facts,
+            info,
         };
         let mut list = MemberList::new(node, record);
         if list.merge(stored).is_outdated {
@@ -136,14 +136,14 @@ impl Membership {
     }
 
     /// Changes a member's standing, everywhere. `false`: there is no such member.
-    pub fn order(&self, node: NodeId, order: MemberChange) -> bool {
-        let changed = self.0.state.lock().list.order(node, order);
+    pub fn order(&self, node: NodeId, change: MemberChange) -> bool {
+        let changed = self.0.state.lock().list.change(node, change);
         changed.map(|member| self.spread(node, member)).is_some()
     }
 
-    /// Changes [`Record::facts`] of this node, everywhere.
-    pub fn set_facts(&self, facts: Vec<u8>) {
-        let changed = self.0.state.lock().list.set_facts(facts);
+    /// Changes [`Record::info`] of this node, everywhere.
+    pub fn set_info(&self, info: Vec<u8>) {
+        let changed = self.0.state.lock().list.set_info(info);
         if let Some(own) = changed {
             self.spread(self.0.link.node(), own);
         }

@@ -1,8 +1,8 @@
-//! How operators give a member an order.
+//! Sends an operator's request to a member.
 
 use std::io;
 
-use crate::guest::{Answer, Guest, Request, is_other_cluster};
+use crate::guest::{Guest, Request, Response, is_other_cluster};
 use crate::join::JoinError;
 use crate::join_token::JoinToken;
 
@@ -36,9 +36,9 @@ pub async fn operate(
     let mut error = OperateError::NoMembers;
     for address in addresses {
         let source = match guest.ask(address, Request::Operate(request.to_vec())).await {
-            Ok(Answer::Operated(answer)) => return Ok(answer),
-            Ok(Answer::Refused) => return Err(JoinError::Refused(address.clone()).into()),
-            Ok(Answer::NotReady | Answer::Admitted { .. }) => io::Error::other("it starts"),
+            Ok(Response::Operated(response)) => return Ok(response),
+            Ok(Response::Refused) => return Err(JoinError::Refused(address.clone()).into()),
+            Ok(Response::NotReady | Response::Admitted { .. }) => io::Error::other("it starts"),
             Err(source) if is_other_cluster(&source) => {
                 // It may be the only one that uses a new key already.
                 error = JoinError::OtherCluster(address.clone()).into();

@@ -61,7 +61,7 @@ impl OutgoingLane {
         self: &Arc<Self>,
         request: Request,
         now: impl FnOnce() -> Duration,
-    ) -> Result<(Begun, Answer), CallError> {
+    ) -> Result<(Begun, ResponseFuture), CallError> {
         let mut state = self.0.lock();
         let begun = match state.connection {
             Connection::Exists => Begun::Connected,
@@ -79,7 +79,7 @@ impl OutgoingLane {
         }
         let lane = Arc::clone(self);
         let number = Some(number);
-        Ok((begun, Answer { lane, number }))
+        Ok((begun, ResponseFuture { lane, number }))
     }
 
     /// The connection is ready for frames.
@@ -140,15 +140,15 @@ impl LaneEnd for OutgoingLane {
     }
 }
 
-/// Resolves to the answer. If it is dropped, nobody waits for the answer any more.
+/// Resolves to the response to a call. If it is dropped, nobody waits for the response any more.
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct ResponseFuture {
     lane: Arc<OutgoingLane>,
-    /// `None` after the answer was given.
+    /// `None` after the response was returned.
     number: Option<usize>,
 }
 
-impl Future for Answer {
+impl Future for ResponseFuture {
     type Output = Result<Bytes, CallError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
@@ -163,7 +163,7 @@ impl Future for Answer {
     }
 }
 
-impl Drop for Answer {
+impl Drop for ResponseFuture {
     fn drop(&mut self) {
         if let Some(number) = self.number {
             self.lane.0.lock().calls.forget(number);

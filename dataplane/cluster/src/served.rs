@@ -94,7 +94,7 @@ impl Served {
                 self.owes_pong = true;
                 Ok(None)
             }
-            Frame::Hello(_) | Frame::Answer { .. } | Frame::Pong => Err(CutOff::UnexpectedFrame),
+            Frame::Hello(_) | Frame::Response { .. } | Frame::Pong => Err(CutOff::UnexpectedFrame),
         }
     }
 
@@ -108,7 +108,7 @@ impl Served {
             }
             fits
         });
-        self.out.push(Frame::Answer {
+        self.out.push(Frame::Response {
             call: ticket.call,
             outcome: match answer {
                 Some(_) => Outcome::Answered,

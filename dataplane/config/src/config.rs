@@ -13,7 +13,7 @@ use tessera_tenancy::{
 use crate::cache::{Cached, CredentialCache, Found};
 use crate::disk::{Disk, DiskError, RowWrites};
 use crate::draft::{Draft, DraftError, Purpose};
-use crate::keys::{self, Slot};
+use crate::keys::{self, Bank};
 use crate::listener::{ConfigChange, Listener};
 use crate::memory::{Memory, View};
 use crate::options::{ConfigOptions, OpenError};
@@ -46,7 +46,7 @@ pub(crate) struct Writer {
     listeners: Vec<Arc<dyn Listener>>,
     /// After a failure it is not known what is durable: nothing more is written.
     failed: Option<DiskError>,
-    /// The snapshot that is being staged. A newer one takes its place: there is one slot for both.
+    /// The snapshot that is being staged. A newer one takes its place: there is one bank for both.
     pub(crate) staging: Option<u64>,
     pub(crate) stagings: u64,
     pub(crate) unknown_names: UnknownNames,
@@ -140,8 +140,8 @@ impl Config {
             Cached::Absent => return None,
             Cached::Unknown => {}
         }
-        let read = self.read_stable(|slot| {
-            let row = self.disk().get(&keys::username(tenant, slot, username))?;
+        let read = self.read_stable(|bank| {
+            let row = self.disk().get(&keys::username(tenant, bank, username))?;
             row.map(|value| rows::decode_named(&value)).transpose()
         });
         let found: Option<Found> = self
@@ -154,7 +154,7 @@ impl Config {
     /// The credential that the public part of a secret finds, and whose it is. Like
     /// [`credential`](Self::credential), but never cached: two reads of the disk.
     pub fn credential_by_key_id(&self, key_id: KeyId) -> Option<KeyIdOwner> {
-        let read = self.read_stable(|slot| self.read_by_key_id(slot, key_id));
+        let read = self.read_stable(|bank| self.read_by_key_id(bank, key_id));
         let (tenant, id, record) = self.answered(read)??;
         // A removed tenant's rows stay until they are swept.
         self.tenant(tenant)?;
@@ -165,12 +165,12 @@ impl Config {
     /// cached: up to two reads of the disk.
     pub fn message_writer(&self, tenant: TenantId, id: CredentialId) -> Option<MessageWriter> {
         self.tenant(tenant)?;
-        let read = self.read_stable(|slot| {
-            let present = self.read_credential(&keys::credential(tenant, slot, id))?;
+        let read = self.read_stable(|bank| {
+            let present = self.read_credential(&keys::credential(tenant, bank, id))?;
             if let Some(record) = present {
                 return Ok(MessageWriter::Present(record));
             }
-            let former = self.read_credential(&keys::former(tenant, slot, id))?;
+            let former = self.read_credential(&keys::former(tenant, bank, id))?;
             Ok(MessageWriter::Deleted(former))
         });
         self.answered(read)
@@ -202,13 +202,13 @@ impl Config {
         id: Option<ChangeId>,
     ) -> Result<Option<Revision>, PushRefused> {
         let mut writer = self.writer()?;
-        let (in_force, applied, slot, tenants) = {
+        let (in_force, applied, bank, tenants) = {
             let memory = self.shared.memory.read();
-            let slot = memory.view().slot;
+            let bank = memory.view().bank;
             (
                 memory.timeline_in_force(),
                 memory.revision(),
-                slot,
+                bank,
                 memory.tenant_count(),
             )
         };
@@ -223,10 +223,10 @@ impl Config {
                 revision: last.revision,
                 change: id,
             },
-            slot,
+            bank,
         };
         let tenants_max = self.options().tenants_max;
-        let draft = Draft::new(self.disk(), slot, Purpose::Changes, tenants, tenants_max);
+        let draft = Draft::new(self.disk(), bank, Purpose::Changes, tenants, tenants_max);
         let (mut writes, _tenants) = self.draft(&mut writer, draft, changes)?;
         writes.push((keys::position(), Some(rows::encode_position(&position))));
         writes.extend(removed(changes).map(|tenant| (keys::provided(tenant), None)));
@@ -322,14 +322,14 @@ impl Config {
 
     fn read_by_key_id(
         &self,
-        slot: Slot,
+        bank: Bank,
         key_id: KeyId,
     ) -> Result<Option<(TenantId, CredentialId, CredentialRecord)>, DiskError> {
-        let Some(owner) = self.disk().get(&keys::key_id(slot, key_id))? else {
+        let Some(owner) = self.disk().get(&keys::key_id(bank, key_id))? else {
             return Ok(None);
         };
         let (tenant, id) = rows::decode_owner(&owner)?;
-        let Some(row) = self.disk().get(&keys::credential(tenant, slot, id))? else {
+        let Some(row) = self.disk().get(&keys::credential(tenant, bank, id))? else {
             return Ok(None);
         };
         let record = rows::decode_credential(&row)?;
@@ -338,15 +338,15 @@ impl Config {
         Ok(live.then_some((tenant, id, record)))
     }
 
-    /// Reads rows of the slot in force. If the other slot came into force meanwhile, rows of the former one may
+    /// Reads rows of the bank in force. If the other bank came into force meanwhile, rows of the former one may
     /// already be removed: then it reads again. Each repetition needs another whole snapshot, so there are few.
     pub(crate) fn read_stable<T>(
         &self,
-        read: impl Fn(Slot) -> Result<T, DiskError>,
+        read: impl Fn(Bank) -> Result<T, DiskError>,
     ) -> Result<T, DiskError> {
         let mut view = self.view();
         loop {
-            let outcome = read(view.slot)?;
+            let outcome = read(view.bank)?;
             let now = self.view();
             if now == view {
                 return Ok(outcome);

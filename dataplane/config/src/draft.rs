@@ -12,7 +12,7 @@ use tessera_tenancy::{
 
 use crate::disk::{Disk, DiskError, RowWrites};
 use crate::hint::LoginHint;
-use crate::keys::{self, Kind, NOBODY, Slot};
+use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::rows;
 
 /// Why a change cannot be part of any configuration, or not of this one.
@@ -122,10 +122,10 @@ pub(crate) enum Purpose {
     Snapshot,
 }
 
-/// The writes of some changes on one slot, each checked against the disk and the ones before it.
+/// The writes of some changes on one bank, each checked against the disk and the ones before it.
 pub(crate) struct Draft<'a> {
     disk: &'a dyn Disk,
-    slot: Slot,
+    bank: Bank,
     purpose: Purpose,
     tenants: usize,
     tenants_max: usize,
@@ -133,17 +133,17 @@ pub(crate) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    /// A draft on a slot that holds `tenants` tenants.
+    /// A draft on a bank that holds `tenants` tenants.
     pub(crate) const fn new(
         disk: &'a dyn Disk,
-        slot: Slot,
+        bank: Bank,
         purpose: Purpose,
         tenants: usize,
         tenants_max: usize,
     ) -> Self {
         Self {
             disk,
-            slot,
+            bank,
             purpose,
             tenants,
             tenants_max,
@@ -176,21 +176,21 @@ impl<'a> Draft<'a> {
         id: CredentialId,
         record: &CredentialRecord,
     ) -> Result<(), DiskError> {
-        self.delete(keys::credential(tenant, self.slot, id));
-        self.delete(keys::username(tenant, self.slot, &record.username));
+        self.delete(keys::credential(tenant, self.bank, id));
+        self.delete(keys::username(tenant, self.bank, &record.username));
         for secret in &record.secrets {
             // A key id of a removed tenant's may have been given to another since.
             if self.key_id_owner(secret.key_id)? == Some((tenant, id)) {
-                self.delete(keys::key_id(self.slot, secret.key_id));
+                self.delete(keys::key_id(self.bank, secret.key_id));
             }
         }
         for hint in LoginHint::of_credential(record) {
-            self.delete(keys::hint(self.slot, hint, tenant, id.as_bytes()));
+            self.delete(keys::hint(self.bank, hint, tenant, id.as_bytes()));
         }
         Ok(())
     }
 
-    /// How many tenants the slot has once the draft is written.
+    /// How many tenants the bank has once the draft is written.
     pub(crate) const fn tenants(&self) -> usize {
         self.tenants
     }
@@ -203,9 +203,9 @@ impl<'a> Draft<'a> {
         match (self.tenant(tenant)?, self.purpose) {
             (None, _) => self.admit(tenant)?,
             (Some(_), Purpose::Snapshot) => return Err(InvalidChange::Repeated.into()),
-            (Some(former), Purpose::Changes) => self.delete(keys::slug(self.slot, &former.slug)),
+            (Some(former), Purpose::Changes) => self.delete(keys::slug(self.bank, &former.slug)),
         }
-        let slug = keys::slug(self.slot, &record.slug);
+        let slug = keys::slug(self.bank, &record.slug);
         if let Some(owner) = self.get(&slug)? {
             return Err(DraftError::Invalid(InvalidChange::SlugTaken {
                 slug: record.slug.clone(),
@@ -213,7 +213,7 @@ impl<'a> Draft<'a> {
             }));
         }
         self.put(slug, tenant.as_bytes().to_vec());
-        self.put(keys::tenant(self.slot, tenant), rows::encode_tenant(record));
+        self.put(keys::tenant(self.bank, tenant), rows::encode_tenant(record));
         Ok(())
     }
 
@@ -224,7 +224,7 @@ impl<'a> Draft<'a> {
             let max = self.tenants_max;
             return Err(InvalidChange::TooManyTenants { max }.into());
         }
-        let orphan = keys::orphan(self.slot, tenant);
+        let orphan = keys::orphan(self.bank, tenant);
         if self.get(&orphan)?.is_none() {
             return Ok(());
         }
@@ -239,7 +239,7 @@ impl<'a> Draft<'a> {
     }
 
     fn forget_all(&mut self, tenant: TenantId) -> Result<(), DiskError> {
-        let rows = self.rows(&keys::kind(tenant, self.slot, Kind::Credential))?;
+        let rows = self.rows(&keys::kind(tenant, self.bank, Kind::Credential))?;
         for (key, value) in rows {
             let id = keys::id_at_end(&key).ok_or_else(|| rows::damaged("credential"))?;
             let record = rows::decode_credential(&value)?;
@@ -254,9 +254,9 @@ impl<'a> Draft<'a> {
         self.put(keys::erasure(tenant), Vec::new());
         if let Some(former) = self.tenant(tenant)? {
             self.tenants -= 1;
-            self.delete(keys::slug(self.slot, &former.slug));
-            self.delete(keys::tenant(self.slot, tenant));
-            self.put(keys::orphan(self.slot, tenant), Vec::new());
+            self.delete(keys::slug(self.bank, &former.slug));
+            self.delete(keys::tenant(self.bank, tenant));
+            self.put(keys::orphan(self.bank, tenant), Vec::new());
         }
         Ok(())
     }
@@ -275,7 +275,7 @@ impl<'a> Draft<'a> {
             (Some(_), Purpose::Snapshot) => return Err(InvalidChange::Repeated.into()),
             (Some(former), Purpose::Changes) => self.forget(tenant, id, &former)?,
         }
-        let username = keys::username(tenant, self.slot, &record.username);
+        let username = keys::username(tenant, self.bank, &record.username);
         if let Some(named) = self.get(&username)? {
             let (owner, _record) = rows::decode_named(&named)?;
             let username = record.username.clone();
@@ -284,25 +284,25 @@ impl<'a> Draft<'a> {
         for secret in &record.secrets {
             self.expect_free(secret.key_id)?;
             self.put(
-                keys::key_id(self.slot, secret.key_id),
+                keys::key_id(self.bank, secret.key_id),
                 rows::encode_owner(tenant, id),
             );
         }
         for certificate in &record.certificates {
             let hint = LoginHint::of_certificate(certificate);
             if !self
-                .rows(&keys::hints_of(self.slot, hint, tenant))?
+                .rows(&keys::hints_of(self.bank, hint, tenant))?
                 .is_empty()
             {
                 let certificate = *certificate;
                 return Err(InvalidChange::CertificateTaken { certificate }.into());
             }
-            let key = keys::hint(self.slot, hint, tenant, id.as_bytes());
+            let key = keys::hint(self.bank, hint, tenant, id.as_bytes());
             self.put(key, Vec::new());
         }
         let encoded = rows::encode_credential(record);
         self.put(username, rows::encode_named(id, &encoded));
-        self.put(keys::credential(tenant, self.slot, id), encoded);
+        self.put(keys::credential(tenant, self.bank, id), encoded);
         Ok(())
     }
 
@@ -323,7 +323,7 @@ impl<'a> Draft<'a> {
                 }
             }
         }
-        let key = keys::former(tenant, self.slot, id);
+        let key = keys::former(tenant, self.bank, id);
         match former {
             Some(former) => self.put(key, rows::encode_credential(former)),
             // A restore may have brought the credential back after an earlier removal.
@@ -341,12 +341,12 @@ impl<'a> Draft<'a> {
 
     /// A snapshot may name the tenant later; until then it has an orphan row.
     fn expect_tenant(&mut self, tenant: TenantId) -> Result<(), DraftError> {
-        let known = self.get(&keys::tenant(self.slot, tenant))?.is_some();
+        let known = self.get(&keys::tenant(self.bank, tenant))?.is_some();
         match (known, self.purpose) {
             (true, _) => Ok(()),
             (false, Purpose::Changes) => Err(InvalidChange::UnknownTenant.into()),
             (false, Purpose::Snapshot) => {
-                self.put(keys::orphan(self.slot, tenant), Vec::new());
+                self.put(keys::orphan(self.bank, tenant), Vec::new());
                 Ok(())
             }
         }
@@ -358,7 +358,7 @@ impl<'a> Draft<'a> {
             return Ok(());
         };
         let removed = match self.purpose {
-            Purpose::Changes => self.get(&keys::tenant(self.slot, owner))?.is_none(),
+            Purpose::Changes => self.get(&keys::tenant(self.bank, owner))?.is_none(),
             Purpose::Snapshot => false,
         };
         if !removed {
@@ -368,7 +368,7 @@ impl<'a> Draft<'a> {
     }
 
     fn tenant(&self, tenant: TenantId) -> Result<Option<TenantRecord>, DiskError> {
-        let row = self.get(&keys::tenant(self.slot, tenant))?;
+        let row = self.get(&keys::tenant(self.bank, tenant))?;
         row.map(|value| rows::decode_tenant(&value)).transpose()
     }
 
@@ -377,12 +377,12 @@ impl<'a> Draft<'a> {
         tenant: TenantId,
         id: CredentialId,
     ) -> Result<Option<CredentialRecord>, DiskError> {
-        let row = self.get(&keys::credential(tenant, self.slot, id))?;
+        let row = self.get(&keys::credential(tenant, self.bank, id))?;
         row.map(|value| rows::decode_credential(&value)).transpose()
     }
 
     fn key_id_owner(&self, key_id: KeyId) -> Result<Option<(TenantId, CredentialId)>, DiskError> {
-        let row = self.get(&keys::key_id(self.slot, key_id))?;
+        let row = self.get(&keys::key_id(self.bank, key_id))?;
         row.map(|value| rows::decode_owner(&value)).transpose()
     }
 

@@ -1,14 +1,14 @@
 //! Keys of the rows. Persisted: a new form needs a new format number.
 //!
 //! ```text
-//! tenant (16) · slot (1) · kind (1) · rest
+//! tenant (16) · bank (1) · kind (1) · rest
 //! ```
 //! | kind | tenant | rest | value |
 //! |---|---|---|---|
-//! | position | nobody's, no slot | | format, timeline, revision, slot in force |
-//! | erasure | nobody's, no slot (0) | tenant (16) | nothing |
-//! | provided | nobody's, no slot (0) | tenant (16) | limits and settings of the node's provider |
-//! | issuer keys | nobody's, no slot (0) | tenant (16) · object (16) | address and keys of a token issuer |
+//! | position | nobody's, no bank | | format, timeline, revision, bank in force |
+//! | erasure | nobody's, no bank (0) | tenant (16) | nothing |
+//! | provided | nobody's, no bank (0) | tenant (16) | limits and settings of the node's provider |
+//! | issuer keys | nobody's, no bank (0) | tenant (16) · object (16) | address and keys of a token issuer |
 //! | tenant | nobody's | tenant (16) | tenant record |
 //! | slug | nobody's | slug | tenant (16) |
 //! | key id | nobody's | key id (8) | tenant (16) · credential (16) |
@@ -30,14 +30,14 @@ use crate::hint::LoginHint;
 /// The first component of the rows that are no tenant's. Never a tenant's id.
 pub(crate) const NOBODY: TenantId = TenantId::from_bytes([0; 16]);
 
-/// Which of the two copies of the configuration on disk a row belongs to.
+/// One of the two copies of the configuration on disk. One bank is in force, and a snapshot is staged in the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Slot {
+pub(crate) enum Bank {
     Left,
     Right,
 }
 
-impl Slot {
+impl Bank {
     pub(crate) const fn other(self) -> Self {
         match self {
             Self::Left => Self::Right,
@@ -68,7 +68,7 @@ pub(crate) enum Kind {
     Tenant = 1,
     Slug = 2,
     KeyId = 3,
-    /// The tenant has credential rows in this slot but no tenant row: it was removed and is not yet
+    /// The tenant has credential rows in this bank but no tenant row: it was removed and is not yet
     /// swept, or the snapshot being staged has not named it yet.
     Orphan = 4,
     Credential = 5,
@@ -82,22 +82,22 @@ pub(crate) enum Kind {
     IssuerKeys = 12,
 }
 
-/// Stands where a slot would.
-const NO_SLOT: u8 = 0;
+/// Stands where a bank would.
+const NO_BANK: u8 = 0;
 
 /// Bytes before the rest of a key.
 const HEAD_LEN: usize = 18;
 
-/// Where the position stands: in no slot.
+/// Where the position stands: in no bank.
 pub(crate) fn position() -> Vec<u8> {
     NOBODY.as_bytes().to_vec()
 }
 
-/// Tenants that were deleted, and whose data is still to be removed from the node. In no slot: another
+/// Tenants that were deleted, and whose data is still to be removed from the node. In no bank: another
 /// snapshot does not bring the data back.
 pub(crate) fn erasures() -> Vec<u8> {
     let mut key = position();
-    key.extend([NO_SLOT, Kind::Erasure as u8]);
+    key.extend([NO_BANK, Kind::Erasure as u8]);
     key
 }
 
@@ -105,10 +105,10 @@ pub(crate) fn erasure(tenant: TenantId) -> Vec<u8> {
     [&erasures()[..], tenant.as_bytes()].concat()
 }
 
-/// What the node's provider of settings said last of each tenant. In no slot: a snapshot does not change it.
+/// What the node's provider of settings said last of each tenant. In no bank: a snapshot does not change it.
 pub(crate) fn all_provided() -> Vec<u8> {
     let mut key = position();
-    key.extend([NO_SLOT, Kind::Provided as u8]);
+    key.extend([NO_BANK, Kind::Provided as u8]);
     key
 }
 
@@ -116,10 +116,10 @@ pub(crate) fn provided(tenant: TenantId) -> Vec<u8> {
     [&all_provided()[..], tenant.as_bytes()].concat()
 }
 
-/// The last good keys of each token issuer that has them at an address. In no slot, as above.
+/// The last good keys of each token issuer that has them at an address. In no bank, as above.
 pub(crate) fn all_issuer_keys() -> Vec<u8> {
     let mut key = position();
-    key.extend([NO_SLOT, Kind::IssuerKeys as u8]);
+    key.extend([NO_BANK, Kind::IssuerKeys as u8]);
     key
 }
 
@@ -134,47 +134,47 @@ pub(crate) fn issuer_of_keys(key: &[u8]) -> Option<(TenantId, ObjectId)> {
     Some((TenantId::from_bytes(*tenant), issuer))
 }
 
-/// Every row of a kind of a tenant's (or of nobody's) in a slot.
-pub(crate) fn kind(tenant: TenantId, slot: Slot, kind: Kind) -> Vec<u8> {
-    let mut key = owned(tenant, slot);
+/// Every row of a kind of a tenant's (or of nobody's) in a bank.
+pub(crate) fn kind(tenant: TenantId, bank: Bank, kind: Kind) -> Vec<u8> {
+    let mut key = owned(tenant, bank);
     key.push(kind as u8);
     key
 }
 
-/// Every row of a tenant's (or of nobody's) in a slot.
-pub(crate) fn owned(tenant: TenantId, slot: Slot) -> Vec<u8> {
+/// Every row of a tenant's (or of nobody's) in a bank.
+pub(crate) fn owned(tenant: TenantId, bank: Bank) -> Vec<u8> {
     let mut key = Vec::with_capacity(HEAD_LEN + 16);
     key.extend_from_slice(tenant.as_bytes());
-    key.push(slot.byte());
+    key.push(bank.byte());
     key
 }
 
-pub(crate) fn tenant(slot: Slot, tenant: TenantId) -> Vec<u8> {
-    with(NOBODY, slot, Kind::Tenant, tenant.as_bytes())
+pub(crate) fn tenant(bank: Bank, tenant: TenantId) -> Vec<u8> {
+    with(NOBODY, bank, Kind::Tenant, tenant.as_bytes())
 }
 
-pub(crate) fn slug(slot: Slot, slug: &TenantSlug) -> Vec<u8> {
-    with(NOBODY, slot, Kind::Slug, slug.as_str().as_bytes())
+pub(crate) fn slug(bank: Bank, slug: &TenantSlug) -> Vec<u8> {
+    with(NOBODY, bank, Kind::Slug, slug.as_str().as_bytes())
 }
 
-pub(crate) fn key_id(slot: Slot, key_id: KeyId) -> Vec<u8> {
-    with(NOBODY, slot, Kind::KeyId, key_id.as_bytes())
+pub(crate) fn key_id(bank: Bank, key_id: KeyId) -> Vec<u8> {
+    with(NOBODY, bank, Kind::KeyId, key_id.as_bytes())
 }
 
-pub(crate) fn orphan(slot: Slot, tenant: TenantId) -> Vec<u8> {
-    with(NOBODY, slot, Kind::Orphan, tenant.as_bytes())
+pub(crate) fn orphan(bank: Bank, tenant: TenantId) -> Vec<u8> {
+    with(NOBODY, bank, Kind::Orphan, tenant.as_bytes())
 }
 
-pub(crate) fn credential(tenant: TenantId, slot: Slot, id: CredentialId) -> Vec<u8> {
-    with(tenant, slot, Kind::Credential, id.as_bytes())
+pub(crate) fn credential(tenant: TenantId, bank: Bank, id: CredentialId) -> Vec<u8> {
+    with(tenant, bank, Kind::Credential, id.as_bytes())
 }
 
-pub(crate) fn username(tenant: TenantId, slot: Slot, name: &DeviceUsername) -> Vec<u8> {
-    with(tenant, slot, Kind::Username, name.as_str().as_bytes())
+pub(crate) fn username(tenant: TenantId, bank: Bank, name: &DeviceUsername) -> Vec<u8> {
+    with(tenant, bank, Kind::Username, name.as_str().as_bytes())
 }
 
-pub(crate) fn former(tenant: TenantId, slot: Slot, id: CredentialId) -> Vec<u8> {
-    with(tenant, slot, Kind::Former, id.as_bytes())
+pub(crate) fn former(tenant: TenantId, bank: Bank, id: CredentialId) -> Vec<u8> {
+    with(tenant, bank, Kind::Former, id.as_bytes())
 }
 
 /// The sixteen bytes that end a tenant's, an orphan's or a credential's key.
@@ -183,25 +183,25 @@ pub(crate) fn id_at_end(key: &[u8]) -> Option<[u8; 16]> {
 }
 
 /// Where something that a tenant has besides its credentials is.
-pub(crate) fn object(tenant: TenantId, slot: Slot, id: ObjectId) -> Vec<u8> {
-    with(tenant, slot, Kind::Object, id.as_bytes())
+pub(crate) fn object(tenant: TenantId, bank: Bank, id: ObjectId) -> Vec<u8> {
+    with(tenant, bank, Kind::Object, id.as_bytes())
 }
 
 /// Before every tenant that knows a hint.
-pub(crate) fn hints(slot: Slot, hint: LoginHint) -> Vec<u8> {
-    with(NOBODY, slot, Kind::Hint, hint.as_bytes())
+pub(crate) fn hints(bank: Bank, hint: LoginHint) -> Vec<u8> {
+    with(NOBODY, bank, Kind::Hint, hint.as_bytes())
 }
 
 /// Before everything of a tenant that a hint finds.
-pub(crate) fn hints_of(slot: Slot, hint: LoginHint, tenant: TenantId) -> Vec<u8> {
-    let mut key = hints(slot, hint);
+pub(crate) fn hints_of(bank: Bank, hint: LoginHint, tenant: TenantId) -> Vec<u8> {
+    let mut key = hints(bank, hint);
     key.extend_from_slice(tenant.as_bytes());
     key
 }
 
 /// What a hint finds in a tenant: a credential or an object.
-pub(crate) fn hint(slot: Slot, hint: LoginHint, tenant: TenantId, found: &[u8; 16]) -> Vec<u8> {
-    let mut key = hints_of(slot, hint, tenant);
+pub(crate) fn hint(bank: Bank, hint: LoginHint, tenant: TenantId, found: &[u8; 16]) -> Vec<u8> {
+    let mut key = hints_of(bank, hint, tenant);
     key.extend_from_slice(found);
     key
 }
@@ -212,8 +212,8 @@ pub(crate) fn found_by_hint(key: &[u8]) -> Option<(TenantId, [u8; 16])> {
     Some((TenantId::from_bytes(*tenant), found.try_into().ok()?))
 }
 
-fn with(tenant: TenantId, slot: Slot, of: Kind, rest: &[u8]) -> Vec<u8> {
-    let mut key = kind(tenant, slot, of);
+fn with(tenant: TenantId, bank: Bank, of: Kind, rest: &[u8]) -> Vec<u8> {
+    let mut key = kind(tenant, bank, of);
     key.extend_from_slice(rest);
     key
 }
@@ -236,25 +236,25 @@ mod tests {
         let (zeros, aa, cc) = ("00".repeat(16), "aa".repeat(16), "cc".repeat(16));
         let cases = [
             (position(), zeros.clone()),
-            (tenant(Slot::Left, ACME), format!("{zeros}0101{aa}")),
+            (tenant(Bank::Left, ACME), format!("{zeros}0101{aa}")),
             (
-                slug(Slot::Right, &"ab".parse().unwrap()),
+                slug(Bank::Right, &"ab".parse().unwrap()),
                 format!("{zeros}02026162"),
             ),
             (
-                key_id(Slot::Left, "01234567".parse().unwrap()),
+                key_id(Bank::Left, "01234567".parse().unwrap()),
                 format!("{zeros}01033031323334353637"),
             ),
-            (orphan(Slot::Left, ACME), format!("{zeros}0104{aa}")),
+            (orphan(Bank::Left, ACME), format!("{zeros}0104{aa}")),
             (
-                credential(ACME, Slot::Right, DEVICE),
+                credential(ACME, Bank::Right, DEVICE),
                 format!("{aa}0205{cc}"),
             ),
             (
-                username(ACME, Slot::Left, &"s-7".parse().unwrap()),
+                username(ACME, Bank::Left, &"s-7".parse().unwrap()),
                 format!("{aa}0106732d37"),
             ),
-            (former(ACME, Slot::Left, DEVICE), format!("{aa}0107{cc}")),
+            (former(ACME, Bank::Left, DEVICE), format!("{aa}0107{cc}")),
             (erasure(ACME), format!("{zeros}0008{aa}")),
             (provided(ACME), format!("{zeros}000b{aa}")),
             (
@@ -262,11 +262,11 @@ mod tests {
                 format!("{zeros}000c{aa}{cc}"),
             ),
             (
-                object(ACME, Slot::Left, ObjectId::from_bytes([0xcc; 16])),
+                object(ACME, Bank::Left, ObjectId::from_bytes([0xcc; 16])),
                 format!("{aa}0109{cc}"),
             ),
             (
-                hint(Slot::Left, shown, ACME, &[0xcc; 16]),
+                hint(Bank::Left, shown, ACME, &[0xcc; 16]),
                 format!("{zeros}010a{}{aa}{cc}", hex(shown.as_bytes())),
             ),
         ];
@@ -276,12 +276,12 @@ mod tests {
     }
 
     #[test]
-    fn slots_read_back() {
-        for slot in [Slot::Left, Slot::Right] {
-            assert_eq!(Slot::from_byte(slot.byte()), Some(slot));
-            assert_eq!(slot.other().other(), slot);
+    fn banks_read_back() {
+        for bank in [Bank::Left, Bank::Right] {
+            assert_eq!(Bank::from_byte(bank.byte()), Some(bank));
+            assert_eq!(bank.other().other(), bank);
         }
-        assert_eq!(Slot::from_byte(0), None);
+        assert_eq!(Bank::from_byte(0), None);
     }
 
     proptest! {
@@ -291,15 +291,15 @@ mod tests {
         ) {
             let (a, b) = (TenantId::from_bytes(a), TenantId::from_bytes(b));
             let (x, y) = (x.parse().unwrap(), y.parse().unwrap());
-            let same = username(a, Slot::Left, &x) == username(b, Slot::Left, &y);
+            let same = username(a, Bank::Left, &x) == username(b, Bank::Left, &y);
             prop_assert_eq!(same, a == b && x == y);
         }
 
         #[test]
         fn ids_read_back(bytes: [u8; 16]) {
             let id = TenantId::from_bytes(bytes);
-            prop_assert_eq!(id_at_end(&tenant(Slot::Left, id)), Some(bytes));
-            prop_assert_eq!(id_at_end(&orphan(Slot::Right, id)), Some(bytes));
+            prop_assert_eq!(id_at_end(&tenant(Bank::Left, id)), Some(bytes));
+            prop_assert_eq!(id_at_end(&orphan(Bank::Right, id)), Some(bytes));
         }
     }
 }

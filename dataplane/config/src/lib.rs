@@ -43,7 +43,7 @@
 //!   tenants only, twice the disk space until the former rows are removed.
 //!
 //! # Decisions
-//! - **Two slots on disk**, one in force and one staged, rather than a snapshot in memory: credentials
+//! - **Two banks on disk**, one in force and one staged, rather than a snapshot in memory: credentials
 //!   come by the million, and one write of all of them would be as large.
 //! - **A cached credential carries its tenant's epoch**, a number that every change of the tenant raises.
 //!   Lookups ignore entries of another epoch. So a lookup that runs while a change is applied cannot leave a

@@ -9,7 +9,7 @@ use tessera_tenancy::{
 };
 
 use crate::disk::{Disk, DiskError};
-use crate::keys::{self, Kind, NOBODY, Slot};
+use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::options::OpenError;
 use crate::provided::ProvidedValues;
 use crate::rows::{self, Position};
@@ -22,7 +22,7 @@ pub(crate) struct Memory {
     slugs: HashMap<TenantSlug, TenantId>,
     /// The newest epoch of any tenant. No epoch is used twice, so an outdated cache entry never becomes valid.
     epoch: u64,
-    /// How often the other slot came into force.
+    /// How often the other bank came into force.
     switches: u64,
     /// Deleted tenants whose data is still to be removed.
     pub(crate) erasures: BTreeSet<TenantId>,
@@ -45,7 +45,7 @@ pub(crate) struct KnownTenant {
 /// Which rows a reader of the disk looks at.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct View {
-    pub(crate) slot: Slot,
+    pub(crate) bank: Bank,
     pub(crate) switches: u64,
 }
 
@@ -68,7 +68,7 @@ impl Memory {
             ..Self::default()
         };
         if let Some(position) = position {
-            memory.load_tenants(disk, position.slot)?;
+            memory.load_tenants(disk, position.bank)?;
         }
         memory.position = position;
         Ok(memory)
@@ -149,7 +149,7 @@ impl Memory {
 
     pub(crate) fn view(&self) -> View {
         View {
-            slot: self.position.map_or(Slot::Left, |at| at.slot),
+            bank: self.position.map_or(Bank::Left, |at| at.bank),
             switches: self.switches,
         }
     }
@@ -178,10 +178,10 @@ impl Memory {
         tenants
     }
 
-    fn load_tenants(&mut self, disk: &dyn Disk, slot: Slot) -> Result<(), DiskError> {
+    fn load_tenants(&mut self, disk: &dyn Disk, bank: Bank) -> Result<(), DiskError> {
         let mut outcome = Ok(());
         disk.scan(
-            &keys::kind(NOBODY, slot, Kind::Tenant),
+            &keys::kind(NOBODY, bank, Kind::Tenant),
             &mut |key, value| match decode(key, value) {
                 Ok((tenant, record)) => {
                     self.set_tenant(tenant, Arc::new(record));

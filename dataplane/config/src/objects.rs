@@ -11,7 +11,7 @@ use tessera_tenancy::{
 use crate::config::Config;
 use crate::disk::DiskError;
 use crate::hint::{HintedTenant, LoginHint};
-use crate::keys::{self, Kind, Slot};
+use crate::keys::{self, Bank, Kind};
 use crate::rows;
 use crate::tenant_objects::TenantObjects;
 
@@ -27,7 +27,7 @@ impl Config {
         {
             return objects;
         }
-        let read = self.read_stable(|slot| self.read_objects(tenant, slot));
+        let read = self.read_stable(|bank| self.read_objects(tenant, bank));
         let Some(by_id) = self.answered(read) else {
             return Arc::default();
         };
@@ -48,9 +48,9 @@ impl Config {
 
     /// The tenants that know what a device shows, in the order of their ids, but not more than `max`.
     pub fn tenants_by_hint(&self, hint: LoginHint, max: usize) -> Vec<TenantId> {
-        let read = self.read_stable(|slot| {
+        let read = self.read_stable(|bank| {
             let mut found = Vec::new();
-            let is_damaged = self.scan_hints(&keys::hints(slot, hint), |tenant, _| {
+            let is_damaged = self.scan_hints(&keys::hints(bank, hint), |tenant, _| {
                 // The rows of a removed tenant stay until they are swept.
                 if self.tenant(tenant).is_some() && found.last() != Some(&tenant) {
                     found.push(tenant);
@@ -77,14 +77,14 @@ impl Config {
     ) -> Option<(CredentialId, Arc<CredentialRecord>)> {
         self.tenant(tenant)?;
         let hint = LoginHint::of_certificate(certificate);
-        let read = self.read_stable(|slot| {
+        let read = self.read_stable(|bank| {
             let mut id = None;
-            self.scan_hints(&keys::hints_of(slot, hint, tenant), |_, found| {
+            self.scan_hints(&keys::hints_of(bank, hint, tenant), |_, found| {
                 id = Some(CredentialId::from_bytes(found));
                 ControlFlow::Break(())
             })?;
             let Some(id) = id else { return Ok(None) };
-            let record = self.read_credential(&keys::credential(tenant, slot, id))?;
+            let record = self.read_credential(&keys::credential(tenant, bank, id))?;
             // Between the two reads the certificate may have been removed.
             let accepts =
                 |record: &Arc<CredentialRecord>| record.certificates.contains(certificate);
@@ -113,10 +113,10 @@ impl Config {
     pub(crate) fn read_objects(
         &self,
         tenant: TenantId,
-        slot: Slot,
+        bank: Bank,
     ) -> Result<BTreeMap<ObjectId, TenantObject>, DiskError> {
         let (mut objects, mut outcome) = (BTreeMap::new(), Ok(()));
-        let prefix = keys::kind(tenant, slot, Kind::Object);
+        let prefix = keys::kind(tenant, bank, Kind::Object);
         self.disk().scan(&prefix, &mut |key, value| {
             let id = keys::id_at_end(key).ok_or_else(|| rows::damaged("object"));
             match id.and_then(|id| Ok((id, rows::decode_object(value)?))) {

@@ -8,7 +8,7 @@ use tessera_tenancy::{
 };
 
 use crate::disk::DiskError;
-use crate::keys::Slot;
+use crate::keys::Bank;
 
 /// The form of keys and values that this version writes. Of the older ones it reads [`WITHOUT_CHANGE`]; a
 /// disk of any other is refused.
@@ -21,7 +21,7 @@ const WITHOUT_CHANGE: u32 = 1;
 pub(crate) struct Position {
     pub(crate) timeline: TimelineId,
     pub(crate) at: HistoryPoint,
-    pub(crate) slot: Slot,
+    pub(crate) bank: Bank,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -32,7 +32,8 @@ struct StoredPosition {
     revision: Revision,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     change: Option<ChangeId>,
-    slot: u8,
+    #[serde(rename = "slot")]
+    bank: u8,
 }
 
 /// Enough of any version's position to see that it is another version's.
@@ -54,7 +55,7 @@ pub(crate) fn encode_position(position: &Position) -> Vec<u8> {
         timeline: position.timeline,
         revision: position.at.revision,
         change: position.at.change,
-        slot: position.slot.byte(),
+        bank: position.bank.byte(),
     })
 }
 
@@ -72,7 +73,7 @@ pub(crate) fn decode_position(value: &[u8]) -> Result<Position, PositionError> {
             revision: stored.revision,
             change: stored.change,
         },
-        slot: Slot::from_byte(stored.slot).ok_or(PositionError::Damaged)?,
+        bank: Bank::from_byte(stored.bank).ok_or(PositionError::Damaged)?,
     })
 }
 
@@ -157,7 +158,7 @@ mod tests {
                 revision: Revision(7),
                 change: Some(ChangeId::from_bytes([0x22; 16])),
             },
-            slot: Slot::Right,
+            bank: Bank::Right,
         };
         let stored = encode_position(&position);
         assert_eq!(decode_position(&stored), Ok(position));

@@ -1,9 +1,9 @@
 //! Snapshots: staged beside what is in force, then in force by one row.
 //!
 //! ```text
-//!            stage, frame by frame          one write: position names the other slot
+//!            stage, frame by frame          one write: position names the other bank
 //! in force ─┬───────────────────────────────┬─> former: swept in bounded steps
-//!           └─> other slot, nobody reads it ┴─> in force
+//!           └─> other bank, nobody reads it ┴─> in force
 //! ```
 //! A crash or a refusal before that write leaves unused rows: they are removed too.
 
@@ -18,7 +18,7 @@ use tessera_tenancy::{
 use crate::config::{Config, Writer};
 use crate::disk::{Disk, DiskError};
 use crate::draft::{Draft, Purpose};
-use crate::keys::{self, Kind, NOBODY, Slot};
+use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::listener::ConfigChange;
 use crate::memory::Memory;
 use crate::refused::PushRefused;
@@ -27,7 +27,7 @@ use crate::rows::{self, Position};
 /// Credentials of one tenant that are compared at once. Bounds the memory that a snapshot takes.
 const COMPARED_MAX: usize = 4_096;
 
-/// A snapshot that is being received. Dropping it frees the slot.
+/// A snapshot that is being received. Dropping it frees the bank.
 pub(crate) struct Staging {
     config: Config,
     token: u64,
@@ -51,16 +51,16 @@ impl Staging {
     /// Begins a snapshot. What another one has staged is removed.
     pub(crate) fn begin(config: &Config, announced: Announced) -> Result<Self, PushRefused> {
         let mut writer = config.writer()?;
-        let slot = config.memory().read().view().slot.other();
+        let bank = config.memory().read().view().bank.other();
         let position = Position {
             timeline: announced.timeline,
             at: HistoryPoint {
                 revision: announced.revision,
                 change: None,
             },
-            slot,
+            bank,
         };
-        config.clear(&mut writer, slot)?;
+        config.clear(&mut writer, bank)?;
         writer.stagings += 1;
         writer.staging = Some(writer.stagings);
         Ok(Self {
@@ -80,14 +80,14 @@ impl Staging {
         self.position.at.revision
     }
 
-    /// Stores one frame in the slot that is not in force.
+    /// Stores one frame in the bank that is not in force.
     pub(crate) fn stage(&mut self, changes: &[Change]) -> Result<(), PushRefused> {
         let config = self.config.clone();
         let mut writer = config.writer()?;
         self.expect_current(&writer)?;
         let draft = Draft::new(
             config.disk(),
-            self.position.slot,
+            self.position.bank,
             Purpose::Snapshot,
             self.tenants,
             config.options().tenants_max,
@@ -157,7 +157,7 @@ impl Staging {
 
     fn expect_no_orphan(&self, writer: &mut Writer) -> Result<(), PushRefused> {
         let mut orphan = None;
-        let orphans = keys::kind(NOBODY, self.position.slot, Kind::Orphan);
+        let orphans = keys::kind(NOBODY, self.position.bank, Kind::Orphan);
         self.config
             .disk()
             .scan(&orphans, &mut |key, _| {
@@ -173,7 +173,7 @@ impl Staging {
 
     /// Notifies listeners of the differences between the former configuration and the one in force.
     fn notify_differences(&self, writer: &mut Writer, former: &Memory) -> Result<(), PushRefused> {
-        let former_slot = former.view().slot;
+        let former_bank = former.view().bank;
         let before: HashMap<TenantId, Arc<TenantRecord>> = former.tenants().into_iter().collect();
         let after = self.config.memory().read().tenants();
         for (tenant, _record) in former.tenants() {
@@ -188,12 +188,12 @@ impl Staging {
             }
         }
         for (tenant, _record) in &after {
-            let former = before.contains_key(tenant).then_some(former_slot);
+            let former = before.contains_key(tenant).then_some(former_bank);
             self.notify_objects(writer, *tenant, former)?;
             let credentials = Credentials {
                 tenant: *tenant,
                 former,
-                next: self.position.slot,
+                next: self.position.bank,
             };
             credentials
                 .notify_differences(self.config.disk(), writer, &[])
@@ -207,11 +207,11 @@ impl Staging {
         &self,
         writer: &mut Writer,
         tenant: TenantId,
-        former: Option<Slot>,
+        former: Option<Bank>,
     ) -> Result<(), PushRefused> {
         let Some(former) = former else { return Ok(()) };
-        let read = |slot| self.config.read_objects(tenant, slot);
-        let differ = read(former).and_then(|former| Ok(former != read(self.position.slot)?));
+        let read = |bank| self.config.read_objects(tenant, bank);
+        let differ = read(former).and_then(|former| Ok(former != read(self.position.bank)?));
         if differ.map_err(|error| writer.fail(error))? {
             writer.notify(ConfigChange::ObjectsChanged { tenant });
         }
@@ -228,12 +228,12 @@ impl Drop for Staging {
     }
 }
 
-/// One tenant's credentials in two slots.
+/// One tenant's credentials in two banks.
 struct Credentials {
     tenant: TenantId,
-    /// `None`: the tenant is new, so any rows in the former slot do not count.
-    former: Option<Slot>,
-    next: Slot,
+    /// `None`: the tenant is new, so any rows in the former bank do not count.
+    former: Option<Bank>,
+    next: Bank,
 }
 
 impl Credentials {
@@ -247,7 +247,7 @@ impl Credentials {
     ) -> Result<(), DiskError> {
         let former = self.former.map_or_else(
             || Ok(Some(HashMap::new())),
-            |slot| self.rows(disk, slot, start),
+            |bank| self.rows(disk, bank, start),
         )?;
         let next = self.rows(disk, self.next, start)?;
         if let (Some(former), Some(next)) = (former, next) {
@@ -264,10 +264,10 @@ impl Credentials {
     fn rows(
         &self,
         disk: &dyn Disk,
-        slot: Slot,
+        bank: Bank,
         start: &[u8],
     ) -> Result<Option<HashMap<CredentialId, Vec<u8>>>, DiskError> {
-        let mut prefix = keys::kind(self.tenant, slot, Kind::Credential);
+        let mut prefix = keys::kind(self.tenant, bank, Kind::Credential);
         prefix.extend_from_slice(start);
         let mut rows = HashMap::new();
         let mut more = false;

@@ -7,7 +7,7 @@ use tessera_tenancy::{CredentialId, TenantId};
 use crate::config::{Config, Writer};
 use crate::disk::{Disk, DiskError, RowWrites};
 use crate::draft::{Draft, Purpose};
-use crate::keys::{self, Kind, NOBODY, Slot};
+use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::refused::PushRefused;
 use crate::rows;
 
@@ -17,14 +17,14 @@ type Row = (Vec<u8>, Vec<u8>);
 const STEP_ROWS: usize = 1_024;
 
 impl Config {
-    /// One step: rows of removed tenants, then of the slot that is neither in force nor staged.
+    /// One step: rows of removed tenants, then of the bank that is neither in force nor staged.
     /// Costs one durable write while there is something to sweep, otherwise some empty scans.
     pub(crate) fn sweep_step(&self) -> Result<(), PushRefused> {
         let mut writer = self.writer()?;
-        let slot = self.memory().read().view().slot;
-        let mut writes = removed_tenants(self.disk(), slot).map_err(|error| writer.fail(error))?;
+        let bank = self.memory().read().view().bank;
+        let mut writes = removed_tenants(self.disk(), bank).map_err(|error| writer.fail(error))?;
         if writes.is_empty() && writer.staging.is_none() {
-            writes = unused_slot(self.disk(), slot.other()).map_err(|error| writer.fail(error))?;
+            writes = unused_bank(self.disk(), bank.other()).map_err(|error| writer.fail(error))?;
         }
         if writes.is_empty() {
             return Ok(());
@@ -32,10 +32,10 @@ impl Config {
         self.write(&mut writer, writes)
     }
 
-    /// Empties a slot that is not in force.
-    pub(crate) fn clear(&self, writer: &mut Writer, slot: Slot) -> Result<(), PushRefused> {
+    /// Empties a bank that is not in force.
+    pub(crate) fn clear(&self, writer: &mut Writer, bank: Bank) -> Result<(), PushRefused> {
         loop {
-            let writes = unused_slot(self.disk(), slot).map_err(|error| writer.fail(error))?;
+            let writes = unused_bank(self.disk(), bank).map_err(|error| writer.fail(error))?;
             if writes.is_empty() {
                 return Ok(());
             }
@@ -45,19 +45,19 @@ impl Config {
 }
 
 /// The writes that remove some credentials of a removed tenant.
-fn removed_tenants(disk: &dyn Disk, slot: Slot) -> Result<RowWrites, DiskError> {
-    let orphans = first_rows(disk, &keys::kind(NOBODY, slot, Kind::Orphan), 1)?;
+fn removed_tenants(disk: &dyn Disk, bank: Bank) -> Result<RowWrites, DiskError> {
+    let orphans = first_rows(disk, &keys::kind(NOBODY, bank, Kind::Orphan), 1)?;
     let Some((orphan, _)) = orphans.into_iter().next() else {
         return Ok(RowWrites::new());
     };
     let tenant = id_of("tenant", &orphan).map(TenantId::from_bytes)?;
-    let credentials = keys::kind(tenant, slot, Kind::Credential);
+    let credentials = keys::kind(tenant, bank, Kind::Credential);
     let credentials = first_rows(disk, &credentials, STEP_ROWS)?;
     if credentials.is_empty() {
-        let former = keys::kind(tenant, slot, Kind::Former);
+        let former = keys::kind(tenant, bank, Kind::Former);
         let former = first_rows(disk, &former, STEP_ROWS)?;
         if former.is_empty() {
-            let mut draft = Draft::new(disk, slot, Purpose::Changes, 0, 0);
+            let mut draft = Draft::new(disk, bank, Purpose::Changes, 0, 0);
             draft.forget_objects(tenant)?;
             let mut writes = draft.into_writes();
             writes.push((orphan, None));
@@ -65,7 +65,7 @@ fn removed_tenants(disk: &dyn Disk, slot: Slot) -> Result<RowWrites, DiskError> 
         }
         return Ok(removals(former));
     }
-    let mut draft = Draft::new(disk, slot, Purpose::Changes, 0, 0);
+    let mut draft = Draft::new(disk, bank, Purpose::Changes, 0, 0);
     for (key, value) in credentials {
         let id = id_of("credential", &key).map(CredentialId::from_bytes)?;
         draft.forget(tenant, id, &rows::decode_credential(&value)?)?;
@@ -73,15 +73,15 @@ fn removed_tenants(disk: &dyn Disk, slot: Slot) -> Result<RowWrites, DiskError> 
     Ok(draft.into_writes())
 }
 
-/// The writes that remove some rows of a slot. A tenant's own rows go before the row that finds
+/// The writes that remove some rows of a bank. A tenant's own rows go before the row that finds
 /// them, so that an interrupted sweep is taken up again.
-fn unused_slot(disk: &dyn Disk, slot: Slot) -> Result<RowWrites, DiskError> {
+fn unused_bank(disk: &dyn Disk, bank: Bank) -> Result<RowWrites, DiskError> {
     let mut unused = Vec::new();
     for kind in [Kind::Tenant, Kind::Orphan] {
-        for (finder, _) in first_rows(disk, &keys::kind(NOBODY, slot, kind), STEP_ROWS)? {
+        for (finder, _) in first_rows(disk, &keys::kind(NOBODY, bank, kind), STEP_ROWS)? {
             let tenant = id_of("tenant", &finder).map(TenantId::from_bytes)?;
             let left = STEP_ROWS - unused.len();
-            unused.extend(first_rows(disk, &keys::owned(tenant, slot), left)?);
+            unused.extend(first_rows(disk, &keys::owned(tenant, bank), left)?);
             if unused.len() >= STEP_ROWS {
                 return Ok(removals(unused));
             }
@@ -89,7 +89,7 @@ fn unused_slot(disk: &dyn Disk, slot: Slot) -> Result<RowWrites, DiskError> {
         }
     }
     if unused.is_empty() {
-        unused = first_rows(disk, &keys::owned(NOBODY, slot), STEP_ROWS)?;
+        unused = first_rows(disk, &keys::owned(NOBODY, bank), STEP_ROWS)?;
     }
     Ok(removals(unused))
 }

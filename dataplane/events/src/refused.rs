@@ -26,7 +26,7 @@ const ALL_LISTED_MAX: usize = 16_384;
 /// A refusal that goes on is reported again after this time, with what was added.
 const REPORTED_EVERY: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// Collects refused connections until they are reported, and counts equal ones as one.
 #[derive(Debug)]
 pub struct RefusedConnections {
     /// What the ids of this process begin with.

@@ -9,16 +9,16 @@ use tessera_tenancy::{
     ServerKey, TenantId, TenantObject,
 };
 
+use crate::find_tenant::TenantNotFound;
 use crate::identity::{Identity, LoggedIn, Mark, Proof};
 use crate::issued::Issued;
 use crate::keys::IssuerKeys;
 use crate::passwords::{Known, Passwords};
-use crate::place::Unplaced;
 use crate::provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::scram::ScramProved;
 
-/// See the module.
+/// The login provider that checks a device against the credentials in its tenant's configuration.
 #[derive(Debug)]
 pub(crate) struct Credentials {
     config: Config,
@@ -46,7 +46,7 @@ impl Credentials {
     /// other devices could get, too.
     pub(crate) async fn refuse_stranger(
         &self,
-        unplaced: &Unplaced<'_>,
+        not_found: &TenantNotFound<'_>,
         shown: &Shown<'_>,
         attempt: &Attempt<'_>,
     ) -> RefusedCause {
@@ -57,7 +57,7 @@ impl Credentials {
             },
             Shown::Password(password) => {
                 let address = attempt.peer.address.ip();
-                let named = (unplaced.slug.as_str(), unplaced.username);
+                let named = (not_found.slug.as_str(), not_found.username);
                 self.passwords
                     .check_stranger(named, password, address)
                     .await

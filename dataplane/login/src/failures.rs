@@ -24,7 +24,7 @@ const NAME_KEPT_FOR: Duration = Duration::from_secs(60);
 /// Pairs of address and tenant that are remembered. Each takes some 200 bytes, and 24 for each name.
 const SOURCES_MAX: u64 = 65_536;
 
-/// See the module.
+/// Counts recent wrong passwords by address, tenant and user name, and says when no more may be tried.
 #[derive(Debug)]
 pub(crate) struct Failures {
     sources: Cache<(IpAddr, Realm), Arc<Mutex<Vec<FailedName>>>>,

@@ -24,7 +24,7 @@ use crate::refused::RefusedCause;
 /// the device must name its tenant.
 pub(crate) const CANDIDATES_MAX: usize = 16;
 
-/// See the module.
+/// Logs in devices that have a token or a certificate from an issuer that their tenant trusts.
 #[derive(Debug)]
 pub(crate) struct Issued {
     config: Config,

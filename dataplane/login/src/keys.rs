@@ -46,7 +46,7 @@ impl KeySource for NoKeySource {
     }
 }
 
-/// See the module.
+/// Keeps the keys of all token issuers, and fetches those that are published at an address.
 #[derive(Debug)]
 pub(crate) struct IssuerKeys {
     /// Keeps the last good keys on disk.

@@ -3,14 +3,14 @@
 //! # Contents
 //! - [`Login`]: logs devices in. Start reading here.
 //! - [`Peer`]: what is known of a device before its CONNECT. [`Attempt`]: with what it sent.
-//! - [`Signals`]: which tenant it belongs to, decided without I/O.
+//! - [`TenantNames`]: which tenant it names, decided without I/O. `find_tenant` looks that tenant up.
 //! - [`LoginProvider`]: who decides. `credentials` is the one that is always there.
 //! - `issued`: devices with a token or certificate. [`KeySource`]: reads the keys of token issuers, for `keys`.
-//! - `passwords`: the expensive part, with its bounds. `work` and `turns` are fair to tenants, `remembered` spares most
-//!   of it, `failures` refuses those who guess.
+//! - `passwords`: computes password hashes, within bounds. `work` and `scheduler` share the threads fairly among
+//!   tenants, `remembered` saves most hashes, and `failures` refuses those who guess.
 //! - `handover`: whether a session may pass between two logins.
 //! - [`ScramLogin`]: logins in which the device does not send its secret.
-//! - [`LoggedIn`], [`Identity`]: the answer. [`Refused`]: or why not.
+//! - [`LoggedIn`], [`Identity`]: the result of a login. [`Refused`]: why it failed.
 //!
 //! # Invariants
 //! - There is no default tenant and no anonymous access.
@@ -23,6 +23,7 @@
 mod credentials;
 mod explanation;
 mod failures;
+mod find_tenant;
 mod handover;
 mod identity;
 mod issued;
@@ -31,13 +32,12 @@ mod keys;
 mod login;
 mod passwords;
 mod peer;
-mod place;
 mod provider;
 mod refused;
 mod remembered;
+mod scheduler;
 mod scram;
-mod signals;
-mod turns;
+mod tenant_names;
 mod webhook;
 mod work;
 
@@ -49,6 +49,6 @@ pub use keys::{KeySource, KeysFuture};
 pub use login::{Login, LoginOptions, REFUSAL_STEP};
 pub use peer::{Peer, PeerDetails};
 pub use provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
-pub use refused::{Answer, Refused, RefusedCause};
+pub use refused::{Answer, DisclosedCause, Refused, RefusedCause};
 pub use scram::ScramLogin;
-pub use signals::{Named, NotNamed, Signals, slug_in_server_name};
+pub use tenant_names::{Named, NotNamed, TenantNames, slug_in_server_name};

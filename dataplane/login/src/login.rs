@@ -10,12 +10,12 @@ use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId
 use tokio::time::Instant;
 
 use crate::credentials::Credentials;
+use crate::find_tenant::TenantFinder;
 use crate::handover;
 use crate::identity::{Identity, LoggedIn, Proof};
 use crate::keys::{IssuerKeys, KeySource, NoKeySource};
-use crate::place::Places;
 use crate::provider::{Attempt, LoginProvider as _, LoginRequest, Shown};
-use crate::refused::{Answer, Refused, RefusedCause};
+use crate::refused::{DisclosedCause, Refused, RefusedCause};
 use crate::scram::ScramLogin;
 use crate::webhook::Webhooks;
 
@@ -56,11 +56,11 @@ impl Default for LoginOptions {
     }
 }
 
-/// See the module.
+/// Logs devices in: it finds their tenant, and lets the login providers decide.
 #[derive(Debug)]
 pub struct Login {
     config: Config,
-    places: Places,
+    tenant_finder: TenantFinder,
     credentials: Credentials,
     webhooks: Option<Webhooks>,
 }
@@ -71,7 +71,7 @@ impl Login {
         let keys = IssuerKeys::new(config.clone(), options.key_source);
         Self {
             credentials: Credentials::new(config.clone(), server_key, keys),
-            places: Places::new(config.clone(), options.device_domain),
+            tenant_finder: TenantFinder::new(config.clone(), options.device_domain),
             webhooks: options
                 .webhooks
                 .map(|client| Webhooks::new(config.clone(), client)),
@@ -89,7 +89,7 @@ impl Login {
         let arrived = Instant::now();
         let outcome = self.decide(attempt).await;
         if let Err(refused) = &outcome
-            && refused.cause.answer() == Answer::NotAuthorized
+            && refused.cause.answer() == DisclosedCause::NotAuthorized
         {
             tokio::time::sleep_until(arrived + until_answer(arrived.elapsed())).await;
         }
@@ -104,8 +104,14 @@ impl Login {
         message: &[u8],
         random: [u8; 18],
     ) -> Result<(String, ScramLogin), Refused> {
-        let (places, key) = (&self.places, self.credentials.key_of_nobody());
-        let begun = ScramLogin::begin((&self.config, places), &key, attempt, message, random);
+        let (tenant_finder, key) = (&self.tenant_finder, self.credentials.key_of_nobody());
+        let begun = ScramLogin::begin(
+            (&self.config, tenant_finder),
+            &key,
+            attempt,
+            message,
+            random,
+        );
         begun.map_err(|cause| Refused {
             tenant: None,
             cause,
@@ -191,7 +197,10 @@ impl Login {
             },
         }?;
         let refused = refused_in(device.identity.tenant);
-        if self.places.is_meant_for_another(attempt, &device.identity) {
+        if self
+            .tenant_finder
+            .is_meant_for_another(attempt, &device.identity)
+        {
             return Err(refused(RefusedCause::OtherUsername));
         }
         self.admit(device).map_err(refused)
@@ -199,12 +208,14 @@ impl Login {
 
     fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
         let mut shown = Shown::Nothing;
-        let place = self.places.find(attempt, &mut shown, HintedTenant::None);
-        let place = place.map_err(|unplaced| Refused {
+        let found = self
+            .tenant_finder
+            .find(attempt, &mut shown, HintedTenant::None);
+        let found = found.map_err(|not_found| Refused {
             tenant: None,
-            cause: unplaced.cause,
+            cause: not_found.cause,
         })?;
-        let request = place.request(shown, attempt);
+        let request = found.request(shown, attempt);
         let device = self.credentials.by_certificate(&request);
         device.map_err(refused_in(request.tenant))
     }
@@ -215,19 +226,19 @@ impl Login {
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
         let by_token = self.credentials.tenant_of_token(&shown, attempt).await;
-        match self.places.find(attempt, &mut shown, by_token) {
-            Ok(place) => {
-                let request = place.request(shown, attempt);
+        match self.tenant_finder.find(attempt, &mut shown, by_token) {
+            Ok(found) => {
+                let request = found.request(shown, attempt);
                 let device = self.ask_providers(&request).await;
                 device.map_err(refused_in(request.tenant))
             }
-            Err(unplaced) => {
+            Err(not_found) => {
                 let same = self
                     .credentials
-                    .refuse_stranger(&unplaced, &shown, attempt)
+                    .refuse_stranger(&not_found, &shown, attempt)
                     .await;
-                let is_hidden = same.answer() == Answer::NotAuthorized;
-                let cause = if is_hidden { unplaced.cause } else { same };
+                let is_hidden = same.answer() == DisclosedCause::NotAuthorized;
+                let cause = if is_hidden { not_found.cause } else { same };
                 Err(Refused {
                     tenant: None,
                     cause,
@@ -244,10 +255,10 @@ impl Login {
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
         let by_token = self.credentials.tenant_of_token(&shown, attempt).await;
-        let Ok(place) = self.places.find(attempt, &mut shown, by_token) else {
+        let Ok(found) = self.tenant_finder.find(attempt, &mut shown, by_token) else {
             return Ok(certified);
         };
-        let request = place.request(shown, attempt);
+        let request = found.request(shown, attempt);
         let outcome = match self.webhooks_for(&request) {
             Some(webhooks) => webhooks.log_in(&request).await,
             None if self.credentials.could_accept(&request) => {
@@ -297,7 +308,7 @@ fn likelier(of_password: Refused, of_certificate: Refused) -> Refused {
         return of_password;
     };
     let is_placeholder = match of_password.tenant {
-        None => of_password.cause.answer() == Answer::NotAuthorized,
+        None => of_password.cause.answer() == DisclosedCause::NotAuthorized,
         tenant => {
             tenant == of_certificate.tenant
                 && of_password.cause == RefusedCause::UnknownUser

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use crate::failures::{Failures, Guesser};
 use crate::refused::RefusedCause;
 use crate::remembered::Remembered;
-use crate::turns::TurnBounds;
+use crate::scheduler::SchedulerBounds;
 use crate::work::Work;
 
 /// Logins that wait for a password hash. Above this, devices are told that the server is busy.
@@ -23,7 +23,7 @@ const WAITING_OF_TENANT_MAX: usize = 256;
 /// Hashed for users that do not exist, so that their answer takes as much work. No password is known to fit.
 const NOBODY: &str = "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5bm9ib2R5bm8$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
-/// See the module.
+/// Verifies passwords against their hashes, within bounds for the process, each tenant and each address.
 #[derive(Debug)]
 pub(crate) struct Passwords {
     work: Work,
@@ -176,10 +176,10 @@ impl Passwords {
 }
 
 /// Half of the processors compute hashes at most, so that messages flow while all devices of a site come back.
-fn bounds() -> TurnBounds {
+fn bounds() -> SchedulerBounds {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let running = (processors / 2).max(1);
-    TurnBounds {
+    SchedulerBounds {
         running,
         running_of_tenant: (running / 2).max(1),
         waiting: WAITING_MAX,

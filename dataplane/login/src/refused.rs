@@ -5,7 +5,7 @@ use tessera_login_methods::scram::ScramError;
 use tessera_login_methods::token::TokenError;
 use tessera_tenancy::TenantId;
 
-use crate::signals::NotNamed;
+use crate::tenant_names::NotNamed;
 
 /// A refused login.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,9 +79,13 @@ pub enum RefusedCause {
     TooManyFailures,
 }
 
-/// What a refused device is told. Whoever has not shown a right secret gets [`Answer::NotAuthorized`], whatever was wrong.
+/// Another name of [`DisclosedCause`], which login providers may use.
+pub type Answer = DisclosedCause;
+
+/// The part of a [`RefusedCause`] that the device is told. A device that has not shown a right secret gets
+/// [`DisclosedCause::NotAuthorized`], whatever was wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Answer {
+pub enum DisclosedCause {
     /// Something that it showed is wrong, or missing.
     #[error("user name and password name no credential")]
     NotAuthorized,
@@ -101,7 +105,7 @@ pub enum Answer {
 
 impl RefusedCause {
     /// What the device is told.
-    pub const fn answer(&self) -> Answer {
+    pub const fn answer(&self) -> DisclosedCause {
         match self {
             Self::NotNamed(_)
             | Self::UnknownTenant
@@ -116,11 +120,11 @@ impl RefusedCause {
             | Self::OtherClientId
             | Self::WebhookRefused
             | Self::WebhookFailed(_)
-            | Self::NothingShown => Answer::NotAuthorized,
-            Self::Suspended => Answer::Suspended,
-            Self::ConnectDenied => Answer::ConnectDenied,
-            Self::Busy => Answer::Busy,
-            Self::TooManyFailures => Answer::TooManyFailures,
+            | Self::NothingShown => DisclosedCause::NotAuthorized,
+            Self::Suspended => DisclosedCause::Suspended,
+            Self::ConnectDenied => DisclosedCause::ConnectDenied,
+            Self::Busy => DisclosedCause::Busy,
+            Self::TooManyFailures => DisclosedCause::TooManyFailures,
         }
     }
 }

@@ -9,7 +9,7 @@ use tessera_tenancy::{CredentialId, PasswordHash, ServerKey, TenantId};
 /// Passwords that are remembered. Each takes some 200 bytes.
 const REMEMBERED_MAX: u64 = 131_072;
 
-/// See the module.
+/// A cache of passwords that were verified lately, which saves a hash when a device connects again.
 #[derive(Debug)]
 pub(crate) struct Remembered {
     /// `None`: the system gave no random key, so nothing is remembered.

@@ -6,7 +6,7 @@ use tessera_login_methods::scram::{
 };
 use tessera_tenancy::{CredentialRecord, DeviceUsername, KeyId, SecretDigest, TenantId};
 
-use crate::place::Places;
+use crate::find_tenant::TenantFinder;
 use crate::provider::{Attempt, Shown};
 use crate::refused::{Refused, RefusedCause};
 
@@ -39,7 +39,7 @@ impl ScramLogin {
 
     /// Reads the first message. Returns the answer to it, which looks alike for devices that do not exist.
     pub(crate) fn begin(
-        (config, places): (&Config, &Places),
+        (config, tenant_finder): (&Config, &TenantFinder),
         key_of_nobody: &SecretDigest,
         attempt: &Attempt<'_>,
         message: &[u8],
@@ -55,19 +55,23 @@ impl ScramLogin {
             ..*attempt
         };
         // As beside a password, a certificate must not keep the device from its tenant. It names one if nothing else does.
-        let find = |mut shown| places.find(&attempt, &mut shown, HintedTenant::None).ok();
-        let place = find(Shown::Password(&[])).or_else(|| find(Shown::Nothing));
+        let find = |mut shown| {
+            tenant_finder
+                .find(&attempt, &mut shown, HintedTenant::None)
+                .ok()
+        };
+        let named = find(Shown::Password(&[])).or_else(|| find(Shown::Nothing));
         let key = key_of_nobody.as_bytes();
         let made_up = || {
             let slug = first.username.split('.').next().unwrap_or_default();
             // With another key than that of the salts, which devices see.
             TenantId::from_bytes(scram_salt_of_nobody(&key.map(|byte| !byte), slug))
         };
-        let named_tenant = place.as_ref().map_or_else(made_up, |place| place.tenant);
-        let found = place.and_then(|place| {
-            let username: DeviceUsername = place.username.parse().ok()?;
-            let (id, _) = config.credential(place.tenant, &username)?;
-            Some((id, (place.tenant, username)))
+        let named_tenant = named.as_ref().map_or_else(made_up, |named| named.tenant);
+        let found = named.and_then(|named| {
+            let username: DeviceUsername = named.username.parse().ok()?;
+            let (id, _) = config.credential(named.tenant, &username)?;
+            Some((id, (named.tenant, username)))
         });
         let (salt, device) = match found {
             Some((id, device)) => (scram_salt(id), Some(device)),

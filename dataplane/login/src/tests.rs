@@ -20,8 +20,8 @@ use tokio::time::Instant;
 
 use crate::failures::{FAILURES_MAX, NAMES_MAX};
 use crate::{
-    Answer, Attempt, KeySource, LoggedIn, Login, LoginOptions, Peer, PeerDetails, REFUSAL_STEP,
-    Refused, RefusedCause,
+    Attempt, DisclosedCause, KeySource, LoggedIn, Login, LoginOptions, Peer, PeerDetails,
+    REFUSAL_STEP, Refused, RefusedCause,
 };
 
 /// In 2027.
@@ -281,7 +281,11 @@ async fn a_generated_secret_logs_in_wherever_the_tenant_is_named() {
             sent("acme.a.b", &secret[1..]),
         ] {
             let refused = node.log_in(&sent).await.unwrap_err();
-            assert_eq!(refused.cause.answer(), Answer::NotAuthorized, "{sent:?}");
+            assert_eq!(
+                refused.cause.answer(),
+                DisclosedCause::NotAuthorized,
+                "{sent:?}"
+            );
         }
     }
     assert_eq!(
@@ -311,7 +315,7 @@ async fn a_user_name_with_special_characters_names_nobody_else() {
         let refused = node.log_in(&sent(username, "secret")).await.unwrap_err();
         assert_eq!(
             refused.cause.answer(),
-            Answer::NotAuthorized,
+            DisclosedCause::NotAuthorized,
             "{username:?}"
         );
     }
@@ -365,7 +369,11 @@ async fn whatever_is_wrong_looks_the_same_and_takes_the_same_work() {
     ] {
         for username in users {
             let (cause, computed, time) = node.refusal(&sent(username, password)).await;
-            assert_eq!(cause.answer(), Answer::NotAuthorized, "{username}: {cause}");
+            assert_eq!(
+                cause.answer(),
+                DisclosedCause::NotAuthorized,
+                "{username}: {cause}"
+            );
             assert_eq!(computed, hashes, "{username}: {cause}");
             // Tokio's timer has a resolution of a millisecond.
             let late = time.checked_sub(REFUSAL_STEP).unwrap();

@@ -40,7 +40,7 @@ const KNOWN_SERVICES_MAX: u64 = 16_384;
 /// Names an answer: its tenant, and a digest of all that was asked.
 type Entry = (TenantId, [u8; 32]);
 
-/// See the module.
+/// The login provider that asks a tenant's web service about devices that have no credential.
 #[derive(Debug)]
 pub(crate) struct Webhooks {
     config: Config,
@@ -60,9 +60,9 @@ struct Service {
     waiting: Semaphore,
 }
 
-/// What the service is asked.
+/// The body of a request to the service.
 #[derive(Serialize)]
-struct Question<'a> {
+struct WebhookRequest<'a> {
     username: &'a str,
     /// Characters that are not UTF-8 are replaced.
     password: &'a str,
@@ -72,9 +72,9 @@ struct Question<'a> {
     server_name: Option<&'a str>,
 }
 
-/// What it answers.
+/// The body of the service's response.
 #[derive(Deserialize)]
-struct Answer {
+struct WebhookResponse {
     allow: bool,
 }
 
@@ -114,16 +114,16 @@ impl Webhooks {
 
     async fn ask_all(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
         let objects = self.config.objects(request.tenant);
-        let body = question(request);
+        let body = request_body(request);
         let mut cause = RefusedCause::UnknownUser;
         for (id, webhook) in objects.iter().filter_map(as_webhook).take(SERVICES_MAX) {
             let entry = self.entry(request.tenant, webhook, &body);
-            let answer = if self.is_remembered(entry) {
+            let is_allowed = if self.is_remembered(entry) {
                 Ok(true)
             } else {
                 self.ask(request.tenant, (id, webhook), &body).await
             };
-            match answer {
+            match is_allowed {
                 Ok(true) => {
                     self.remember(entry, webhook);
                     return self.logged_in(request, id, webhook);
@@ -160,12 +160,12 @@ impl Webhooks {
                 rest.as_secs() + 1
             ))
         })?;
-        let answer = self.send(webhook, body).await;
+        let response = self.send(webhook, body).await;
         let mut breaker = service.breaker.lock();
-        match answer {
-            Ok(answer) => {
+        match response {
+            Ok(response) => {
                 breaker.succeeded();
-                Ok(answer.allow)
+                Ok(response.allow)
             }
             Err(error) => {
                 breaker.failed(Instant::now());
@@ -174,7 +174,7 @@ impl Webhooks {
         }
     }
 
-    async fn send(&self, webhook: &LoginWebhook, body: &str) -> Result<Answer, String> {
+    async fn send(&self, webhook: &LoginWebhook, body: &str) -> Result<WebhookResponse, String> {
         let to = self
             .client
             .check_url(&webhook.url)
@@ -189,15 +189,15 @@ impl Webhooks {
             .map_err(|error| error.to_string())?;
         let named = (&*id, now.as_secs());
         let body = body.to_owned().into();
-        let answer = self
+        let response = self
             .client
             .post_signed(&to, &keys, named, "application/json", body)
             .await;
-        let answer = answer.map_err(|error| error.to_string())?;
-        if !answer.is_success() {
-            return Err(format!("it answered with status {}", answer.status));
+        let response = response.map_err(|error| error.to_string())?;
+        if !response.is_success() {
+            return Err(format!("it answered with status {}", response.status));
         }
-        serde_json::from_slice(&answer.body)
+        serde_json::from_slice(&response.body)
             .map_err(|_other| r#"its answer is not {"allow": true} or {"allow": false}"#.into())
     }
 
@@ -259,7 +259,7 @@ impl Default for Service {
     }
 }
 
-fn question(request: &LoginRequest<'_>) -> String {
+fn request_body(request: &LoginRequest<'_>) -> String {
     let text =
         |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or_default()).into_owned();
     let attempt = request.attempt;
@@ -268,7 +268,7 @@ fn question(request: &LoginRequest<'_>) -> String {
         .details
         .as_ref()
         .map(|details| &details.server_names);
-    let question = Question {
+    let body = WebhookRequest {
         username: request.username,
         password: &text(attempt.password),
         client_id: &text(attempt.client_id),
@@ -276,7 +276,7 @@ fn question(request: &LoginRequest<'_>) -> String {
         server_name: names.and_then(|names| names.first()).map(String::as_str),
     };
     // Serialising this cannot fail: there is no map.
-    serde_json::to_string(&question).unwrap_or_default()
+    serde_json::to_string(&body).unwrap_or_default()
 }
 
 const fn as_webhook((id, object): (ObjectId, &TenantObject)) -> Option<(ObjectId, &LoginWebhook)> {

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::TenantId;
 use tokio::sync::oneshot;
 
-use crate::turns::{TurnBounds, Turns};
+use crate::scheduler::{Scheduler, SchedulerBounds};
 
 /// Whose work it is. `None`: a device named a tenant that does not exist.
 pub(crate) type Owner = Option<TenantId>;
@@ -16,25 +16,25 @@ pub(crate) type Owner = Option<TenantId>;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Busy;
 
-/// See the module.
+/// Runs expensive work on blocking threads, with a bounded queue in which tenants take turns.
 pub(crate) struct Work {
-    turns: Arc<Mutex<Lines>>,
+    scheduler: Arc<Mutex<PermitScheduler>>,
 }
 
 /// Work that waits is a connection that waits for its permit.
-type Lines = Turns<Owner, oneshot::Sender<Permit>>;
+type PermitScheduler = Scheduler<Owner, oneshot::Sender<Permit>>;
 
 /// One piece of work may run as long as this exists.
 struct Permit {
     owner: Owner,
     /// `None`: it was given back already.
-    turns: Option<Arc<Mutex<Lines>>>,
+    scheduler: Option<Arc<Mutex<PermitScheduler>>>,
 }
 
 impl Work {
-    pub(crate) fn new(bounds: TurnBounds) -> Self {
+    pub(crate) fn new(bounds: SchedulerBounds) -> Self {
         Self {
-            turns: Arc::new(Mutex::new(Turns::new(bounds))),
+            scheduler: Arc::new(Mutex::new(Scheduler::new(bounds))),
         }
     }
 
@@ -45,9 +45,9 @@ impl Work {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Busy> {
         let (sender, turn) = oneshot::channel();
-        let added = self.turns.lock().add(owner, sender);
+        let added = self.scheduler.lock().add(owner, sender);
         added.map_err(|_too_many| Busy)?;
-        start(&self.turns);
+        start(&self.scheduler);
         let permit = turn.await.map_err(|_closed| Busy)?;
         let running = tokio::task::spawn_blocking(move || {
             let outcome = work();
@@ -59,27 +59,27 @@ impl Work {
 }
 
 /// Gives permits to as many as may run.
-fn start(turns: &Arc<Mutex<Lines>>) {
+fn start(scheduler: &Arc<Mutex<PermitScheduler>>) {
     loop {
-        let next = turns.lock().next();
+        let next = scheduler.lock().next();
         let Some((owner, waiting)) = next else { return };
         let permit = Permit {
             owner,
-            turns: Some(Arc::clone(turns)),
+            scheduler: Some(Arc::clone(scheduler)),
         };
         if let Err(mut unused) = waiting.send(permit) {
             // The device has gone.
-            unused.turns = None;
-            turns.lock().finish(owner);
+            unused.scheduler = None;
+            scheduler.lock().finish(owner);
         }
     }
 }
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        if let Some(turns) = self.turns.take() {
-            turns.lock().finish(self.owner);
-            start(&turns);
+        if let Some(scheduler) = self.scheduler.take() {
+            scheduler.lock().finish(self.owner);
+            start(&scheduler);
         }
     }
 }
@@ -94,7 +94,7 @@ impl fmt::Debug for Work {
 mod tests {
     use super::*;
 
-    const BOUNDS: TurnBounds = TurnBounds {
+    const BOUNDS: SchedulerBounds = SchedulerBounds {
         running: 1,
         running_of_tenant: 1,
         waiting: 2,

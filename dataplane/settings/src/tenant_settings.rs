@@ -32,7 +32,7 @@ const ANSWERS_MAX: usize = 256;
 /// Failures are logged as a warning at most this often.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
-/// See the module. Cheap to clone.
+/// Asks a settings provider for each tenant's values, and puts them in force. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct TenantSettings {
     config: Config,

@@ -65,7 +65,7 @@ pub enum WebhookError {
     Client(String),
 }
 
-/// See the module.
+/// The settings provider that asks a web service of the operator.
 pub struct WebhookSettings {
     client: Client,
     url: Url,
@@ -88,9 +88,9 @@ struct Remembered {
     values: ProvidedValues,
 }
 
-/// What the service is asked.
+/// The body of a request to the service.
 #[derive(Serialize)]
-struct Question<'a> {
+struct WebhookRequest<'a> {
     tenant: TenantId,
     slug: &'a str,
     plan: &'a str,
@@ -134,7 +134,7 @@ impl WebhookSettings {
     }
 
     async fn ask(&self, of: &SettingsQuestion) -> Result<ProvidedValues, String> {
-        let question = Question {
+        let question = WebhookRequest {
             tenant: of.tenant,
             slug: of.record.slug.as_str(),
             plan: of.record.plan.as_str(),

@@ -7,7 +7,7 @@ use tessera_shard::{ProposeError, ReadError, RowError, Scope, Shard};
 use tokio::time::{sleep, timeout};
 
 use crate::cluster::{Node, Process, Stop, World};
-use crate::history::{Ask, Outcome};
+use crate::history::{Outcome, Request};
 use crate::invariants::{every_operation_ends, fenced_for_a_reason};
 use crate::journal::FaultKind;
 use crate::machine::Registers;
@@ -87,16 +87,16 @@ async fn one(world: &World, node: &Node, key: Key, next: Next) -> bool {
     let Some(shard) = process.shard(key) else {
         return false;
     };
-    let ask = match next {
+    let request = match next {
         Next::StaleRead => {
             let seen = look(&shard, key).map(|seen| world.history.saw(key, seen));
             note_damage(world, node, seen.err());
             return true;
         }
-        Next::Read => Ask::Read,
-        Next::Change(change, _) => Ask::Change(change),
+        Next::Read => Request::Read,
+        Next::Change(change, _) => Request::Change(change),
     };
-    let id = world.history.begin(key, ask);
+    let id = world.history.begin(key, request);
     world.journal.note("ask", &[id.0, node.id.0]);
     let doing = until_answered(world, node, &process, &shard, key, next, id);
     let outcome = doing.await;
@@ -217,6 +217,6 @@ pub(crate) fn note_damage(world: &World, node: &Node, error: Option<ReadError>) 
     world.journal.check(fenced_for_a_reason::NAME, held);
     if node.disk.is_flipped() {
         world.journal.count(FaultKind::FlipNoticed);
-        node.order(Stop::Repair, LOOK_AGAIN_AFTER);
+        node.request_stop(Stop::Repair, LOOK_AGAIN_AFTER);
     }
 }

@@ -30,8 +30,8 @@ const KIND: StoreKind = StoreKind::Inbox;
 pub(crate) const SHARDS_MAX: usize = 8;
 /// Simulated time that a start or a shutdown may take.
 const START_WITHIN: Duration = Duration::from_secs(60);
-/// Most orders that wait at a node; more are dropped.
-const ORDERS_MAX: usize = 4;
+/// Most stop requests that wait at a node; more are dropped.
+const STOP_REQUESTS_MAX: usize = 4;
 /// Pause before a node that could not start tries again.
 const RETRY_AFTER: Duration = Duration::from_millis(400);
 
@@ -59,9 +59,9 @@ pub(crate) struct Node {
     lives: AtomicU64,
     is_founded: AtomicBool,
     process: Mutex<Option<Process>>,
-    orders: mpsc::Sender<Order>,
+    stop_requests: mpsc::Sender<StopRequest>,
     /// Moved to the task that starts and stops processes.
-    inbox: Mutex<Option<mpsc::Receiver<Order>>>,
+    stop_receiver: Mutex<Option<mpsc::Receiver<StopRequest>>>,
 }
 
 /// `Spare` → `Used` → `Gone`.
@@ -76,7 +76,7 @@ enum Phase {
 
 /// How a process ends, and for how long the node is down then.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Order {
+pub(crate) struct StopRequest {
     pub(crate) stop: Stop,
     pub(crate) down: Duration,
 }
@@ -264,7 +264,7 @@ impl World {
         for node in &self.nodes {
             node.disk.heal();
             if node.disk.is_flipped() {
-                node.order(Stop::Repair, Duration::ZERO);
+                node.request_stop(Stop::Repair, Duration::ZERO);
             }
         }
     }
@@ -276,7 +276,7 @@ impl World {
 
 impl Node {
     fn new(id: NodeId, disk: SimDisk, skew_ms: u64) -> Self {
-        let (orders, inbox) = mpsc::channel(ORDERS_MAX);
+        let (stop_requests, stop_receiver) = mpsc::channel(STOP_REQUESTS_MAX);
         Self {
             id,
             disk,
@@ -285,8 +285,8 @@ impl Node {
             lives: AtomicU64::new(0),
             is_founded: AtomicBool::new(false),
             process: Mutex::default(),
-            orders,
-            inbox: Mutex::new(Some(inbox)),
+            stop_requests,
+            stop_receiver: Mutex::new(Some(stop_receiver)),
         }
     }
 
@@ -295,14 +295,16 @@ impl Node {
         self.process.lock().clone()
     }
 
-    /// Orders the process to end. `false`: too many orders wait, and this one is dropped.
-    pub(crate) fn order(&self, stop: Stop, down: Duration) -> bool {
-        self.orders.try_send(Order { stop, down }).is_ok()
+    /// Asks the process to end. `false`: too many requests wait, and this one is dropped.
+    pub(crate) fn request_stop(&self, stop: Stop, down: Duration) -> bool {
+        self.stop_requests
+            .try_send(StopRequest { stop, down })
+            .is_ok()
     }
 
-    /// Starts processes, and ends them when it is ordered to.
+    /// Starts processes, and ends them on request.
     pub(crate) async fn supervise(self: Arc<Self>, world: Arc<World>) {
-        let Some(mut orders) = self.inbox.lock().take() else {
+        let Some(mut stop_requests) = self.stop_receiver.lock().take() else {
             return;
         };
         while *self.phase.lock() != Phase::Gone {
@@ -310,10 +312,10 @@ impl Node {
                 sleep(RETRY_AFTER).await;
                 continue;
             };
-            let down = self.live(&world, process, &mut orders).await;
+            let down = self.live(&world, process, &mut stop_requests).await;
             sleep(down).await;
-            // Orders that arrived meanwhile were for the process that has ended.
-            while orders.try_recv().is_ok() {}
+            // Requests that arrived meanwhile were for the process that has ended.
+            while stop_requests.try_recv().is_ok() {}
         }
     }
 
@@ -418,30 +420,30 @@ impl Node {
         &self,
         world: &Arc<World>,
         process: Process,
-        orders: &mut mpsc::Receiver<Order>,
+        stop_requests: &mut mpsc::Receiver<StopRequest>,
     ) -> Duration {
         let mut fenced = process.engine.fenced();
         let fence = async {
             let cause = fenced.wait_for(Option::is_some).await;
             cause.map_or_else(|_| None, |cause| cause.clone())
         };
-        let order = tokio::select! {
+        let request = tokio::select! {
             biased;
-            () = self.disk.until_cut() => Order { stop: Stop::CutPower, down: RETRY_AFTER },
+            () = self.disk.until_cut() => StopRequest { stop: Stop::CutPower, down: RETRY_AFTER },
             cause = fence => {
                 if self.disk.is_on() {
                     let why = cause.map_or_else(String::new, |cause| cause.to_string());
                     self.failed(world, &format!("fenced while {why}"));
                 }
-                Order { stop: Stop::Kill, down: RETRY_AFTER }
+                StopRequest { stop: Stop::Kill, down: RETRY_AFTER }
             }
-            order = orders.recv() => order.unwrap_or(Order {
+            request = stop_requests.recv() => request.unwrap_or(StopRequest {
                 stop: Stop::Kill,
                 down: RETRY_AFTER,
             }),
         };
-        self.end(world, process, order.stop).await;
-        order.down
+        self.end(world, process, request.stop).await;
+        request.down
     }
 
     async fn end(&self, world: &Arc<World>, process: Process, stop: Stop) {

@@ -1,7 +1,7 @@
 //! The contract of an MQTT service: ten clauses, checked from what its clients saw.
 //!
 //! A [`History`] has all requests of the clients and all answers, in order and with the time. It may come from a
-//! simulation or from real processes. [`check`] reads it once, derives the `facts` (which session or subscription
+//! simulation or from real processes. [`check`] reads it once, derives an analysis (which session or subscription
 //! existed when), and checks each clause. It is pure, and its time is proportional to the history, except for the
 //! search for an order of the reads and writes of each retained message.
 //!
@@ -11,7 +11,7 @@
 //!
 //! # Contents
 //! - `history`: the input. `verdict`: the result. `words`: entries as text.
-//! - `replay`, `facts`: what follows from a history. `matching`: the MQTT rules for topic filters.
+//! - `replay`, `analysis`: what follows from a history. `matching`: the MQTT rules for topic filters.
 //! - `due`: what must have been delivered when. One file per clause, named as the clause.
 //!
 //! # Decisions
@@ -22,12 +22,12 @@
 //! - *A retained message that is sent again with DUP is a second write*: at QoS 1 it may take effect twice.
 
 mod acknowledged_is_delivered;
+mod analysis;
 mod counters_agree;
 mod delivery_has_a_cause;
 mod due;
 mod exactly_once;
 mod expired_is_not_delivered;
-mod facts;
 mod groups_share;
 mod history;
 mod in_order;
@@ -83,22 +83,22 @@ pub struct Rules {
 
 /// Checks all clauses.
 pub fn check(history: &History, rules: &Rules) -> Report {
-    let facts = Replay::new(history, rules).run();
+    let analysis = Replay::new(history, rules).run();
     let clauses = vec![
-        acknowledged_is_delivered::judge(&facts),
-        delivery_has_a_cause::judge(&facts),
-        in_order::judge(&facts),
-        exactly_once::judge(&facts),
-        retained_is_a_register::judge(&facts),
-        one_owner::judge(&facts),
-        subscriptions_take_effect::judge(&facts),
-        wills_fire_once::judge(&facts),
-        expired_is_not_delivered::judge(&facts),
-        counters_agree::judge(&facts),
+        acknowledged_is_delivered::judge(&analysis),
+        delivery_has_a_cause::judge(&analysis),
+        in_order::judge(&analysis),
+        exactly_once::judge(&analysis),
+        retained_is_a_register::judge(&analysis),
+        one_owner::judge(&analysis),
+        subscriptions_take_effect::judge(&analysis),
+        wills_fire_once::judge(&analysis),
+        expired_is_not_delivered::judge(&analysis),
+        counters_agree::judge(&analysis),
     ];
-    let inconclusive = if let Some(invalid) = facts.invalid {
+    let inconclusive = if let Some(invalid) = analysis.invalid {
         Some(invalid)
-    } else if facts.quiets.is_empty() {
+    } else if analysis.quiets.is_empty() {
         Some("the history has no quiet moment, so no loss can be proven".to_owned())
     } else if clauses.iter().all(|clause| clause.judged == 0) {
         Some("no clause had anything to check".to_owned())

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!            ┌─ device ─┬─ session
-//! start ─────┤          ├─ link ──Wire──> a node
+//! start ─────┤          ├─ client_connection ──Wire──> a node
 //!            └─ reader ─┘    └─ connection log ──> recorder ──> history
 //! ```
 //!
@@ -11,7 +11,8 @@
 //! - [`World`], [`Wire`]: what a run gives its clients. [`start`]: all clients of a tenant.
 //! - `device`: a client with random actions. `reader`: a client that reads retained messages. `keeper`: publishes the
 //!   messages that the run itself needs ([`set_sentinel`]).
-//! - `session`: creates and handles packets, without a connection. `link`: a connection. `names`: topics and filters.
+//! - `session`: creates and handles packets, without a connection. `client_connection`: sends and receives them.
+//!   `names`: topics and filters.
 //! - [`Phases`]: what clients should do now. [`settle`]: waits until all of them are idle.
 //! - [`Recorder`]: records the history.
 //!
@@ -19,10 +20,10 @@
 //! - *Names are the same in all tenants and all runs*, so that a message of another tenant is always detected. For runs
 //!   against one service, make new tenants for each run.
 
+mod client_connection;
 mod device;
 mod idle;
 mod keeper;
-mod link;
 mod names;
 mod phases;
 mod reader;

@@ -59,7 +59,7 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
         Fault::CutPowerEverywhere => {
             world.journal.count(FaultKind::PowerCutEverywhere);
             for node in &world.nodes {
-                node.order(Stop::CutPower, down);
+                node.request_stop(Stop::CutPower, down);
             }
         }
         Fault::Restart => {
@@ -114,7 +114,7 @@ fn lose(world: &World, rng: &mut Rng) {
     if let Some(node) = world.node(member)
         && world.can_lose_one()
     {
-        node.order(Stop::Lose, Duration::ZERO);
+        node.request_stop(Stop::Lose, Duration::ZERO);
     }
 }
 
@@ -125,7 +125,7 @@ fn stop(world: &World, node: &Node, stop: Stop, down: Duration) -> bool {
         Stop::CutPower => FaultKind::PowerCut,
         Stop::Shutdown => FaultKind::CleanRestart,
     };
-    let is_obeyed = node.process().is_some() && node.order(stop, down);
+    let is_obeyed = node.process().is_some() && node.request_stop(stop, down);
     if is_obeyed {
         world.journal.count(kind);
     }

@@ -9,7 +9,7 @@ use crate::register::{Change, Key, OpId, Register, chain_after};
 
 /// A request of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ask {
+pub(crate) enum Request {
     Change(Change),
     /// A linearizable read.
     Read,
@@ -34,7 +34,7 @@ pub(crate) enum Outcome {
 pub(crate) struct Op {
     pub(crate) id: OpId,
     pub(crate) key: Key,
-    pub(crate) ask: Ask,
+    pub(crate) request: Request,
     pub(crate) outcome: Outcome,
     pub(crate) begun: u64,
     pub(crate) ended: u64,
@@ -50,10 +50,10 @@ pub(crate) fn explain(ops: &[Op]) -> Verdict {
 impl Op {
     /// Whether the search needs it. Refused operations did not take effect, and reads without an answer say nothing.
     fn tells_something(&self) -> bool {
-        match (self.ask, self.outcome) {
+        match (self.request, self.outcome) {
             (_, Outcome::Done { .. }) => true,
-            (_, Outcome::Refused) | (Ask::Read, Outcome::Open | Outcome::Unknown) => false,
-            (Ask::Change(_), Outcome::Open | Outcome::Unknown) => true,
+            (_, Outcome::Refused) | (Request::Read, Outcome::Open | Outcome::Unknown) => false,
+            (Request::Change(_), Outcome::Open | Outcome::Unknown) => true,
         }
     }
 }
@@ -75,7 +75,7 @@ impl Operation for Op {
     }
 
     fn is_write(&self) -> bool {
-        self.ask == Ask::Change(Change::Write)
+        self.request == Request::Change(Change::Write)
     }
 
     fn observes(&self) -> bool {
@@ -87,9 +87,9 @@ impl Operation for Op {
             Outcome::Done { chain } => Some(chain),
             Outcome::Open | Outcome::Unknown | Outcome::Refused => None,
         };
-        let (after, answer) = match self.ask {
-            Ask::Read => (*chain, *chain),
-            Ask::Change(change) => {
+        let (after, answer) = match self.request {
+            Request::Read => (*chain, *chain),
+            Request::Change(change) => {
                 let after = chain_after(change, *chain, self.id);
                 let answer = match change {
                     Change::Write => *chain,
@@ -115,14 +115,14 @@ struct Inner {
 }
 
 impl History {
-    pub(crate) fn begin(&self, key: Key, ask: Ask) -> OpId {
+    pub(crate) fn begin(&self, key: Key, request: Request) -> OpId {
         let mut inner = self.0.lock();
         inner.moments += 1;
         let id = OpId(u64::try_from(inner.ops.len()).unwrap_or(u64::MAX) + 1);
         let op = Op {
             id,
             key,
-            ask,
+            request,
             outcome: Outcome::Open,
             begun: inner.moments,
             ended: u64::MAX,

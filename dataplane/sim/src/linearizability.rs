@@ -253,7 +253,7 @@ impl<'a, O: Operation> Search<'a, O> {
 #[cfg(test)]
 mod tests {
     use super::Verdict;
-    use crate::history::{Ask, Op, Outcome, explain as check};
+    use crate::history::{Op, Outcome, Request, explain as check};
     use crate::register::{Change, Key, OpId, chain_after};
 
     const KEY: Key = Key {
@@ -261,11 +261,11 @@ mod tests {
         register: 0,
     };
 
-    fn op(id: u64, ask: Ask, outcome: Outcome, begun: u64, ended: u64) -> Op {
+    fn op(id: u64, request: Request, outcome: Outcome, begun: u64, ended: u64) -> Op {
         Op {
             id: OpId(id),
             key: KEY,
-            ask,
+            request,
             outcome,
             begun,
             ended,
@@ -274,16 +274,16 @@ mod tests {
 
     fn write(id: u64, before: u64, begun: u64, ended: u64) -> Op {
         let outcome = Outcome::Done { chain: before };
-        op(id, Ask::Change(Change::Write), outcome, begun, ended)
+        op(id, Request::Change(Change::Write), outcome, begun, ended)
     }
 
     fn lost_write(id: u64, begun: u64) -> Op {
-        let ask = Ask::Change(Change::Write);
-        op(id, ask, Outcome::Unknown, begun, u64::MAX)
+        let request = Request::Change(Change::Write);
+        op(id, request, Outcome::Unknown, begun, u64::MAX)
     }
 
     fn read(id: u64, chain: u64, begun: u64, ended: u64) -> Op {
-        op(id, Ask::Read, Outcome::Done { chain }, begun, ended)
+        op(id, Request::Read, Outcome::Done { chain }, begun, ended)
     }
 
     fn chain(id: u64) -> u64 {
@@ -342,8 +342,8 @@ mod tests {
 
     #[test]
     fn a_refused_write_is_never_seen() {
-        let ask = Ask::Change(Change::Write);
-        let refused = op(1, ask, Outcome::Refused, 1, 2);
+        let request = Request::Change(Change::Write);
+        let refused = op(1, request, Outcome::Refused, 1, 2);
         assert_eq!(check(&[refused, read(2, chain(1), 3, 4)]), Verdict::Not);
     }
 
@@ -351,7 +351,7 @@ mod tests {
     fn a_lost_append_is_noticed() {
         let append = |id, chain, begun, ended| {
             let outcome = Outcome::Done { chain };
-            op(id, Ask::Change(Change::Append), outcome, begun, ended)
+            op(id, Request::Change(Change::Append), outcome, begun, ended)
         };
         let first = chain_after(Change::Append, 0, OpId(1));
         let second = chain_after(Change::Append, 0, OpId(2));

@@ -45,12 +45,12 @@ impl NetFaults {
 }
 
 /// Answers the requests that arrive at a node.
-pub(crate) trait Answers: Send + Sync {
+pub(crate) trait RequestHandler: Send + Sync {
     /// The answer to a request. `None`: the node does not run any more.
     fn answer(&self, from: NodeId, request: Bytes) -> Option<BoxFuture<'static, Bytes>>;
 }
 
-impl Answers for WeakEngine {
+impl RequestHandler for WeakEngine {
     fn answer(&self, from: NodeId, request: Bytes) -> Option<BoxFuture<'static, Bytes>> {
         let engine = self.upgrade()?;
         Some(async move { engine.handle_request(from, request).await }.boxed())
@@ -74,7 +74,7 @@ struct State {
     /// The number of each node's present process.
     alive: BTreeMap<NodeId, u64>,
     /// Those that can be reached.
-    up: BTreeMap<NodeId, (u64, Arc<dyn Answers>)>,
+    up: BTreeMap<NodeId, (u64, Arc<dyn RequestHandler>)>,
     /// Messages from the first node do not reach the second.
     cut: BTreeSet<(NodeId, NodeId)>,
     sent: u64,
@@ -122,7 +122,7 @@ impl SimNet {
     }
 
     /// A process can be reached from now on.
-    pub(crate) fn connect(&self, node: NodeId, life: u64, who: Arc<dyn Answers>) {
+    pub(crate) fn connect(&self, node: NodeId, life: u64, who: Arc<dyn RequestHandler>) {
         self.0.state.lock().up.insert(node, (life, who));
     }
 
@@ -150,7 +150,7 @@ impl SimNet {
     }
 
     /// Carries one copy of a request, and its answer. `None`: there will be no answer.
-    async fn carry(self, way: Way, request: Bytes, number: u64, delay: Duration) -> Answered {
+    async fn carry(self, way: Way, request: Bytes, number: u64, delay: Duration) -> CallOutcome {
         tokio::time::sleep(delay).await;
         let (life, who) = match self.arrive(&way, number) {
             Arrival::Lost => return None,
@@ -222,12 +222,12 @@ impl SimNet {
     }
 }
 
-type Answered = Option<Result<Bytes, TransportError>>;
+type CallOutcome = Option<Result<Bytes, TransportError>>;
 
 enum Arrival {
     Lost,
     Nobody,
-    At(u64, Arc<dyn Answers>),
+    At(u64, Arc<dyn RequestHandler>),
 }
 
 #[derive(Debug, Clone, Copy)]

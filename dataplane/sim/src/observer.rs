@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 
 use tessera_shard::{LogChecksum, LogPosition, ShardStatus, StateDigest};
 
-use crate::invariants::leader_completeness::Place;
+use crate::invariants::leader_completeness::CommandPosition;
 use crate::invariants::one_leader_per_term::Led;
 use crate::invariants::one_owner_per_epoch::Owned;
 use crate::invariants::{
@@ -152,7 +152,7 @@ impl Observer {
     /// A client got the answer that its change took effect.
     pub(crate) fn acknowledged(&self, op: OpId) {
         let mut checks = self.checks.lock();
-        match checks.once.place(op) {
+        match checks.once.position(op) {
             Some((shard, index, ordinal)) => {
                 checks.completeness.acknowledged(shard, (index, ordinal));
             }
@@ -163,13 +163,13 @@ impl Observer {
         }
     }
 
-    /// The last place in a shard's log that was acknowledged to a client.
-    pub(crate) fn furthest(&self, shard: u64) -> Place {
+    /// The last position in a shard's log that was acknowledged to a client.
+    pub(crate) fn furthest(&self, shard: u64) -> CommandPosition {
         self.checks.lock().completeness.furthest(shard)
     }
 
     /// A linearizable read that began at `before` saw this.
-    pub(crate) fn confirmed(&self, shard: u64, before: Place, digest: &Digest) {
+    pub(crate) fn confirmed(&self, shard: u64, before: CommandPosition, digest: &Digest) {
         let held = leader_completeness::check(shard, before, digest);
         self.journal.check(leader_completeness::NAME, held);
     }
@@ -177,8 +177,8 @@ impl Observer {
     /// The shards that applied these operations.
     pub(crate) fn shards_of(&self, ops: &[OpId]) -> Vec<u64> {
         let checks = self.checks.lock();
-        let places = ops.iter().filter_map(|op| checks.once.place(*op));
-        places.map(|(shard, _, _)| shard).collect()
+        let positions = ops.iter().filter_map(|op| checks.once.position(*op));
+        positions.map(|(shard, _, _)| shard).collect()
     }
 
     /// The digest that the engine itself has of a replica.

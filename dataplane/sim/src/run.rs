@@ -107,7 +107,7 @@ async fn end_clients(clients: Vec<JoinHandle<()>>) {
 /// All nodes lose power at the same moment. So what was acknowledged must be on disks, not only in memory.
 async fn cut_all_power(world: &World) {
     for node in &world.nodes {
-        node.order(Stop::CutPower, Duration::from_millis(100));
+        node.request_stop(Stop::CutPower, Duration::from_millis(100));
     }
     // Nodes stop at once when they are ordered to, so now all of them are down.
     sleep(Duration::from_millis(50)).await;

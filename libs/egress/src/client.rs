@@ -1,4 +1,4 @@
-//! Sends requests and reads bounded answers.
+//! Sends requests and reads bounded responses.
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -16,14 +16,14 @@ use crate::lookup::{CheckedLookup, RefusedAddress, Resolver};
 use crate::networks::AllowedNetworks;
 use crate::url::{AddressScope, Destination, UrlRefused};
 
-/// How long a request may take, from looking up the name to the last byte of the answer.
+/// How long a request may take, from looking up the name to the last byte of the response.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// The longest body of an answer.
-pub const ANSWER_BYTES_MAX: usize = 256 * 1_024;
+/// The longest body of a response.
+pub const RESPONSE_BYTES_MAX: usize = 256 * 1_024;
 
-/// The most headers of an answer.
-const ANSWER_HEADERS_MAX: usize = 64;
+/// The most headers of a response.
+const RESPONSE_HEADERS_MAX: usize = 64;
 
 /// Connections that are kept for the next request, for each host.
 const IDLE_CONNECTIONS_MAX: usize = 2;
@@ -31,12 +31,12 @@ const IDLE_CONNECTIONS_MAX: usize = 2;
 /// How long they are kept. After that, the name is looked up again.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// What a web service answered. Redirects are answers like all others.
+/// The response of a web service. A redirect is returned like any other response, and not followed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Response {
     /// The status, such as 200.
     pub status: u16,
-    /// At most [`ANSWER_BYTES_MAX`].
+    /// At most [`RESPONSE_BYTES_MAX`].
     pub body: Bytes,
 }
 
@@ -48,7 +48,7 @@ impl Response {
     }
 }
 
-/// Why there is no answer. The texts are for the customer who entered the address.
+/// Why there is no response. The texts are for the customer who entered the address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
     /// The name leads into a private network.
@@ -88,10 +88,10 @@ pub enum RequestError {
         /// How long it could take.
         time: Duration,
     },
-    /// The body is longer than [`ANSWER_BYTES_MAX`].
-    #[error("the answer of {0} is longer than {ANSWER_BYTES_MAX} bytes")]
-    AnswerTooLong(String),
-    /// What came was not an answer in HTTP, or the connection was lost.
+    /// The body is longer than [`RESPONSE_BYTES_MAX`].
+    #[error("the answer of {0} is longer than {RESPONSE_BYTES_MAX} bytes")]
+    ResponseTooLong(String),
+    /// What came was not a response in HTTP, or the connection was lost.
     #[error("the answer of {host} cannot be read: {reason}")]
     Response {
         /// The name or address.
@@ -203,7 +203,7 @@ impl HttpsClient {
         self.networks.check_url(text)
     }
 
-    /// The same client, which waits for answers for another time, at most [`REQUEST_TIME_MAX`].
+    /// The same client, with another timeout, which is at most [`REQUEST_TIME_MAX`].
     #[must_use]
     pub fn with_time(self, time: Duration) -> Self {
         let time = time.min(REQUEST_TIME_MAX);
@@ -213,7 +213,7 @@ impl HttpsClient {
     /// Reads what is at an address.
     ///
     /// # Errors
-    /// There was no answer, or one that is too long.
+    /// There was no response, or one that is too long.
     pub async fn get(&self, to: &Destination) -> Result<Response, RequestError> {
         self.send(Method::GET, to, &[], Bytes::new()).await
     }
@@ -221,7 +221,7 @@ impl HttpsClient {
     /// Sends `body` to an address. `headers` are pairs of name and value.
     ///
     /// # Errors
-    /// There was no answer, or one that is too long. The other side may have got the request all the same.
+    /// There was no response, or one that is too long. The other side may have got the request all the same.
     pub async fn post(
         &self,
         to: &Destination,
@@ -256,8 +256,8 @@ impl HttpsClient {
         let mut response = request.send().await.map_err(failed)?;
         let mut body = BytesMut::new();
         while let Some(part) = response.chunk().await.map_err(failed)? {
-            if body.len() + part.len() > ANSWER_BYTES_MAX {
-                return Err(RequestError::AnswerTooLong(to.host().into()));
+            if body.len() + part.len() > RESPONSE_BYTES_MAX {
+                return Err(RequestError::ResponseTooLong(to.host().into()));
             }
             body.extend_from_slice(&part);
         }
@@ -308,7 +308,7 @@ fn build(builder: ClientBuilder, lookup: impl Resolve + 'static) -> Result<Clien
         .no_deflate()
         .no_zstd()
         .http1_only()
-        .http1_max_headers(ANSWER_HEADERS_MAX)
+        .http1_max_headers(RESPONSE_HEADERS_MAX)
         .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
         .pool_idle_timeout(IDLE_TIME_MAX)
         .user_agent("Tessera")

@@ -9,7 +9,7 @@
 //! An address that needs one of these exceptions is never connected to the public internet.
 //!
 //! Nothing else leads away from the checked address: redirects are not followed, and proxies from the environment are
-//! not used. Time, headers and answer are bounded.
+//! not used. Time, headers and response are bounded.
 //!
 //! Webhooks need two more things: [`SigningKey`] signs a request, so that the receiver knows who sent it, and
 //! [`CircuitBreaker`] gives a service that fails some rest.
@@ -29,10 +29,10 @@ mod url;
 pub use address::is_public;
 pub use breaker::{CircuitBreaker, FAILURES_MAX, REST_MAX, REST_MIN};
 pub use client::{
-    ANSWER_BYTES_MAX, AuthoritiesError, HttpsClient, REQUEST_TIME_MAX, RequestError, Response,
+    AuthoritiesError, HttpsClient, REQUEST_TIME_MAX, RESPONSE_BYTES_MAX, RequestError, Response,
 };
 pub use ipnet::IpNet;
-pub use lookup::{Answers, Resolver, SystemResolver};
+pub use lookup::{AddressesFuture, Resolver, SystemResolver};
 pub use networks::AllowedNetworks;
 pub use signing::{SecretRefused, SigningKey};
 pub use url::{Destination, PORTS, URL_BYTES_MAX, UrlRefused, check_url};

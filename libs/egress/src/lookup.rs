@@ -19,13 +19,13 @@ use crate::url::{AddressScope, is_localhost};
 /// that is.
 const LOOKUPS_OF_A_NAME_MAX: usize = 2;
 
-/// The addresses of a name, later.
-pub type Answers<'a> = Pin<Box<dyn Future<Output = io::Result<Vec<IpAddr>>> + Send + 'a>>;
+/// Resolves to the addresses of a name.
+pub type AddressesFuture<'a> = Pin<Box<dyn Future<Output = io::Result<Vec<IpAddr>>> + Send + 'a>>;
 
 /// Finds the addresses of a name.
 pub trait Resolver: Send + Sync + 'static {
     /// All of them. Whether requests may go there is decided by others.
-    fn resolve<'a>(&'a self, name: &'a str) -> Answers<'a>;
+    fn resolve<'a>(&'a self, name: &'a str) -> AddressesFuture<'a>;
 }
 
 /// Asks the operating system.
@@ -56,7 +56,7 @@ impl SystemResolver {
 }
 
 impl Resolver for SystemResolver {
-    fn resolve<'a>(&'a self, name: &'a str) -> Answers<'a> {
+    fn resolve<'a>(&'a self, name: &'a str) -> AddressesFuture<'a> {
         Box::pin(self.look_up(name))
     }
 }
@@ -134,7 +134,7 @@ mod tests {
     struct MadeUp(Vec<IpAddr>);
 
     impl Resolver for MadeUp {
-        fn resolve<'a>(&'a self, _name: &'a str) -> Answers<'a> {
+        fn resolve<'a>(&'a self, _name: &'a str) -> AddressesFuture<'a> {
             Box::pin(std::future::ready(Ok(self.0.clone())))
         }
     }

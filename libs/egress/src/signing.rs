@@ -70,7 +70,7 @@ impl HttpsClient {
     /// the Unix time.
     ///
     /// # Errors
-    /// There was no answer, or one that is too long. The other side may have got the request all the same.
+    /// There was no response, or one that is too long. The other side may have got the request all the same.
     pub async fn post_signed(
         &self,
         to: &Destination,

@@ -26,7 +26,7 @@ use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
 use crate::client::HttpsClient;
-use crate::lookup::{Answers, Resolver};
+use crate::lookup::{AddressesFuture, Resolver};
 
 /// Requests that wait to be read by the test.
 const REQUESTS_MAX: usize = 1_024;
@@ -149,7 +149,7 @@ pub struct MadeUpNames {
 }
 
 impl Resolver for MadeUpNames {
-    fn resolve<'a>(&'a self, name: &'a str) -> Answers<'a> {
+    fn resolve<'a>(&'a self, name: &'a str) -> AddressesFuture<'a> {
         let answers = self.answers.get(name).cloned();
         Box::pin(async move { answers.ok_or_else(|| io::Error::from(io::ErrorKind::NotFound)) })
     }

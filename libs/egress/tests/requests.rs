@@ -8,24 +8,25 @@ use std::time::Duration;
 use bytes::Bytes;
 use tessera_egress::testing::{MadeUpNames, TestReaction, TestServer, client_for};
 use tessera_egress::{
-    ANSWER_BYTES_MAX, AllowedNetworks, Answers, HttpsClient, RequestError, Resolver, check_url,
+    AddressesFuture, AllowedNetworks, HttpsClient, RESPONSE_BYTES_MAX, RequestError, Resolver,
+    check_url,
 };
 
 #[tokio::test]
-async fn a_request_reaches_the_server_and_brings_its_answer() {
+async fn a_request_reaches_the_server_and_brings_its_response() {
     let mut server = TestServer::start("hooks.example.com", |request| {
         TestReaction::Response(201, request.body.to_ascii_uppercase())
     })
     .await;
     let to = check_url("https://hooks.example.com/a?b=c").unwrap();
     let headers = [("webhook-id", "7")];
-    let answer = server
+    let response = server
         .client()
         .post(&to, &headers, Bytes::from("hello"))
         .await
         .unwrap();
     assert_eq!(
-        (answer.status, &answer.body[..], answer.is_success()),
+        (response.status, &response.body[..], response.is_success()),
         (201, &b"HELLO"[..], true)
     );
     let request = server.next_request().await;
@@ -41,16 +42,16 @@ async fn a_redirect_is_not_followed() {
     });
     let server = server.await;
     let to = check_url("https://hooks.example.com/a").unwrap();
-    let answer = server.client().get(&to).await.unwrap();
-    assert_eq!((answer.status, answer.is_success()), (302, false));
+    let response = server.client().get(&to).await.unwrap();
+    assert_eq!((response.status, response.is_success()), (302, false));
     assert_eq!(server.waiting_requests(), 1);
 }
 
 #[tokio::test]
-async fn an_answer_is_bounded_in_length_and_time() {
+async fn a_response_is_bounded_in_length_and_time() {
     let server = TestServer::start("hooks.example.com", |request| match &*request.line {
-        "GET /long" => TestReaction::Response(200, vec![b'a'; ANSWER_BYTES_MAX + 1]),
-        "GET /full" => TestReaction::Response(200, vec![b'a'; ANSWER_BYTES_MAX]),
+        "GET /long" => TestReaction::Response(200, vec![b'a'; RESPONSE_BYTES_MAX + 1]),
+        "GET /full" => TestReaction::Response(200, vec![b'a'; RESPONSE_BYTES_MAX]),
         _ => TestReaction::Silence,
     })
     .await;
@@ -61,11 +62,11 @@ async fn an_answer_is_bounded_in_length_and_time() {
     let host = "hooks.example.com".to_owned();
     assert_eq!(
         get("full", server.client()).await.unwrap().body.len(),
-        ANSWER_BYTES_MAX
+        RESPONSE_BYTES_MAX
     );
     assert_eq!(
         get("long", server.client()).await,
-        Err(RequestError::AnswerTooLong(host.clone()))
+        Err(RequestError::ResponseTooLong(host.clone()))
     );
     let time = Duration::from_millis(200);
     let silent = get("silent", server.client().with_time(time)).await;
@@ -113,7 +114,7 @@ fn authorities_that_cannot_be_read_are_refused_at_once() {
 struct Never;
 
 impl Resolver for Never {
-    fn resolve<'a>(&'a self, _name: &'a str) -> Answers<'a> {
+    fn resolve<'a>(&'a self, _name: &'a str) -> AddressesFuture<'a> {
         Box::pin(std::future::pending())
     }
 }

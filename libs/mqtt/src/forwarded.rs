@@ -7,7 +7,7 @@ use bytes::{BufMut as _, Bytes, BytesMut};
 use crate::error::Fault;
 use crate::limits::DecodeLimits;
 use crate::property;
-use crate::scan::{Place, scan};
+use crate::scan::{PropertyContext, scan};
 use crate::text::{FIELD_BYTES_MAX, StringError, checked_str};
 use crate::user_properties::put_pair;
 
@@ -41,7 +41,7 @@ impl ForwardedProperties {
     /// # Errors
     /// The bytes are not valid, or contain properties that are not forwarded.
     pub fn from_stored(bytes: Bytes) -> Result<Self, PropertyError> {
-        let found = scan(&bytes, Place::ToServer, &DecodeLimits::UNLIMITED)?;
+        let found = scan(&bytes, PropertyContext::ToServer, &DecodeLimits::UNLIMITED)?;
         if found.has_gaps || found.forwarded != (0..bytes.len()) {
             return Err(PropertyError::Invalid("a property that is not forwarded"));
         }

@@ -15,9 +15,9 @@ use crate::text::{Characters, check_text};
 use crate::topic::{TopicError, check_topic_name};
 use crate::values::{SubscriptionId, SubscriptionIds, TopicAlias};
 
-/// Where the properties come from.
+/// Whether properties belong to a PUBLISH to the server, a PUBLISH to a client, or a will. Each allows other ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum PropertyContext {
     ToServer,
     ToClient,
     Will,
@@ -39,9 +39,13 @@ pub(crate) struct Scan {
 }
 
 /// Checks a section.
-pub(crate) fn scan(section: &[u8], place: Place, limits: &DecodeLimits) -> Result<Scan, Fault> {
+pub(crate) fn scan(
+    section: &[u8],
+    context: PropertyContext,
+    limits: &DecodeLimits,
+) -> Result<Scan, Fault> {
     let mut found = Scan::default();
-    found.read(section, place, limits)?;
+    found.read(section, context, limits)?;
     Ok(found)
 }
 
@@ -92,7 +96,7 @@ impl Scan {
     pub(crate) fn read(
         &mut self,
         section: &[u8],
-        place: Place,
+        context: PropertyContext,
         limits: &DecodeLimits,
     ) -> Result<(), Fault> {
         let mut seen = Seen::default();
@@ -111,10 +115,10 @@ impl Scan {
                         self.skip_text(value)?
                     }
                 }
-                property::SUBSCRIPTION_ID => self.subscription_id(value, place)?,
+                property::SUBSCRIPTION_ID => self.subscription_id(value, context)?,
                 other => {
                     seen.insert(other)?;
-                    self.single(other, value, place)?
+                    self.single(other, value, context)?
                 }
             };
             if is_forwarded(*identifier) {
@@ -130,9 +134,9 @@ impl Scan {
         &mut self,
         identifier: u8,
         value: &'a [u8],
-        place: Place,
+        context: PropertyContext,
     ) -> Result<&'a [u8], Fault> {
-        match (identifier, place) {
+        match (identifier, context) {
             (property::PAYLOAD_FORMAT, _) => match value {
                 [0 | 1, rest @ ..] => Ok(rest),
                 [_, ..] => Err(Fault::protocol("payload format is neither 0 nor 1")),
@@ -149,13 +153,13 @@ impl Scan {
                 let (_, rest) = property::split_field(value).ok_or_else(cut_short)?;
                 Ok(rest)
             }
-            (property::TOPIC_ALIAS, Place::ToServer | Place::ToClient) => {
+            (property::TOPIC_ALIAS, PropertyContext::ToServer | PropertyContext::ToClient) => {
                 let (alias, rest) = value.split_first_chunk().ok_or_else(cut_short)?;
                 let alias = TopicAlias::new(u16::from_be_bytes(*alias));
                 self.topic_alias = Some(alias.ok_or(ALIAS_ZERO)?);
                 Ok(rest)
             }
-            (property::WILL_DELAY, Place::Will) => {
+            (property::WILL_DELAY, PropertyContext::Will) => {
                 let (seconds, rest) = value.split_first_chunk().ok_or_else(cut_short)?;
                 self.delay_seconds = u32::from_be_bytes(*seconds);
                 Ok(rest)
@@ -165,14 +169,18 @@ impl Scan {
     }
 
     /// Reads a subscription identifier. A PUBLISH to a client may contain several.
-    fn subscription_id<'a>(&mut self, value: &'a [u8], place: Place) -> Result<&'a [u8], Fault> {
-        match place {
-            Place::ToClient => {}
-            Place::ToServer => {
+    fn subscription_id<'a>(
+        &mut self,
+        value: &'a [u8],
+        context: PropertyContext,
+    ) -> Result<&'a [u8], Fault> {
+        match context {
+            PropertyContext::ToClient => {}
+            PropertyContext::ToServer => {
                 let text = "a client may not send a subscription identifier in PUBLISH";
                 return Err(Fault::protocol(text));
             }
-            Place::Will => return Err(MISPLACED),
+            PropertyContext::Will => return Err(MISPLACED),
         }
         let (number, len) = read_varint(value)?.ok_or_else(cut_short)?;
         self.subscription_ids

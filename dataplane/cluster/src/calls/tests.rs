@@ -50,7 +50,7 @@ fn poll(calls: &mut Calls, number: usize) -> Poll<Result<Bytes, CallError>> {
 }
 
 fn answer(call: u64, answer: &[u8]) -> Frame {
-    Frame::Answer {
+    Frame::Response {
         call,
         outcome: Outcome::Answered,
         answer: Bytes::copy_from_slice(answer),
@@ -177,7 +177,7 @@ enum Step {
     Begin(u8),
     Forget(usize),
     Exchange,
-    Answer(usize),
+    Response(usize),
     Reconnect,
     Poll,
 }
@@ -187,7 +187,7 @@ fn steps() -> impl Strategy<Value = Step> {
         8 => any::<u8>().prop_map(Step::Begin),
         2 => any::<usize>().prop_map(Step::Forget),
         8 => Just(Step::Exchange),
-        8 => any::<usize>().prop_map(Step::Answer),
+        8 => any::<usize>().prop_map(Step::Response),
         1 => Just(Step::Reconnect),
         4 => Just(Step::Poll),
     ]
@@ -229,7 +229,7 @@ impl Pair {
                 }
             }
             Step::Exchange => self.exchange(),
-            Step::Answer(which) => {
+            Step::Response(which) => {
                 if !self.received.is_empty() {
                     let call = self.received.remove(which % self.received.len());
                     self.served.answer(&call.ticket, Some(call.request));

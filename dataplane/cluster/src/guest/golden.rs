@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::{Answer, Request, read, write};
+use super::{Request, Response, read, write};
 
 #[tokio::test]
 async fn requests_have_the_released_bytes() {
@@ -26,24 +26,24 @@ async fn requests_have_the_released_bytes() {
 
 #[tokio::test]
 async fn answers_have_the_released_bytes() {
-    let admitted = Answer::Admitted {
+    let admitted = Response::Admitted {
         cluster: "clu_00000000000000000000000005".parse().unwrap(),
         key: "key".to_owned(),
         members: vec![1, 0],
     };
-    for (answer, released) in [
+    for (response, released) in [
         (
             admitted,
             &b"\x00\x1eclu_00000000000000000000000005\x03key\x02\x01\x00"[..],
         ),
-        (Answer::Refused, b"\x01"),
-        (Answer::NotReady, b"\x02"),
-        (Answer::Operated(b"{}".to_vec()), b"\x03\x02{}"),
+        (Response::Refused, b"\x01"),
+        (Response::NotReady, b"\x02"),
+        (Response::Operated(b"{}".to_vec()), b"\x03\x02{}"),
     ] {
         let mut written = Vec::new();
-        write(&mut written, &answer).await.unwrap();
-        assert_eq!(written, released, "{answer:?}");
-        let found: Answer = postcard::from_bytes(released).unwrap();
-        assert_eq!(format!("{found:?}"), format!("{answer:?}"));
+        write(&mut written, &response).await.unwrap();
+        assert_eq!(written, released, "{response:?}");
+        let found: Response = postcard::from_bytes(released).unwrap();
+        assert_eq!(format!("{found:?}"), format!("{response:?}"));
     }
 }

@@ -13,7 +13,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::{Shared, streams};
-use crate::guest::{self, ANSWER_MAX, Answer, Request};
+use crate::guest::{self, RESPONSE_TIME_MAX, Request, Response};
 use crate::incoming::IncomingLane;
 use crate::limits::{CONNECT_MAX, LaneLimits};
 use crate::pump::{ConnectionError, Pump};
@@ -49,8 +49,8 @@ pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
                 Ok(Err(error)) => error,
                 Ok(Ok(Greeted::Stream(stream))) => return streams::hand_over(&owner, stream),
                 Ok(Ok(Greeted::Guest(guest))) => {
-                    let served = timeout(ANSWER_MAX, guest.serve(&owner)).await;
-                    served.unwrap_or(ConnectionError::TooSlow(ANSWER_MAX))
+                    let served = timeout(RESPONSE_TIME_MAX, guest.serve(&owner)).await;
+                    served.unwrap_or(ConnectionError::TooSlow(RESPONSE_TIME_MAX))
                 }
                 Ok(Ok(Greeted::Node(caller))) => {
                     drop(permit);
@@ -116,7 +116,7 @@ impl Guest {
     async fn serve(mut self, shared: &Shared) -> ConnectionError {
         let answer = match self.request {
             Some(request) => shared.answer_guest(request).await,
-            None => Answer::Refused,
+            None => Response::Refused,
         };
         let written = guest::write(&mut self.stream, &answer).await;
         written.map_or_else(ConnectionError::from, |()| ConnectionError::Guest)

@@ -16,7 +16,7 @@ const LIFE: Life = Life {
     start: 3,
 };
 const LEAVING: Standing = Standing::Member {
-    orders: 5,
+    changes: 5,
     is_leaving: true,
 };
 
@@ -32,7 +32,7 @@ fn lists_of_members_have_the_released_bytes() {
             life: LIFE,
             changes: 4,
             address: "a:1".to_owned(),
-            facts: b"{}".to_vec(),
+            info: b"{}".to_vec(),
         },
         standing,
     };

@@ -14,7 +14,7 @@ const MEMBERS_MAX: usize = 1_000;
 /// Longest address: a host name and a port.
 const ADDRESS_BYTES_MAX: usize = 262;
 /// Most bytes of what else a node says about itself.
-const FACTS_BYTES_MAX: usize = 768;
+const INFO_BYTES_MAX: usize = 768;
 /// Members in one message. The others follow with the next one.
 const NEWS_MAX: usize = 100;
 /// The current form of an encoded list.
@@ -91,20 +91,20 @@ impl MemberList {
     }
 
     /// Changes a member's standing. `None`: there is no such member.
-    pub(crate) fn order(&mut self, node: NodeId, order: MemberChange) -> Option<Member> {
+    pub(crate) fn change(&mut self, node: NodeId, change: MemberChange) -> Option<Member> {
         let member = self.members.get_mut(&node)?;
-        member.standing = member.standing.after(order);
+        member.standing = member.standing.after(change);
         Some(member.clone())
     }
 
     /// Changes what this node says about itself. `None`: it has said that already.
-    pub(crate) fn set_facts(&mut self, facts: Vec<u8>) -> Option<Member> {
-        debug_assert!(facts.len() <= FACTS_BYTES_MAX);
+    pub(crate) fn set_info(&mut self, info: Vec<u8>) -> Option<Member> {
+        debug_assert!(info.len() <= INFO_BYTES_MAX);
         let own = self
             .members
             .get_mut(&self.own)
-            .filter(|own| own.record.facts != facts)?;
-        own.record.facts = facts;
+            .filter(|own| own.record.info != info)?;
+        own.record.info = info;
         own.record.changes += 1;
         Some(own.clone())
     }
@@ -161,7 +161,7 @@ pub(crate) fn decode_members(bytes: &[u8]) -> Option<Members> {
     let members: Members = decode(bytes)?;
     let is_allowed = members.iter().all(|(_, member)| {
         member.record.address.len() <= ADDRESS_BYTES_MAX
-            && member.record.facts.len() <= FACTS_BYTES_MAX
+            && member.record.info.len() <= INFO_BYTES_MAX
     });
     is_allowed.then_some(members)
 }
@@ -177,8 +177,8 @@ mod tests {
 
     fn member() -> impl Strategy<Value = Member> {
         let standing = prop_oneof![
-            8 => (0..3_u32, any::<bool>()).prop_map(|(orders, is_leaving)| Standing::Member {
-                orders,
+            8 => (0..3_u32, any::<bool>()).prop_map(|(changes, is_leaving)| Standing::Member {
+                changes,
                 is_leaving
             }),
             1 => Just(Standing::Removed),
@@ -193,7 +193,7 @@ mod tests {
                         life,
                         changes: changes.into(),
                         address,
-                        facts: vec![changes],
+                        info: vec![changes],
                     },
                     standing,
                 }
@@ -217,7 +217,7 @@ mod tests {
                 life,
                 changes: 0,
                 address,
-                facts: Vec::new(),
+                info: Vec::new(),
             },
         )
     }
@@ -266,19 +266,19 @@ mod tests {
     fn the_last_order_holds_but_removal_is_for_ever() {
         let mut list = list();
         let standing = |list: &MemberList| list.members()[&OWN].standing;
-        list.order(OWN, MemberChange::Leave).unwrap();
+        list.change(OWN, MemberChange::Leave).unwrap();
         let leaving = list.all();
-        list.order(OWN, MemberChange::Stay).unwrap();
+        list.change(OWN, MemberChange::Stay).unwrap();
         list.merge(leaving);
         let stays = Standing::Member {
-            orders: 2,
+            changes: 2,
             is_leaving: false,
         };
         assert_eq!(standing(&list), stays);
-        list.order(OWN, MemberChange::Remove).unwrap();
-        list.order(OWN, MemberChange::Stay).unwrap();
+        list.change(OWN, MemberChange::Remove).unwrap();
+        list.change(OWN, MemberChange::Stay).unwrap();
         assert_eq!(standing(&list), Standing::Removed);
-        assert_eq!(list.order(NodeId(1), MemberChange::Leave), None);
+        assert_eq!(list.change(NodeId(1), MemberChange::Leave), None);
     }
 
     #[test]
@@ -301,10 +301,10 @@ mod tests {
             },
             changes: 4,
             address: "a:1".to_owned(),
-            facts: vec![9],
+            info: vec![9],
         };
         let standing = Standing::Member {
-            orders: 2,
+            changes: 2,
             is_leaving: true,
         };
         let members = vec![

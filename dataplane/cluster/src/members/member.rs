@@ -19,12 +19,13 @@ pub struct Member {
 pub struct Record {
     /// The run of its process.
     pub life: Life,
-    /// How often it has changed its facts in this run.
+    /// How often it has changed its info in this run.
     pub changes: u64,
     /// Where it is reached: `HOST:PORT`.
     pub address: String,
     /// What else the others should know. Only nodes understand it, so later versions can add to it.
-    pub facts: Vec<u8>,
+    #[serde(rename = "facts")]
+    pub info: Vec<u8>,
 }
 
 impl Record {
@@ -40,7 +41,8 @@ pub enum Standing {
     /// It belongs to the cluster.
     Member {
         /// How often this was changed.
-        orders: u32,
+        #[serde(rename = "orders")]
+        changes: u32,
         /// Whether it is to hand over what it has.
         is_leaving: bool,
     },
@@ -61,22 +63,22 @@ pub enum MemberChange {
 
 impl Standing {
     pub(crate) const ACTIVE: Self = Self::Member {
-        orders: 0,
+        changes: 0,
         is_leaving: false,
     };
 
-    pub(crate) const fn after(self, order: MemberChange) -> Self {
-        let Self::Member { orders, .. } = self else {
+    pub(crate) const fn after(self, change: MemberChange) -> Self {
+        let Self::Member { changes, .. } = self else {
             return Self::Removed;
         };
-        let orders = orders.saturating_add(1);
-        match order {
+        let changes = changes.saturating_add(1);
+        match change {
             MemberChange::Leave => Self::Member {
-                orders,
+                changes,
                 is_leaving: true,
             },
             MemberChange::Stay => Self::Member {
-                orders,
+                changes,
                 is_leaving: false,
             },
             MemberChange::Remove => Self::Removed,

@@ -17,7 +17,7 @@ pub(super) const HEAD_BYTES_MAX: usize = 14;
 
 const HELLO: u8 = 1;
 const CALL: u8 = 2;
-const ANSWER: u8 = 3;
+const RESPONSE: u8 = 3;
 const PING: u8 = 4;
 const PONG: u8 = 5;
 
@@ -33,7 +33,7 @@ pub(crate) enum Frame {
         deadline_ms: u32,
         request: Bytes,
     },
-    Answer {
+    Response {
         call: u64,
         outcome: Outcome,
         answer: Bytes,
@@ -51,7 +51,7 @@ pub enum Service {
     Frontend,
     /// The list of members.
     Members,
-    /// Orders of operators.
+    /// Requests of operators.
     Operators,
 }
 
@@ -158,12 +158,12 @@ impl Frame {
                 head.put(&deadline_ms.to_le_bytes());
                 (head, request)
             }
-            Self::Answer {
+            Self::Response {
                 call,
                 outcome,
                 answer,
             } => {
-                let mut head = Head::new(ANSWER);
+                let mut head = Head::new(RESPONSE);
                 head.put(&call.to_le_bytes());
                 head.put(&[outcome.code()]);
                 (head, answer)
@@ -187,7 +187,7 @@ impl Frame {
                 deadline_ms: u32::from_le_bytes(head.take()?),
                 request: body(head.at),
             }),
-            ANSWER => Ok(Self::Answer {
+            RESPONSE => Ok(Self::Response {
                 call: u64::from_le_bytes(head.take()?),
                 outcome: Outcome::read(head.u8()?)?,
                 answer: body(head.at),

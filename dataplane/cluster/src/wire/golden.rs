@@ -16,7 +16,7 @@ fn frames_have_the_released_bytes() {
         deadline_ms: 1_000,
         request: body(),
     };
-    let answer = |outcome| Frame::Answer {
+    let answer = |outcome| Frame::Response {
         call: 0x0102,
         outcome,
         answer: body(),

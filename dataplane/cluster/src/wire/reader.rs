@@ -152,7 +152,7 @@ mod tests {
                     deadline_ms,
                     request: body.into(),
                 },
-                2 => Frame::Answer {
+                2 => Frame::Response {
                     call,
                     outcome: if is_one {
                         Outcome::Answered
@@ -248,7 +248,7 @@ mod tests {
             deadline_ms: 2_000,
             request: Bytes::from_static(b"hi"),
         };
-        let answer = Frame::Answer {
+        let answer = Frame::Response {
             call: 3,
             outcome: Outcome::Unavailable,
             answer: Bytes::new(),

@@ -91,9 +91,9 @@ async fn members_find_each_other_notice_a_death_and_take_a_new_address_over() {
     for host in [&first, &second, &third] {
         host.reaches(&[1, 2, 3]).await;
     }
-    second.membership.set_facts(b"new".to_vec());
+    second.membership.set_info(b"new".to_vec());
     first
-        .sees(|members| members[1].member.record.facts == b"new")
+        .sees(|members| members[1].member.record.info == b"new")
         .await;
     assert!(second.membership.order(NodeId(3), MemberChange::Remove));
     let is_removed = |members: &[MemberStatus]| members[2].member.standing == Standing::Removed;

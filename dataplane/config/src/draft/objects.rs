@@ -23,7 +23,7 @@ impl Draft<'_> {
         self.expect_tenant(tenant)?;
         match (self.object(tenant, id)?, self.purpose) {
             (None, _) => {
-                let objects = keys::kind(tenant, self.slot, Kind::Object);
+                let objects = keys::kind(tenant, self.bank, Kind::Object);
                 if self.rows(&objects)?.len() >= TenantObject::COUNT_MAX {
                     return Err(InvalidChange::TooManyObjects.into());
                 }
@@ -32,10 +32,10 @@ impl Draft<'_> {
             (Some(former), Purpose::Changes) => self.forget_object(tenant, id, &former),
         }
         if let Some(hint) = LoginHint::of_object(object) {
-            let key = keys::hint(self.slot, hint, tenant, id.as_bytes());
+            let key = keys::hint(self.bank, hint, tenant, id.as_bytes());
             self.put(key, Vec::new());
         }
-        self.put(keys::object(tenant, self.slot, id), encoded);
+        self.put(keys::object(tenant, self.bank, id), encoded);
         Ok(())
     }
 
@@ -53,7 +53,7 @@ impl Draft<'_> {
 
     /// Adds the removal of all objects of a tenant.
     pub(crate) fn forget_objects(&mut self, tenant: TenantId) -> Result<(), DiskError> {
-        for (key, value) in self.rows(&keys::kind(tenant, self.slot, Kind::Object))? {
+        for (key, value) in self.rows(&keys::kind(tenant, self.bank, Kind::Object))? {
             let id = keys::id_at_end(&key).ok_or_else(|| rows::damaged("object"))?;
             let object = rows::decode_object(&value)?;
             self.forget_object(tenant, ObjectId::from_bytes(id), &object);
@@ -62,14 +62,14 @@ impl Draft<'_> {
     }
 
     fn forget_object(&mut self, tenant: TenantId, id: ObjectId, former: &TenantObject) {
-        self.delete(keys::object(tenant, self.slot, id));
+        self.delete(keys::object(tenant, self.bank, id));
         if let Some(hint) = LoginHint::of_object(former) {
-            self.delete(keys::hint(self.slot, hint, tenant, id.as_bytes()));
+            self.delete(keys::hint(self.bank, hint, tenant, id.as_bytes()));
         }
     }
 
     fn object(&self, tenant: TenantId, id: ObjectId) -> Result<Option<TenantObject>, DiskError> {
-        let row = self.get(&keys::object(tenant, self.slot, id))?;
+        let row = self.get(&keys::object(tenant, self.bank, id))?;
         row.map(|value| rows::decode_object(&value)).transpose()
     }
 }

@@ -274,12 +274,12 @@ async fn a_token_may_be_long_and_have_any_subject() {
 
 /// Answers with the next text, or with an error if there is none.
 #[derive(Debug, Default)]
-struct Answers {
+struct ScriptedKeys {
     texts: Mutex<VecDeque<String>>,
     asked: Mutex<usize>,
 }
 
-impl KeySource for Arc<Answers> {
+impl KeySource for Arc<ScriptedKeys> {
     fn read(&self, url: &str) -> KeysFuture {
         assert_eq!(url, ISSUER);
         *self.asked.lock() += 1;
@@ -292,8 +292,8 @@ impl KeySource for Arc<Answers> {
 
 #[tokio::test(start_paused = true)]
 async fn keys_at_an_address_are_read_again_for_a_new_key_but_not_for_each_device() {
-    let answers = Arc::<Answers>::default();
-    let mut node = Node::with_key_source(Arc::new(Arc::clone(&answers)));
+    let source = Arc::<ScriptedKeys>::default();
+    let mut node = Node::with_key_source(Arc::new(Arc::clone(&source)));
     set_issuer(&mut node, ACME, issuer(TokenKeys::Url(ISSUER.into())));
     let (old, new) = (Signer::new("old"), Signer::new("new"));
     assert_eq!(
@@ -304,39 +304,39 @@ async fn keys_at_an_address_are_read_again_for_a_new_key_but_not_for_each_device
         node.refusal(&sent("", &old.token("x"))).await.0,
         RefusedCause::NoKeys
     );
-    assert_eq!(*answers.asked.lock(), 1);
+    assert_eq!(*source.asked.lock(), 1);
     tokio::time::advance(BETWEEN_READS).await;
-    answers.texts.lock().extend([old.keys()]);
+    source.texts.lock().extend([old.keys()]);
     for _ in 0..3 {
         node.log_in(&sent("", &old.token("x"))).await.unwrap();
     }
-    assert_eq!(*answers.asked.lock(), 2);
+    assert_eq!(*source.asked.lock(), 2);
     // The issuer changes its keys.
-    answers.texts.lock().extend([new.keys()]);
+    source.texts.lock().extend([new.keys()]);
     assert!(
         node.log_in(&sent("", &new.token("x"))).await.is_err(),
         "too soon"
     );
     tokio::time::advance(BETWEEN_READS).await;
     node.log_in(&sent("", &new.token("x"))).await.unwrap();
-    assert_eq!(*answers.asked.lock(), 3);
+    assert_eq!(*source.asked.lock(), 3);
     // It does not answer any more: the last good keys stay.
     tokio::time::advance(100 * BETWEEN_READS).await;
     for _ in 0..3 {
         node.log_in(&sent("", &new.token("x"))).await.unwrap();
     }
-    assert_eq!(*answers.asked.lock(), 4);
+    assert_eq!(*source.asked.lock(), 4);
 }
 
 #[tokio::test(start_paused = true)]
 async fn after_a_restart_the_last_keys_hold_if_their_address_does_not_answer() {
     let (old, new) = (Signer::new("old"), Signer::new("new"));
     let answering = |texts: Vec<String>| {
-        let answers = Answers {
+        let source = ScriptedKeys {
             texts: Mutex::new(texts.into()),
-            ..Answers::default()
+            ..ScriptedKeys::default()
         };
-        Arc::new(Arc::new(answers))
+        Arc::new(Arc::new(source))
     };
     let mut node = Node::with_key_source(answering(vec![old.keys()]));
     set_issuer(&mut node, ACME, issuer(TokenKeys::Url(ISSUER.into())));

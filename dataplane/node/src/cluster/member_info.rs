@@ -53,7 +53,7 @@ pub(super) struct MemberInfo {
 impl MemberInfo {
     /// A member whose info cannot be read has no roles, and so gets no work.
     pub(super) fn of(member: &Member) -> Self {
-        serde_json::from_slice(&member.record.facts).unwrap_or_default()
+        serde_json::from_slice(&member.record.info).unwrap_or_default()
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
@@ -88,7 +88,7 @@ impl OwnMemberInfo {
     pub(super) fn change(&self, change: impl FnOnce(&mut MemberInfo)) {
         let mut info = self.info.lock();
         change(&mut info);
-        self.membership.set_facts(info.encode());
+        self.membership.set_info(info.encode());
     }
 }
 
@@ -111,12 +111,12 @@ pub(super) mod tests {
             life: Life::default(),
             changes: 0,
             address: String::new(),
-            facts: info.encode(),
+            info: info.encode(),
         };
         let member = Member {
             record,
             standing: Standing::Member {
-                orders: 0,
+                changes: 0,
                 is_leaving: false,
             },
         };
@@ -133,7 +133,7 @@ pub(super) mod tests {
     #[test]
     fn info_of_a_later_version_is_read_as_far_as_it_is_known() {
         let mut member = members(&[true]).remove(0).member;
-        member.record.facts =
+        member.record.info =
             br#"{"level":2,"level_max":9,"roles":["inbox"],"disk":"slow","zone":"a"}"#.to_vec();
         let expected = MemberInfo {
             level: ClusterLevel(2),

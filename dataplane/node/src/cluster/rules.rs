@@ -105,7 +105,7 @@ mod tests {
     fn change(member: &mut MemberStatus, change: impl FnOnce(&mut MemberInfo)) {
         let mut info = MemberInfo::of(&member.member);
         change(&mut info);
-        member.member.record.facts = info.encode();
+        member.member.record.info = info.encode();
     }
 
     #[test]

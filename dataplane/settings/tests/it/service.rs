@@ -11,16 +11,16 @@ use tokio::sync::mpsc;
 /// Requests that wait to be read by the test.
 const REQUESTS_MAX: usize = 64;
 
-/// What the service was asked: its headers, with names in lower case, and its body.
-pub(crate) type Asked = (HashMap<String, String>, String);
+/// A request that the service received: its headers, with names in lower case, and its body.
+pub(crate) type ReceivedRequest = (HashMap<String, String>, String);
 
 /// Answers each question with what `answer` makes of its body: a status and a text.
 pub(crate) async fn start(
     answer: impl Fn(&str) -> (u16, String) + Send + 'static,
-) -> (SocketAddr, mpsc::Receiver<Asked>) {
+) -> (SocketAddr, mpsc::Receiver<ReceivedRequest>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let (sender, asked) = mpsc::channel(REQUESTS_MAX);
+    let (sender, requests) = mpsc::channel(REQUESTS_MAX);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let mut stream = BufReader::new(stream);
@@ -35,10 +35,10 @@ pub(crate) async fn start(
             stream.shutdown().await.unwrap();
         }
     });
-    (address, asked)
+    (address, requests)
 }
 
-async fn read(stream: &mut BufReader<TcpStream>) -> io::Result<Asked> {
+async fn read(stream: &mut BufReader<TcpStream>) -> io::Result<ReceivedRequest> {
     let mut headers = HashMap::new();
     let mut line = String::new();
     while stream.read_line(&mut line).await? > 2 {

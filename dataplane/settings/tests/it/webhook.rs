@@ -33,29 +33,29 @@ fn file_with(secret: &str) -> (TempDir, PathBuf) {
 
 #[tokio::test]
 async fn the_question_is_signed_and_its_answer_remembered() {
-    let (address, mut asked) = start(|_| (200, FIVE.into())).await;
+    let (address, mut requests) = start(|_| (200, FIVE.into())).await;
     let settings = open(&format!("http://{address}/tenants"), SECRET).unwrap();
     let expected = ProvidedValues::read(FIVE.as_bytes()).unwrap();
     for _ in 0..3 {
         let values = settings.values(&question(ACME, "acme")).await;
         assert_eq!(values.as_ref(), Ok(&expected));
     }
-    let (headers, body) = asked.recv().await.unwrap();
+    let (headers, body) = requests.recv().await.unwrap();
     let text = format!(r#"{{"tenant":"{ACME}","slug":"acme","plan":"free"}}"#);
     assert_eq!(body, text);
     let seconds = headers["webhook-timestamp"].parse().unwrap();
     let key = SigningKey::parse(SECRET).unwrap();
     let signature = key.sign(&headers["webhook-id"], seconds, body.as_bytes());
     assert_eq!(headers["webhook-signature"], signature);
-    assert!(asked.try_recv().is_err(), "one question is enough");
+    assert!(requests.try_recv().is_err(), "one question is enough");
     // Another name is another question.
     settings.values(&question(ACME, "new")).await.unwrap();
-    assert!(asked.recv().await.unwrap().1.contains("new"));
+    assert!(requests.recv().await.unwrap().1.contains("new"));
 }
 
 #[tokio::test]
 async fn a_service_that_fails_for_one_tenant_is_left_alone_for_that_one() {
-    let (address, mut asked) = start(|body| {
+    let (address, mut requests) = start(|body| {
         let status = if body.contains("acme") { 500 } else { 200 };
         (status, FIVE.into())
     })
@@ -66,7 +66,7 @@ async fn a_service_that_fails_for_one_tenant_is_left_alone_for_that_one() {
     }
     assert!(settings.values(&question(BETA, "beta")).await.is_ok());
     let mut questions = 0;
-    while asked.try_recv().is_ok() {
+    while requests.try_recv().is_ok() {
         questions += 1;
     }
     assert_eq!(questions, FAILURES_MAX + 1);

@@ -1,14 +1,14 @@
 //! C10: the counters of the server match what its clients saw, within the documented tolerance.
 
-use super::facts::Facts;
+use super::analysis::Analysis;
 use super::history::{Act, Entry, Event, Figure, Tenant};
 use super::verdict::{Clause, Judged, Ruling};
 
-pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
-    let mut ruling = Ruling::new(facts.history, Clause::CountersAgree);
-    for (moment, counted) in &facts.counted {
+pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
+    let mut ruling = Ruling::new(analysis.history, Clause::CountersAgree);
+    for (moment, counted) in &analysis.counted {
         ruling.judge();
-        let entries = facts.history.entries();
+        let entries = analysis.history.entries();
         let counted_ones = entries.get(counted.since.0..moment.0).unwrap_or_default();
         let seen = seen(counted_ones, counted.tenant, counted.what);
         if seen.abs_diff(counted.count) > counted.tolerance {

@@ -3,18 +3,18 @@
 
 use std::collections::BTreeMap;
 
-use super::facts::{Facts, Origin, Received, Sub};
+use super::analysis::{Analysis, Origin, Received, Sub};
 use super::history::{MessageId, Moment, Tenant};
 use super::verdict::{Clause, Judged, Ruling};
 
-pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
-    let mut ruling = Ruling::new(facts.history, Clause::DeliveryHasACause);
-    let empty = empty_publishes(facts);
-    for received in &facts.received {
+pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
+    let mut ruling = Ruling::new(analysis.history, Clause::DeliveryHasACause);
+    let empty = empty_publishes(analysis);
+    for received in &analysis.received {
         ruling.judge();
         let topic = (received.key.0, &*received.delivery.topic);
         let wrong = match received.message() {
-            Some(message) => wrong_message(facts, received, message),
+            Some(message) => wrong_message(analysis, received, message),
             None => match empty.get(&topic) {
                 Some(begun) if *begun < received.moment => None,
                 Some(_) | None => {
@@ -22,9 +22,9 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
                 }
             },
         };
-        let wrong = wrong.or_else(|| wrong_receiver(facts, received));
+        let wrong = wrong.or_else(|| wrong_receiver(analysis, received));
         if let Some(wrong) = wrong {
-            let origin = received.message().and_then(|id| facts.origin(id));
+            let origin = received.message().and_then(|id| analysis.origin(id));
             let begun = origin.map(|origin| origin.begun);
             let moments: Vec<Moment> = begun.into_iter().chain([received.moment]).collect();
             ruling.add_offence(wrong, &moments);
@@ -34,12 +34,12 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
 }
 
 /// The first publish without a payload on each topic.
-fn empty_publishes<'f>(facts: &'f Facts<'_>) -> BTreeMap<(Tenant, &'f str), Moment> {
+fn empty_publishes<'f>(analysis: &'f Analysis<'_>) -> BTreeMap<(Tenant, &'f str), Moment> {
     let mut first = BTreeMap::new();
-    for message in facts
+    for message in analysis
         .published
         .iter()
-        .filter_map(|id| facts.messages.get(id))
+        .filter_map(|id| analysis.messages.get(id))
     {
         if message.is_empty {
             let topic = (message.publisher.0, &*message.topic);
@@ -49,8 +49,12 @@ fn empty_publishes<'f>(facts: &'f Facts<'_>) -> BTreeMap<(Tenant, &'f str), Mome
     first
 }
 
-fn wrong_message(facts: &Facts<'_>, received: &Received<'_>, id: MessageId) -> Option<String> {
-    let Some(origin) = facts.origin(id) else {
+fn wrong_message(
+    analysis: &Analysis<'_>,
+    received: &Received<'_>,
+    id: MessageId,
+) -> Option<String> {
+    let Some(origin) = analysis.origin(id) else {
         return Some(format!("nobody published message {}", id.0));
     };
     let delivery = received.delivery;
@@ -69,7 +73,7 @@ fn wrong_message(facts: &Facts<'_>, received: &Received<'_>, id: MessageId) -> O
         "was delivered at a higher QoS than it was published"
     } else if delivery.retain && !origin.retain {
         "was delivered with RETAIN, but published without it"
-    } else if is_only_own(facts, received, &origin) {
+    } else if is_only_own(analysis, received, &origin) {
         "was delivered to its own publisher, which subscribed with No Local"
     } else {
         return None;
@@ -78,24 +82,24 @@ fn wrong_message(facts: &Facts<'_>, received: &Received<'_>, id: MessageId) -> O
 }
 
 /// Whether every subscription that matches the message has No Local, and the receiver published it itself.
-fn is_only_own(facts: &Facts<'_>, received: &Received<'_>, origin: &Origin<'_>) -> bool {
+fn is_only_own(analysis: &Analysis<'_>, received: &Received<'_>, origin: &Origin<'_>) -> bool {
     if origin.publisher != received.key || received.delivery.retain {
         return false;
     }
     let topic = &received.delivery.topic;
-    let mut subs = facts.subs_for(received.key, topic).peekable();
+    let mut subs = analysis.subs_for(received.key, topic).peekable();
     subs.peek().is_some() && subs.all(|sub| sub.no_local)
 }
 
-fn wrong_receiver(facts: &Facts<'_>, received: &Received<'_>) -> Option<String> {
+fn wrong_receiver(analysis: &Analysis<'_>, received: &Received<'_>) -> Option<String> {
     let topic = &received.delivery.topic;
     let now = received.moment;
     // C6 checks whether a connection that was taken over may still receive messages. Here only the subscriptions
     // of its own session matter.
-    let link = facts.links.get(&received.connection);
-    let taken_over = link.and_then(|link| link.taken_over_by);
+    let record = analysis.connections.get(&received.connection);
+    let taken_over = record.and_then(|record| record.taken_over_by);
     let from = taken_over.map_or(now, |(connect, _)| connect.min(now));
-    let subs: Vec<&Sub> = facts.subs_for(received.key, topic).collect();
+    let subs: Vec<&Sub> = analysis.subs_for(received.key, topic).collect();
     // C7 checks deliveries after an UNSUBACK.
     let was_ended = |sub: &&&Sub| sub.session == received.session && sub.unsubscribed.is_some();
     let exists = |sub: &&&Sub| sub.may_exist(from, now);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
-use super::facts::{Facts, Key, Message, Sub};
+use super::analysis::{Analysis, Key, Message, Sub};
 use super::history::{Moment, Tenant};
 use super::matching::takes;
 use super::verdict::Ruling;
@@ -20,21 +20,25 @@ struct Due<'f> {
 
 /// Checks whether acknowledged messages reached the clients that had subscribed before: either those with a
 /// persistent session, or those with a transient one.
-pub(crate) fn judge_deliveries(facts: &Facts<'_>, is_persistent: bool, ruling: &mut Ruling<'_>) {
+pub(crate) fn judge_deliveries(
+    analysis: &Analysis<'_>,
+    is_persistent: bool,
+    ruling: &mut Ruling<'_>,
+) {
     let mut missing: BTreeMap<Key, Vec<Due<'_>>> = BTreeMap::new();
-    for due in all(facts) {
+    for due in all(analysis) {
         if due.sub.is_persistent != is_persistent {
             continue;
         }
         ruling.judge();
-        let mut deliveries = facts.deliveries(due.message.id);
+        let mut deliveries = analysis.deliveries(due.message.id);
         let is_there = |moment, key| moment <= due.quiet && key == due.sub.key;
         if !deliveries.any(|one| is_there(one.moment, one.key)) {
             missing.entry(due.sub.key).or_default().push(due);
         }
     }
     for (key, missing) in missing {
-        let announced = facts.dropped.get(&key).copied().unwrap_or(0);
+        let announced = analysis.dropped.get(&key).copied().unwrap_or(0);
         let announced = usize::try_from(announced).unwrap_or(usize::MAX);
         for due in missing.iter().skip(announced) {
             report_missing(due, missing.len(), announced, ruling);
@@ -73,14 +77,14 @@ struct ActiveSubs {
 }
 
 impl ActiveSubs {
-    fn new(facts: &Facts<'_>, tenant: Tenant, topic: &str) -> Self {
-        let subs = facts.subs.iter().enumerate();
+    fn new(analysis: &Analysis<'_>, tenant: Tenant, topic: &str) -> Self {
+        let subs = analysis.subs.iter().enumerate();
         let candidates = subs.filter(|(_, sub)| {
             let is_plain = sub.group.is_none() && sub.acked.is_some();
             is_plain && sub.key.0 == tenant && takes(&sub.filter, topic)
         });
         let mut candidates: Vec<usize> = candidates.map(|(at, _)| at).collect();
-        candidates.sort_by_key(|at| facts.subs.get(*at).and_then(|sub| sub.acked));
+        candidates.sort_by_key(|at| analysis.subs.get(*at).and_then(|sub| sub.acked));
         Self {
             candidates,
             next: 0,
@@ -89,8 +93,8 @@ impl ActiveSubs {
     }
 
     /// Moves the present moment forward.
-    fn advance(&mut self, facts: &Facts<'_>, moment: Moment) {
-        let sub = |at: usize| facts.subs.get(at);
+    fn advance(&mut self, analysis: &Analysis<'_>, moment: Moment) {
+        let sub = |at: usize| analysis.subs.get(at);
         while let Some(at) = self.candidates.get(self.next)
             && sub(*at).is_some_and(|sub| sub.acked < Some(moment))
         {
@@ -103,13 +107,13 @@ impl ActiveSubs {
 }
 
 /// Everything that is due. Each pair of message and client occurs at most once.
-fn all<'f>(facts: &'f Facts<'_>) -> Vec<Due<'f>> {
+fn all<'f>(analysis: &'f Analysis<'_>) -> Vec<Due<'f>> {
     let mut topics: BTreeMap<(Tenant, &Arc<str>), ActiveSubs> = BTreeMap::new();
     let mut found = Vec::new();
-    for message in facts
+    for message in analysis
         .published
         .iter()
-        .filter_map(|id| facts.messages.get(id))
+        .filter_map(|id| analysis.messages.get(id))
     {
         if message.is_empty || message.qos == Qos::AtMostOnce || message.acked.is_none() {
             continue;
@@ -117,11 +121,11 @@ fn all<'f>(facts: &'f Facts<'_>) -> Vec<Due<'f>> {
         let tenant = message.publisher.0;
         let active = topics
             .entry((tenant, &message.topic))
-            .or_insert_with(|| ActiveSubs::new(facts, tenant, &message.topic));
-        active.advance(facts, message.begun());
+            .or_insert_with(|| ActiveSubs::new(analysis, tenant, &message.topic));
+        active.advance(analysis, message.begun());
         let mut keys: Vec<Key> = Vec::new();
-        for sub in active.live.iter().filter_map(|at| facts.subs.get(*at)) {
-            if let Some(quiet) = due_at(facts, message, sub)
+        for sub in active.live.iter().filter_map(|at| analysis.subs.get(*at)) {
+            if let Some(quiet) = due_at(analysis, message, sub)
                 && !keys.contains(&sub.key)
             {
                 keys.push(sub.key);
@@ -137,12 +141,12 @@ fn all<'f>(facts: &'f Facts<'_>) -> Vec<Due<'f>> {
 }
 
 /// The quiet moment before which the message must be delivered for this subscription, if there is one.
-fn due_at(facts: &Facts<'_>, message: &Message, sub: &Sub) -> Option<Moment> {
+fn due_at(analysis: &Analysis<'_>, message: &Message, sub: &Sub) -> Option<Moment> {
     let is_own = sub.no_local && sub.key == message.publisher;
     if is_own || sub.granted == Qos::AtMostOnce {
         return None;
     }
-    let quiet = facts.quiet_after(message.acked?, &[sub.key])?;
+    let quiet = analysis.quiet_after(message.acked?, &[sub.key])?;
     let exists = sub.surely_exists(message.begun(), quiet);
-    (exists && !facts.may_have_expired(message, quiet)).then_some(quiet)
+    (exists && !analysis.may_have_expired(message, quiet)).then_some(quiet)
 }

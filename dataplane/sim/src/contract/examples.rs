@@ -60,9 +60,9 @@ impl HistoryBuilder {
         }
     }
 
-    fn connect(&mut self, (tenant, client): (u16, u32), ask: Connect, present: bool) -> Who {
+    fn connect(&mut self, (tenant, client): (u16, u32), request: Connect, present: bool) -> Who {
         let who = self.who(tenant, client);
-        self.act(who, Act::Connect(ask));
+        self.act(who, Act::Connect(request));
         let connected = Act::Connected {
             session_present: Some(present),
             epoch: None,

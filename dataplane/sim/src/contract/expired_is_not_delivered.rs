@@ -1,7 +1,7 @@
 //! C9: a message is not delivered after its expiry. If it is delivered earlier, it has the remaining expiry time.
 //! A session is not resumed after its expiry.
 
-use super::facts::{Facts, Message, Received, SessionFaultKind};
+use super::analysis::{Analysis, Message, Received, SessionFaultKind};
 use super::history::{Micros, Moment};
 use super::verdict::{Clause, Judged, Ruling};
 
@@ -9,10 +9,10 @@ const SECOND: u64 = 1_000_000;
 /// Packets that were delayed together arrive within this time.
 const BURST: Micros = Micros(50_000);
 
-pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
-    let mut ruling = Ruling::new(facts.history, Clause::ExpiredIsNotDelivered);
-    for received in &facts.received {
-        let Some(message) = received.message().and_then(|id| facts.messages.get(&id)) else {
+pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
+    let mut ruling = Ruling::new(analysis.history, Clause::ExpiredIsNotDelivered);
+    for received in &analysis.received {
+        let Some(message) = received.message().and_then(|id| analysis.messages.get(&id)) else {
             continue;
         };
         let left = received.delivery.expiry_seconds;
@@ -21,7 +21,7 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
             (None, Some(_)) => {
                 Some("was delivered with an expiry time, but published without one".into())
             }
-            (Some(expiry), left) => wrong_time(facts, received, message, expiry, left),
+            (Some(expiry), left) => wrong_time(analysis, received, message, expiry, left),
         };
         ruling.judge();
         if let Some(wrong) = wrong {
@@ -31,7 +31,7 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
             ruling.add_offence(what, &moments);
         }
     }
-    for fault in &facts.session_faults {
+    for fault in &analysis.session_faults {
         if fault.kind == SessionFaultKind::Expired {
             let what = "the server resumed a session that should have expired long ago";
             ruling.add_offence(what.to_owned(), &fault.moments);
@@ -41,13 +41,18 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
 }
 
 /// How long the packet may have been delayed: the time since its connection received the packet before.
-fn held_back(facts: &Facts<'_>, received: &Received<'_>) -> Micros {
-    let (now, held_back) = (facts.at(received.moment), facts.rules.held_back);
-    let since = |one: &Received<'_>| now.minus(facts.at(one.moment));
-    let until = facts
+fn held_back(analysis: &Analysis<'_>, received: &Received<'_>) -> Micros {
+    let (now, held_back) = (analysis.at(received.moment), analysis.rules.held_back);
+    let since = |one: &Received<'_>| now.minus(analysis.at(one.moment));
+    let until = analysis
         .received
         .partition_point(|one| one.moment < received.moment);
-    let before = facts.received.get(..until).unwrap_or_default().iter().rev();
+    let before = analysis
+        .received
+        .get(..until)
+        .unwrap_or_default()
+        .iter()
+        .rev();
     let mut before = before.take_while(|one| since(one) < held_back);
     let last = before.find(|one| one.connection == received.connection && since(one) > BURST);
     last.map_or(held_back, since)
@@ -56,19 +61,22 @@ fn held_back(facts: &Facts<'_>, received: &Received<'_>) -> Micros {
 /// What is wrong with the remaining expiry time. The server received the message at some time between the PUBLISH
 /// and the acknowledgement, so there is a range of correct values.
 fn wrong_time(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     received: &Received<'_>,
     message: &Message,
     expiry: u32,
     left: Option<u32>,
 ) -> Option<String> {
-    let slack = facts.rules.clock_slack.plus(held_back(facts, received));
-    let now = facts.at(received.moment);
+    let slack = analysis
+        .rules
+        .clock_slack
+        .plus(held_back(analysis, received));
+    let now = analysis.at(received.moment);
     // If the message was sent again, the server may have read an earlier copy after this acknowledgement.
     let acked = message.acked.filter(|_| message.sends.len() == 1);
-    let acked = acked.map(|acked| facts.at(acked));
+    let acked = acked.map(|acked| analysis.at(acked));
     let least = acked.map_or(Micros(0), |acked| now.minus(acked).minus(slack));
-    let most = now.minus(facts.at(message.begun())).plus(slack);
+    let most = now.minus(analysis.at(message.begun())).plus(slack);
     // The server may count in whole seconds.
     // A message whose delivery began before the expiry may be sent again at any time (MQTT-3.3.2-5).
     if !received.delivery.dup && least > Micros::from_seconds(u64::from(expiry) + 1) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
-use super::facts::{Facts, Key, Link, Message, Received, Sub};
+use super::analysis::{Analysis, ConnectionRecord, Key, Message, Received, Sub};
 use super::history::{Moment, Tenant};
 use super::matching::{Group, takes};
 use super::verdict::Ruling;
@@ -14,9 +14,9 @@ use super::verdict::Ruling;
 /// The members of each group of a tenant.
 type Groups<'f> = BTreeMap<(Tenant, &'f Group), Vec<&'f Sub>>;
 
-pub(crate) fn judge(facts: &Facts<'_>, ruling: &mut Ruling<'_>) {
+pub(crate) fn judge(analysis: &Analysis<'_>, ruling: &mut Ruling<'_>) {
     let mut groups: Groups<'_> = BTreeMap::new();
-    for sub in &facts.subs {
+    for sub in &analysis.subs {
         if let Some(group) = &sub.group {
             groups.entry((sub.key.0, group)).or_default().push(sub);
         }
@@ -25,10 +25,10 @@ pub(crate) fn judge(facts: &Facts<'_>, ruling: &mut Ruling<'_>) {
         return;
     }
     let mut topics: BTreeMap<(Tenant, &Arc<str>), Vec<&Vec<&Sub>>> = BTreeMap::new();
-    for message in facts
+    for message in analysis
         .published
         .iter()
-        .filter_map(|id| facts.messages.get(id))
+        .filter_map(|id| analysis.messages.get(id))
     {
         if message.is_empty || message.qos == Qos::AtMostOnce {
             continue;
@@ -40,9 +40,9 @@ pub(crate) fn judge(facts: &Facts<'_>, ruling: &mut Ruling<'_>) {
             taking.map(|(_, subs)| subs).collect()
         });
         for members in &*taking {
-            judge_at_least_one(facts, message, members, ruling);
+            judge_at_least_one(analysis, message, members, ruling);
         }
-        judge_at_most_one(facts, message, taking, ruling);
+        judge_at_most_one(analysis, message, taking, ruling);
     }
 }
 
@@ -53,7 +53,7 @@ fn present<'f>(members: &[&'f Sub], from: Moment, to: Moment) -> Vec<&'f Sub> {
 }
 
 fn judge_at_least_one(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     message: &Message,
     members: &[&Sub],
     ruling: &mut Ruling<'_>,
@@ -62,7 +62,7 @@ fn judge_at_least_one(
     let Some(acked) = message.acked else {
         return;
     };
-    let Some(quiet) = quiet_of_group(facts, members, begun, acked) else {
+    let Some(quiet) = quiet_of_group(analysis, members, begun, acked) else {
         return;
     };
     let members = present(members, begun, quiet);
@@ -84,13 +84,13 @@ fn judge_at_least_one(
     if has_qos_0_member
         || may_end_with_member
         || may_leave
-        || facts.may_have_expired(message, quiet)
+        || analysis.may_have_expired(message, quiet)
     {
         return;
     }
     ruling.judge();
     let keys: BTreeSet<Key> = members.iter().map(|sub| sub.key).collect();
-    let mut deliveries = facts.deliveries(message.id);
+    let mut deliveries = analysis.deliveries(message.id);
     if !deliveries.any(|one| keys.contains(&one.key) && one.moment <= quiet) {
         let what = format!(
             "message {} on {} was delivered to no member of {}",
@@ -104,30 +104,30 @@ fn judge_at_least_one(
 /// The first quiet moment after `acked` at which all members with a persistent session are connected. Until then the
 /// message may wait for one of them.
 fn quiet_of_group(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     members: &[&Sub],
     begun: Moment,
     acked: Moment,
 ) -> Option<Moment> {
-    let first = facts.quiets.partition_point(|quiet| *quiet <= acked);
-    let mut quiets = facts.quiets.get(first..)?.iter().copied();
+    let first = analysis.quiets.partition_point(|quiet| *quiet <= acked);
+    let mut quiets = analysis.quiets.get(first..)?.iter().copied();
     quiets.find(|quiet| {
         let members = present(members, begun, *quiet);
         let mut holding = members.iter().filter(|sub| sub.is_persistent);
-        holding.all(|sub| facts.is_connected(sub.key, *quiet))
+        holding.all(|sub| analysis.is_connected(sub.key, *quiet))
     })
 }
 
 fn judge_at_most_one(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     message: &Message,
     groups: &[&Vec<&Sub>],
     ruling: &mut Ruling<'_>,
 ) {
-    let live = facts
+    let live = analysis
         .deliveries(message.id)
         .filter(|one| !one.may_be_replay());
-    let shared: Vec<&Received<'_>> = live.filter(|one| is_only_shared(facts, one)).collect();
+    let shared: Vec<&Received<'_>> = live.filter(|one| is_only_shared(analysis, one)).collect();
     let receivers: BTreeSet<Key> = shared.iter().map(|one| one.key).collect();
     if receivers.len() <= groups.len() {
         return;
@@ -143,7 +143,7 @@ fn judge_at_most_one(
         .flat_map(|members| present(members, begun, last));
     let all_kept_connection = || {
         let mut keys = members.map(|sub| sub.key);
-        message.sends.len() == 1 && keys.all(|key| kept_connection(facts, key, begun, last))
+        message.sends.len() == 1 && keys.all(|key| kept_connection(analysis, key, begun, last))
     };
     if is_qos_2 || all_kept_connection() {
         let what = format!(
@@ -160,23 +160,26 @@ fn judge_at_most_one(
 }
 
 /// Whether only shared subscriptions of the receiver match the message.
-fn is_only_shared(facts: &Facts<'_>, received: &Received<'_>) -> bool {
-    let mut subs = facts.subs_for(received.key, &received.delivery.topic);
+fn is_only_shared(analysis: &Analysis<'_>, received: &Received<'_>) -> bool {
+    let mut subs = analysis.subs_for(received.key, &received.delivery.topic);
     subs.all(|sub| sub.group.is_some())
 }
 
 /// Whether the client had the same connection all the time, and sent neither another CONNECT nor a DISCONNECT.
-fn kept_connection(facts: &Facts<'_>, key: Key, from: Moment, to: Moment) -> bool {
-    let spans = facts.connected.get(&key).map_or(&[][..], Vec::as_slice);
+fn kept_connection(analysis: &Analysis<'_>, key: Key, from: Moment, to: Moment) -> bool {
+    let spans = analysis.connected.get(&key).map_or(&[][..], Vec::as_slice);
     let lasts =
         |begun: Moment, ended: Option<Moment>| begun < from && ended.is_none_or(|ended| ended > to);
     let lasted = spans.iter().any(|(begun, ended)| lasts(*begun, *ended));
-    let mut links = facts.links.values().filter(|link| link.key == key);
+    let mut connections = analysis
+        .connections
+        .values()
+        .filter(|record| record.key == key);
     let is_between = |moment: Moment| from < moment && moment < to;
-    let interrupts = |link: &Link| {
-        let is_leaving = link.disconnect.is_some_and(|left| left < to)
-            && link.closed.is_none_or(|(closed, _)| closed > from);
-        is_leaving || is_between(link.connect) || link.node_ended.is_some_and(is_between)
+    let interrupts = |record: &ConnectionRecord| {
+        let is_leaving = record.disconnect.is_some_and(|left| left < to)
+            && record.closed.is_none_or(|(closed, _)| closed > from);
+        is_leaving || is_between(record.connect) || record.node_ended.is_some_and(is_between)
     };
-    lasted && !links.any(interrupts)
+    lasted && !connections.any(interrupts)
 }

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
-use super::facts::{Facts, Key, Message, Received, Sub};
+use super::analysis::{Analysis, Key, Message, Received, Sub};
 use super::history::{Connection, MessageId, Moment};
 use super::verdict::{Clause, Judged, Ruling};
 
@@ -33,18 +33,18 @@ type Stream<'f> = (
 /// The message that was published last, of those delivered: when it was published, when it was delivered, its number.
 type Latest = (Moment, Moment, MessageId);
 
-pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
-    let mut ruling = Ruling::new(facts.history, Clause::InOrder);
+pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
+    let mut ruling = Ruling::new(analysis.history, Clause::InOrder);
     let mut seen: BTreeSet<(MessageId, Key, u32)> = BTreeSet::new();
     let mut streams: BTreeMap<Stream<'_>, Latest> = BTreeMap::new();
-    for received in &facts.received {
-        let Some(message) = received.message().and_then(|id| facts.messages.get(&id)) else {
+    for received in &analysis.received {
+        let Some(message) = received.message().and_then(|id| analysis.messages.get(&id)) else {
             continue;
         };
         let is_first = seen.insert((message.id, received.key, received.session));
         let is_qos_0 = received.delivery.qos == Qos::AtMostOnce;
-        let is_excused = may_be_shared(facts, received)
-            || is_older_than_subscription(facts, message, received)
+        let is_excused = may_be_shared(analysis, received)
+            || is_older_than_subscription(analysis, message, received)
             || (is_qos_0 && message.sends.len() > 1);
         if !is_first || received.may_be_replay() || is_excused {
             continue;
@@ -66,13 +66,13 @@ pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
                 ruling.judge();
                 if latest.0 < this.0 {
                     *latest = this;
-                } else if !may_be_a_later_copy(facts, message, received, latest) {
+                } else if !may_be_a_later_copy(analysis, message, received, latest) {
                     report_order(latest, &this, received, &mut ruling);
                 }
             }
         }
     }
-    retained::judge(facts, &mut ruling);
+    retained::judge(analysis, &mut ruling);
     ruling.end()
 }
 
@@ -84,19 +84,19 @@ fn report_order(latest: &Latest, this: &Latest, received: &Received<'_>, ruling:
     ruling.add_offence(what, &[latest.0, latest.1, this.0, this.1]);
 }
 
-fn may_be_shared(facts: &Facts<'_>, received: &Received<'_>) -> bool {
-    let mut subs = facts.subs_for(received.key, &received.delivery.topic);
+fn may_be_shared(analysis: &Analysis<'_>, received: &Received<'_>) -> bool {
+    let mut subs = analysis.subs_for(received.key, &received.delivery.topic);
     subs.any(|sub| sub.group.is_some() && sub.invoked < received.moment)
 }
 
 /// Whether the message was first published before the receiver subscribed. Then it was delivered only because the
 /// publisher sent it again.
 fn is_older_than_subscription(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     message: &Message,
     received: &Received<'_>,
 ) -> bool {
-    let mut subs = facts.subs_for(received.key, &message.topic);
+    let mut subs = analysis.subs_for(received.key, &message.topic);
     let existed = |sub: &Sub| {
         let is_same = sub.session == received.session;
         is_same && sub.surely_exists(message.begun(), message.begun())
@@ -107,12 +107,12 @@ fn is_older_than_subscription(
 /// Whether the first copy may have expired before the later message was delivered, and this is another copy. The
 /// publisher sent it again, or the server did, with DUP: it must complete a delivery that it began.
 fn may_be_a_later_copy(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     message: &Message,
     received: &Received<'_>,
     latest: &Latest,
 ) -> bool {
     let again = message.sends.get(1);
     (received.delivery.dup || again.is_some_and(|again| *again < received.moment))
-        && facts.may_have_expired(message, latest.1)
+        && analysis.may_have_expired(message, latest.1)
 }

@@ -206,12 +206,12 @@ impl Model {
                 delay_seconds: if persistent { WILL_DELAY_SECONDS } else { 0 },
             }
         });
-        let ask = Connect {
+        let request = Connect {
             clean_start: clean,
             expiry_seconds: if persistent { u32::MAX } else { 0 },
             will: will.clone(),
         };
-        self.act(key, connection, Act::Connect(ask));
+        self.act(key, connection, Act::Connect(request));
         let former = self
             .sessions
             .get(&key)

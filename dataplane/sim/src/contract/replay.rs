@@ -1,4 +1,4 @@
-//! Reads a history once, from begin to end, and collects the facts that follow from it.
+//! Reads a history once, from begin to end, and builds its analysis.
 
 mod subscriptions;
 mod unanswered;
@@ -7,9 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Rules;
-use super::facts::{Facts, Key, Link, Message, Read, Received, SessionFault, SessionFaultKind};
+use super::analysis::{
+    Analysis, ConnectionRecord, Key, Message, Read, Received, SessionFault, SessionFaultKind,
+};
 use super::history::{
-    Act, Connect, Connection, End, Event, History, Micros, Moment, Node, Publish, Who,
+    Act, Connect, Connection, End, Event, History, MessageId, Micros, Moment, Node, Publish, Who,
 };
 
 /// What is known of a client's session.
@@ -50,7 +52,7 @@ struct ClientState {
 }
 
 pub(crate) struct Replay<'a> {
-    facts: Facts<'a>,
+    analysis: Analysis<'a>,
     clients: BTreeMap<Key, ClientState>,
     nodes: BTreeMap<Connection, Node>,
     last: Micros,
@@ -59,13 +61,13 @@ pub(crate) struct Replay<'a> {
 impl<'a> Replay<'a> {
     pub(crate) fn new(history: &'a History, rules: &'a Rules) -> Self {
         Self {
-            facts: Facts {
+            analysis: Analysis {
                 history,
                 rules,
                 messages: BTreeMap::new(),
                 published: Vec::new(),
                 wills: BTreeMap::new(),
-                links: BTreeMap::new(),
+                connections: BTreeMap::new(),
                 subs: Vec::new(),
                 subs_of: BTreeMap::new(),
                 subscribes: BTreeMap::new(),
@@ -92,8 +94,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    pub(crate) fn run(mut self) -> Facts<'a> {
-        let history = self.facts.history;
+    pub(crate) fn run(mut self) -> Analysis<'a> {
+        let history = self.analysis.history;
         for (at, entry) in history.entries().iter().enumerate() {
             let moment = Moment(at);
             if entry.at < self.last {
@@ -103,13 +105,13 @@ impl<'a> Replay<'a> {
             match &entry.event {
                 Event::Act { who, act } => self.act(moment, who, act),
                 Event::NodeEnded { node } => self.node_ended(moment, *node),
-                Event::CutOff { until } => self.facts.cut_offs.push((entry.at, *until)),
-                Event::Quiet => self.facts.quiets.push(moment),
-                Event::Counted(counted) => self.facts.counted.push((moment, *counted)),
+                Event::CutOff { until } => self.analysis.cut_offs.push((entry.at, *until)),
+                Event::Quiet => self.analysis.quiets.push(moment),
+                Event::Counted(counted) => self.analysis.counted.push((moment, *counted)),
             }
         }
-        self.facts.match_received();
-        self.facts
+        self.analysis.match_received();
+        self.analysis
     }
 
     fn act(&mut self, moment: Moment, who: &Who, act: &'a Act) {
@@ -119,7 +121,7 @@ impl<'a> Replay<'a> {
         }
         self.count_unanswered(who.connection, act);
         match act {
-            Act::Connect(ask) => self.connect(moment, key, who.connection, ask),
+            Act::Connect(request) => self.connect(moment, key, who.connection, request),
             Act::Connected {
                 session_present,
                 epoch,
@@ -140,25 +142,14 @@ impl<'a> Replay<'a> {
             }
             Act::UnsubAck { packet } => self.unsuback(moment, key, (who.connection, *packet)),
             Act::Publish(publish) => self.publish(moment, key, who.connection, publish),
-            Act::Published { message } => {
-                self.facts.acks.push((moment, who.connection, *message));
-                match self.facts.messages.get_mut(message) {
-                    Some(message) => {
-                        message.acked.get_or_insert(moment);
-                    }
-                    None => self.mark_invalid(
-                        moment,
-                        "an acknowledgement of a message that was not published",
-                    ),
-                }
-            }
+            Act::Published { message } => self.acknowledged(moment, who.connection, *message),
             Act::Refused { message: _ } => {}
             Act::Deliver(delivery) => {
-                let links = &self.facts.links;
-                let old = links
+                let connections = &self.analysis.connections;
+                let old = connections
                     .get(&who.connection)
-                    .filter(|link| link.taken_over_by.is_some());
-                let session = old.map(|link| link.session);
+                    .filter(|record| record.taken_over_by.is_some());
+                let session = old.map(|record| record.session);
                 let session = session.unwrap_or_else(|| self.client(key).number);
                 self.received(Received {
                     moment,
@@ -168,9 +159,13 @@ impl<'a> Replay<'a> {
                     delivery,
                 });
             }
-            Act::Dropped { count } => *self.facts.dropped.entry(key).or_default() += count,
+            Act::Dropped { count } => *self.analysis.dropped.entry(key).or_default() += count,
             Act::WillFired { message } => {
-                self.facts.fired.entry(*message).or_default().push(moment);
+                self.analysis
+                    .fired
+                    .entry(*message)
+                    .or_default()
+                    .push(moment);
             }
             Act::SessionExpired => {
                 self.end_session(moment, key);
@@ -183,7 +178,7 @@ impl<'a> Replay<'a> {
                 let Some(begun) = self.client(key).read.remove(topic) else {
                     return self.mark_invalid(moment, "an answer to a read that did not begin");
                 };
-                self.facts.reads.push(Read {
+                self.analysis.reads.push(Read {
                     tenant: key.0,
                     topic: Arc::clone(topic),
                     begun,
@@ -194,25 +189,38 @@ impl<'a> Replay<'a> {
         }
     }
 
+    fn acknowledged(&mut self, moment: Moment, connection: Connection, message: MessageId) {
+        self.analysis.acks.push((moment, connection, message));
+        match self.analysis.messages.get_mut(&message) {
+            Some(message) => {
+                message.acked.get_or_insert(moment);
+            }
+            None => self.mark_invalid(
+                moment,
+                "an acknowledgement of a message that was not published",
+            ),
+        }
+    }
+
     fn client(&mut self, key: Key) -> &mut ClientState {
         self.clients.entry(key).or_default()
     }
 
     fn mark_invalid(&mut self, moment: Moment, what: &str) {
-        let invalid = &mut self.facts.invalid;
+        let invalid = &mut self.analysis.invalid;
         invalid.get_or_insert_with(|| format!("entry {}: {what}", moment.0));
     }
 
-    fn connect(&mut self, moment: Moment, key: Key, connection: Connection, ask: &Connect) {
-        if let Some(will) = &ask.will {
+    fn connect(&mut self, moment: Moment, key: Key, connection: Connection, request: &Connect) {
+        if let Some(will) = &request.will {
             let will = (connection, will.clone());
-            self.facts.wills.insert(will.1.message, will);
+            self.analysis.wills.insert(will.1.message, will);
         }
-        let link = Link {
+        let record = ConnectionRecord {
             key,
             connection,
             node: self.nodes.get(&connection).copied(),
-            ask: ask.clone(),
+            request: request.clone(),
             connect: moment,
             connected: None,
             session: 0,
@@ -223,12 +231,17 @@ impl<'a> Replay<'a> {
             taken_over_by: None,
             unanswered: 0,
         };
-        if self.facts.links.insert(connection, link).is_some() {
+        if self
+            .analysis
+            .connections
+            .insert(connection, record)
+            .is_some()
+        {
             self.mark_invalid(moment, "a second CONNECT on one connection");
         }
         self.check_expiry(moment, key, moment);
         let is_ended_by_takeover = self.client(key).expiry.0 == 0;
-        if ask.clean_start || is_ended_by_takeover {
+        if request.clean_start || is_ended_by_takeover {
             self.may_end_session(moment, key);
         }
         let state = self.client(key);
@@ -236,18 +249,24 @@ impl<'a> Replay<'a> {
         state.asking = Some(connection);
         let (least, most) = state.expiry;
         if state.session == Session::None {
-            state.expiry = (ask.expiry_seconds, ask.expiry_seconds);
+            state.expiry = (request.expiry_seconds, request.expiry_seconds);
             state.session = Session::Maybe;
         } else {
-            state.expiry = (least.min(ask.expiry_seconds), most.max(ask.expiry_seconds));
+            state.expiry = (
+                least.min(request.expiry_seconds),
+                most.max(request.expiry_seconds),
+            );
         }
     }
 
     /// Notes it if the session may have expired by now. Its connection ended at `connect` at the latest: that is when
     /// the client sent the next CONNECT.
     fn check_expiry(&mut self, moment: Moment, key: Key, connect: Moment) {
-        let at = self.facts.at(moment).plus(self.facts.rules.clock_slack);
-        let asked = self.facts.at(connect);
+        let at = self
+            .analysis
+            .at(moment)
+            .plus(self.analysis.rules.clock_slack);
+        let asked = self.analysis.at(connect);
         let state = self.client(key);
         let ended = state
             .disconnected
@@ -266,22 +285,22 @@ impl<'a> Replay<'a> {
         present: Option<bool>,
         epoch: Option<u64>,
     ) {
-        let Some(link) = self.facts.links.get_mut(&connection) else {
+        let Some(record) = self.analysis.connections.get_mut(&connection) else {
             return self.mark_invalid(moment, "a CONNACK without a CONNECT");
         };
-        link.connected = Some(moment);
-        link.epoch = epoch;
-        let (connect, ask) = (link.connect, link.ask.clone());
-        self.facts.connects.push(moment);
+        record.connected = Some(moment);
+        record.epoch = epoch;
+        let (connect, request) = (record.connect, record.request.clone());
+        self.analysis.connects.push(moment);
         // The session may expire while the CONNECT waits for its answer.
         self.check_expiry(moment, key, connect);
         if let Some(present) = present {
-            self.judge_session(moment, key, connect, &ask, present);
+            self.judge_session(moment, key, connect, &request, present);
         }
         // MQTT 3.1 has no Session Present flag. But a session that ends with its connection has surely ended.
         let has_ended = present.is_none() && self.client(key).is_transient;
-        self.client(key).is_transient = ask.expiry_seconds == 0;
-        if ask.clean_start || present == Some(false) || has_ended {
+        self.client(key).is_transient = request.expiry_seconds == 0;
+        if request.clean_start || present == Some(false) || has_ended {
             self.end_session(moment, key);
             self.client(key).number += 1;
         }
@@ -289,18 +308,18 @@ impl<'a> Replay<'a> {
         let number = state.number;
         state.session = Session::Sure;
         state.since = Some(moment);
-        state.expiry = (ask.expiry_seconds, ask.expiry_seconds);
+        state.expiry = (request.expiry_seconds, request.expiry_seconds);
         state.disconnected = None;
         let former = state.connection.replace(connection);
-        if let Some(link) = self.facts.links.get_mut(&connection) {
-            link.session = number;
+        if let Some(record) = self.analysis.connections.get_mut(&connection) {
+            record.session = number;
         }
         if let Some(former) = former
-            && let Some(link) = self.facts.links.get_mut(&former)
+            && let Some(record) = self.analysis.connections.get_mut(&former)
         {
-            link.taken_over_by = Some((connect, moment));
+            record.taken_over_by = Some((connect, moment));
         }
-        let spans = self.facts.connected.entry(key).or_default();
+        let spans = self.analysis.connected.entry(key).or_default();
         if let Some((_, to)) = spans.last_mut() {
             to.get_or_insert(moment);
         }
@@ -313,11 +332,11 @@ impl<'a> Replay<'a> {
         moment: Moment,
         key: Key,
         connect: Moment,
-        ask: &Connect,
+        request: &Connect,
         present: bool,
     ) {
-        let late = self.facts.rules.session_expiry_late;
-        let at = self.facts.at(connect);
+        let late = self.analysis.rules.session_expiry_late;
+        let at = self.analysis.at(connect);
         let state = self.client(key);
         let is_sure = state.session == Session::Sure;
         let has_expired = state.disconnected.is_some_and(|(_, last)| {
@@ -326,19 +345,19 @@ impl<'a> Replay<'a> {
         });
         let is_first = state.connects == 1;
         let since = state.since;
-        let kind = match (ask.clean_start, present) {
+        let kind = match (request.clean_start, present) {
             (true, true) => Some(SessionFaultKind::Impossible),
             (false, false) if is_sure => Some(SessionFaultKind::Lost),
             (false, true) if has_expired => Some(SessionFaultKind::Expired),
             (false, true) if is_first => Some(SessionFaultKind::Impossible),
             (true | false, false) | (false, true) => None,
         };
-        if is_sure && !ask.clean_start {
-            self.facts.sessions_judged += 1;
+        if is_sure && !request.clean_start {
+            self.analysis.sessions_judged += 1;
         }
         if let Some(kind) = kind {
             let moments = since.into_iter().chain([connect, moment]).collect();
-            self.facts
+            self.analysis
                 .session_faults
                 .push(SessionFault { kind, moments });
         }
@@ -351,10 +370,10 @@ impl<'a> Replay<'a> {
         connection: Connection,
         expiry_seconds: Option<u32>,
     ) {
-        if let Some(link) = self.facts.links.get_mut(&connection) {
-            link.disconnect = Some(moment);
+        if let Some(record) = self.analysis.connections.get_mut(&connection) {
+            record.disconnect = Some(moment);
         }
-        let at = self.facts.at(moment);
+        let at = self.analysis.at(moment);
         let state = self.client(key);
         if state.connection != Some(connection) {
             return;
@@ -366,16 +385,16 @@ impl<'a> Replay<'a> {
     }
 
     fn closed(&mut self, moment: Moment, key: Key, connection: Connection, end: End) {
-        let Some(link) = self.facts.links.get_mut(&connection) else {
+        let Some(record) = self.analysis.connections.get_mut(&connection) else {
             return self.mark_invalid(moment, "the end of a connection without a CONNECT");
         };
-        link.closed = Some((moment, end));
-        let was_connected = link.connected.is_some();
-        let at = self.facts.at(moment);
+        record.closed = Some((moment, end));
+        let was_connected = record.connected.is_some();
+        let at = self.analysis.at(moment);
         let state = self.client(key);
         if state.connection == Some(connection) {
             state.connection = None;
-            if let Some((_, to)) = self.facts.connected.entry(key).or_default().last_mut() {
+            if let Some((_, to)) = self.analysis.connected.entry(key).or_default().last_mut() {
                 to.get_or_insert(moment);
             }
             self.may_lose_connection(moment, at, key);
@@ -385,15 +404,15 @@ impl<'a> Replay<'a> {
     }
 
     fn node_ended(&mut self, moment: Moment, node: Option<Node>) {
-        self.facts.node_ends.push((moment, node));
-        let at = self.facts.at(moment);
+        self.analysis.node_ends.push((moment, node));
+        let at = self.analysis.at(moment);
         let mut affected = Vec::new();
-        for link in self.facts.links.values_mut() {
-            let its_node = self.nodes.get(&link.connection).copied();
+        for record in self.analysis.connections.values_mut() {
+            let its_node = self.nodes.get(&record.connection).copied();
             let is_affected = node.is_none() || its_node.is_none() || its_node == node;
-            if link.closed.is_none() && link.node_ended.is_none() && is_affected {
-                link.node_ended = Some(moment);
-                affected.push(link.key);
+            if record.closed.is_none() && record.node_ended.is_none() && is_affected {
+                record.node_ended = Some(moment);
+                affected.push(record.key);
             }
         }
         for key in affected {
@@ -418,7 +437,7 @@ impl<'a> Replay<'a> {
             state.session = Session::Maybe;
         }
         for at in &state.subs {
-            if let Some(sub) = self.facts.subs.get_mut(*at) {
+            if let Some(sub) = self.analysis.subs.get_mut(*at) {
                 sub.maybe_ended.get_or_insert(moment);
             }
         }
@@ -429,7 +448,7 @@ impl<'a> Replay<'a> {
         self.may_end_session(moment, key);
         let state = self.clients.entry(key).or_default();
         for at in std::mem::take(&mut state.subs) {
-            if let Some(sub) = self.facts.subs.get_mut(at) {
+            if let Some(sub) = self.analysis.subs.get_mut(at) {
                 sub.surely_ended.get_or_insert(moment);
             }
         }
@@ -437,7 +456,7 @@ impl<'a> Replay<'a> {
 
     fn publish(&mut self, moment: Moment, key: Key, connection: Connection, publish: &Publish) {
         let session = self.client(key).number;
-        if let Some(known) = self.facts.messages.get_mut(&publish.message) {
+        if let Some(known) = self.analysis.messages.get_mut(&publish.message) {
             known.sends.push(moment);
             let is_same = known.publisher == key && known.topic == publish.topic;
             if !is_same || !publish.dup {
@@ -445,7 +464,7 @@ impl<'a> Replay<'a> {
             }
             return;
         }
-        self.facts.published.push(publish.message);
+        self.analysis.published.push(publish.message);
         let message = Message {
             id: publish.message,
             publisher: key,
@@ -459,14 +478,18 @@ impl<'a> Replay<'a> {
             sends: vec![moment],
             acked: None,
         };
-        self.facts.messages.insert(publish.message, message);
+        self.analysis.messages.insert(publish.message, message);
     }
 
     fn received(&mut self, received: Received<'a>) {
-        let at = self.facts.received.len();
+        let at = self.analysis.received.len();
         if let Some(message) = received.message() {
-            self.facts.received_of.entry(message).or_default().push(at);
+            self.analysis
+                .received_of
+                .entry(message)
+                .or_default()
+                .push(at);
         }
-        self.facts.received.push(received);
+        self.analysis.received.push(received);
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
-use super::facts::{Facts, Message, Read};
+use super::analysis::{Analysis, Message, Read};
 use super::history::{MessageId, Micros, Moment, Tenant};
 use super::verdict::{Clause, Judged, Ruling};
 use crate::linearizability::{Operation, Verdict, check};
@@ -15,7 +15,7 @@ use crate::linearizability::{Operation, Verdict, check};
 type Register = Option<MessageId>;
 
 #[derive(Debug, Clone, Copy)]
-enum Ask {
+enum OpKind {
     Write(Register),
     /// The message expires.
     Expire(MessageId),
@@ -24,7 +24,7 @@ enum Ask {
 
 #[derive(Debug, Clone, Copy)]
 struct Op {
-    ask: Ask,
+    kind: OpKind,
     begun: Moment,
     /// `None`: the operation may take effect at any time before `until`, or never.
     ended: Option<Moment>,
@@ -53,7 +53,7 @@ impl Operation for Op {
     }
 
     fn is_write(&self) -> bool {
-        matches!(self.ask, Ask::Write(_))
+        matches!(self.kind, OpKind::Write(_))
     }
 
     fn observes(&self) -> bool {
@@ -61,25 +61,25 @@ impl Operation for Op {
     }
 
     fn after(&self, register: &Register) -> Option<Register> {
-        match self.ask {
-            Ask::Write(to) => Some(to),
-            Ask::Expire(message) => (*register == Some(message)).then_some(None),
-            Ask::Read(saw) => (*register == saw).then_some(saw),
+        match self.kind {
+            OpKind::Write(to) => Some(to),
+            OpKind::Expire(message) => (*register == Some(message)).then_some(None),
+            OpKind::Read(saw) => (*register == saw).then_some(saw),
         }
     }
 }
 
-pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
-    let mut ruling = Ruling::new(facts.history, Clause::RetainedIsARegister);
+pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
+    let mut ruling = Ruling::new(analysis.history, Clause::RetainedIsARegister);
     let mut topics: BTreeMap<(Tenant, &Arc<str>), Vec<&Read>> = BTreeMap::new();
-    for read in &facts.reads {
+    for read in &analysis.reads {
         ruling.judge();
         topics
             .entry((read.tenant, &read.topic))
             .or_default()
             .push(read);
     }
-    let mut writes = writes(facts);
+    let mut writes = writes(analysis);
     for (topic, mut reads) in topics {
         reads.sort_by_key(|read| read.ended);
         let writes = writes.remove(&topic).unwrap_or_default();
@@ -113,7 +113,7 @@ fn judge_topic(topic: &str, writes: &[Op], reads: &[&Read], ruling: &mut Ruling<
 
 fn explain(writes: &[Op], reads: &[&Read]) -> Verdict {
     let reads = reads.iter().map(|read| Op {
-        ask: Ask::Read(read.saw),
+        kind: OpKind::Read(read.saw),
         begun: read.begun,
         ended: Some(read.ended),
         until: None,
@@ -129,34 +129,35 @@ fn around(writes: &[Op], read: &Read) -> Vec<Moment> {
     let last = before.iter().rev().take(4);
     let seen = before
         .iter()
-        .filter(|op| matches!(op.ask, Ask::Write(to) if to == read.saw));
+        .filter(|op| matches!(op.kind, OpKind::Write(to) if to == read.saw));
     let shown = last.chain(seen.rev().take(2));
     let moments = shown.flat_map(|op| [Some(op.begun), op.ended]).flatten();
     moments.chain([read.begun, read.ended]).collect()
 }
 
 /// The writes of each topic: messages and wills with RETAIN, and expiries.
-fn writes<'f>(facts: &'f Facts<'_>) -> BTreeMap<(Tenant, &'f Arc<str>), Vec<Op>> {
+fn writes<'f>(analysis: &'f Analysis<'_>) -> BTreeMap<(Tenant, &'f Arc<str>), Vec<Op>> {
     let mut topics: BTreeMap<(Tenant, &Arc<str>), Vec<Op>> = BTreeMap::new();
-    for message in facts.messages.values().filter(|message| message.retain) {
+    for message in analysis.messages.values().filter(|message| message.retain) {
         let ops = topics
             .entry((message.publisher.0, &message.topic))
             .or_default();
-        ops.extend(writes_of(facts, message));
-        ops.extend(expiry_of(facts, message));
+        ops.extend(writes_of(analysis, message));
+        ops.extend(expiry_of(analysis, message));
     }
-    for (message, (connection, will)) in facts.wills.iter().filter(|(_, (_, will))| will.retain) {
-        let Some(link) = facts.links.get(connection) else {
+    for (message, (connection, will)) in analysis.wills.iter().filter(|(_, (_, will))| will.retain)
+    {
+        let Some(record) = analysis.connections.get(connection) else {
             continue;
         };
         let op = Op {
-            ask: Ask::Write(Some(*message)),
-            begun: link.connect,
+            kind: OpKind::Write(Some(*message)),
+            begun: record.connect,
             ended: None,
             until: None,
         };
         topics
-            .entry((link.key.0, &will.topic))
+            .entry((record.key.0, &will.topic))
             .or_default()
             .push(op);
     }
@@ -166,13 +167,13 @@ fn writes<'f>(facts: &'f Facts<'_>) -> BTreeMap<(Tenant, &'f Arc<str>), Vec<Op>>
 /// The writes of one message. At QoS 2 it is one write, even if the message is sent again. At QoS 0 and 1 each PUBLISH
 /// is a write, and only the last one before the acknowledgement has surely taken effect by then. Every write takes
 /// effect before the next quiet moment, or never.
-fn writes_of(facts: &Facts<'_>, message: &Message) -> Vec<Op> {
-    let ask = Ask::Write((!message.is_empty).then_some(message.id));
+fn writes_of(analysis: &Analysis<'_>, message: &Message) -> Vec<Op> {
+    let kind = OpKind::Write((!message.is_empty).then_some(message.id));
     let op = |begun, ended| Op {
-        ask,
+        kind,
         begun,
         ended,
-        until: facts.rest_after(begun),
+        until: analysis.rest_after(begun),
     };
     if message.qos == Qos::ExactlyOnce {
         let last = message
@@ -181,7 +182,7 @@ fn writes_of(facts: &Facts<'_>, message: &Message) -> Vec<Op> {
             .copied()
             .unwrap_or_else(|| message.begun());
         return vec![Op {
-            until: facts.rest_after(last),
+            until: analysis.rest_after(last),
             ..op(message.begun(), message.acked)
         }];
     }
@@ -193,14 +194,14 @@ fn writes_of(facts: &Facts<'_>, message: &Message) -> Vec<Op> {
     ops.collect()
 }
 
-fn expiry_of(facts: &Facts<'_>, message: &Message) -> Option<Op> {
+fn expiry_of(analysis: &Analysis<'_>, message: &Message) -> Option<Op> {
     let expiry = Micros::from_seconds(message.expiry_seconds?.into());
-    let earliest = facts.at(message.begun()).plus(expiry);
-    let earliest = earliest.minus(facts.rules.clock_slack);
-    let entries = facts.history.entries();
+    let earliest = analysis.at(message.begun()).plus(expiry);
+    let earliest = earliest.minus(analysis.rules.clock_slack);
+    let entries = analysis.history.entries();
     let begun = Moment(entries.partition_point(|entry| entry.at < earliest));
     Some(Op {
-        ask: Ask::Expire(message.id),
+        kind: OpKind::Expire(message.id),
         begun,
         ended: None,
         until: None,

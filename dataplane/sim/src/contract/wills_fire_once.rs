@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
-use super::facts::{Facts, Link, Received, Sub};
+use super::analysis::{Analysis, ConnectionRecord, Received, Sub};
 use super::history::{End, Micros, Moment, Node, Tenant, Will};
 use super::matching::takes;
 use super::verdict::{Clause, Judged, Ruling};
@@ -15,25 +15,31 @@ use super::verdict::{Clause, Judged, Ruling};
 /// If a node is silent for this long, the other nodes assume that it is dead.
 const ASSUMED_DEAD_AFTER: Micros = Micros::from_seconds(4);
 
-pub(crate) fn judge(facts: &Facts<'_>) -> Judged {
-    let mut ruling = Ruling::new(facts.history, Clause::WillsFireOnce);
-    let mut keys: Vec<&Link> = facts.links.values().collect();
-    keys.sort_by_key(|link| (link.key, link.connect));
+pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
+    let mut ruling = Ruling::new(analysis.history, Clause::WillsFireOnce);
+    let mut keys: Vec<&ConnectionRecord> = analysis.connections.values().collect();
+    keys.sort_by_key(|record| (record.key, record.connect));
     let mut subscribers: BTreeMap<(Tenant, &Arc<str>), Vec<&Sub>> = BTreeMap::new();
-    for (at, link) in keys.iter().enumerate() {
-        let Some(will) = &link.ask.will else {
+    for (at, record) in keys.iter().enumerate() {
+        let Some(will) = &record.request.will else {
             continue;
         };
         let next = keys.get(at + 1..).unwrap_or_default();
-        let same = next.iter().take_while(|next| next.key == link.key);
-        let expected = Expected::new(facts, link, will, same.copied());
-        let seen = Seen::new(facts, will);
-        judge_seen(facts, link, &expected, &seen, &mut ruling);
-        judge_twice(facts, will, &seen, &mut ruling);
+        let same = next.iter().take_while(|next| next.key == record.key);
+        let expected = Expected::new(analysis, record, will, same.copied());
+        let seen = Seen::new(analysis, will);
+        judge_seen(analysis, record, &expected, &seen, &mut ruling);
+        judge_twice(analysis, will, &seen, &mut ruling);
         let subscribers = subscribers
-            .entry((link.key.0, &will.topic))
-            .or_insert_with(|| subs_taking(facts, link.key.0, &will.topic));
-        judge_due(facts, (link, will), &expected, subscribers, &mut ruling);
+            .entry((record.key.0, &will.topic))
+            .or_insert_with(|| subs_taking(analysis, record.key.0, &will.topic));
+        judge_due(
+            analysis,
+            (record, will),
+            &expected,
+            subscribers,
+            &mut ruling,
+        );
     }
     ruling.end()
 }
@@ -55,40 +61,40 @@ struct Expected {
 
 impl Expected {
     fn new<'f>(
-        facts: &Facts<'_>,
-        link: &Link,
+        analysis: &Analysis<'_>,
+        record: &ConnectionRecord,
         will: &Will,
-        later: impl Iterator<Item = &'f Link>,
+        later: impl Iterator<Item = &'f ConnectionRecord>,
     ) -> Self {
         // The next CONNECT ends the connection, even if the client does not notice it (MQTT-3.1.4-3).
         let mut later = later.peekable();
         let taken_over = later.peek().map(|next| next.connect);
-        let closed = link.closed.map(|(moment, _)| moment);
-        let ends = [link.disconnect, link.node_ended, taken_over, closed];
+        let closed = record.closed.map(|(moment, _)| moment);
+        let ends = [record.disconnect, record.node_ended, taken_over, closed];
         let ended_first = ends.into_iter().flatten().min();
-        let is_discarded = matches!(link.closed, Some((_, End::Normal)));
-        let ended_last = surely_abrupt(link).map(|moment| facts.at(moment));
-        let delay = will.delay_seconds.min(link.ask.expiry_seconds);
+        let is_discarded = matches!(record.closed, Some((_, End::Normal)));
+        let ended_last = surely_abrupt(record).map(|moment| analysis.at(moment));
+        let delay = will.delay_seconds.min(record.request.expiry_seconds);
         let delay = Micros::from_seconds(delay.into());
-        let first = ended_first.map_or(Micros(u64::MAX), |moment| facts.at(moment));
+        let first = ended_first.map_or(Micros(u64::MAX), |moment| analysis.at(moment));
         let returns = returns(ended_first, later);
         let next = returns.first();
-        let next_at = next.map_or(Micros(u64::MAX), |next| facts.at(next.connect));
-        let is_clean = next.is_some_and(|next| next.ask.clean_start);
+        let next_at = next.map_or(Micros(u64::MAX), |next| analysis.at(next.connect));
+        let is_clean = next.is_some_and(|next| next.request.clean_start);
         // A clean start ends the session and the will delay, even if the client got no answer.
-        let clean = returns.iter().find(|next| next.ask.clean_start);
-        let clean_at = clean.map_or(Micros(u64::MAX), |next| facts.at(next.connect));
+        let clean = returns.iter().find(|next| next.request.clean_start);
+        let clean_at = clean.map_or(Micros(u64::MAX), |next| analysis.at(next.connect));
         let earliest = first.plus(delay).min(clean_at);
-        let slack = facts.rules.clock_slack;
+        let slack = analysis.rules.clock_slack;
         let resumed_at = next.filter(|_| !is_clean);
         let resumed_at = resumed_at.and_then(|next| next.connected);
         let is_resumed = delay > Micros(0)
-            && resumed_at.is_some_and(|at| facts.at(at).plus(slack) < first.plus(delay));
+            && resumed_at.is_some_and(|at| analysis.at(at).plus(slack) < first.plus(delay));
         let back_at = returns.last().and_then(|next| next.connected);
-        let stored = end_stored_by(facts, link, ended_last, back_at);
-        let grace_ends = grace_end(facts, link, ended_first, stored);
+        let stored = end_stored_by(analysis, record, ended_last, back_at);
+        let grace_ends = grace_end(analysis, record, ended_first, stored);
         let due = ended_last.map(|last| last.plus(delay).max(grace_ends));
-        let has_grace = grace_ends > Micros(0) && facts.rules.will_grace > Micros(0);
+        let has_grace = grace_ends > Micros(0) && analysis.rules.will_grace > Micros(0);
         let may_be_resumed = (delay > Micros(0) && !is_clean) || has_grace;
         let returned_in_time = |due: &Micros| may_be_resumed && next_at <= due.plus(slack);
         Self {
@@ -96,13 +102,16 @@ impl Expected {
             ended_first,
             earliest,
             is_resumed,
-            due: due.filter(|due| link.connected.is_some() && !returned_in_time(due)),
+            due: due.filter(|due| record.connected.is_some() && !returned_in_time(due)),
         }
     }
 }
 
 /// The CONNECTs after the end of the connection, up to the first one that succeeded.
-fn returns<'f>(ended: Option<Moment>, later: impl Iterator<Item = &'f Link>) -> Vec<&'f Link> {
+fn returns<'f>(
+    ended: Option<Moment>,
+    later: impl Iterator<Item = &'f ConnectionRecord>,
+) -> Vec<&'f ConnectionRecord> {
     let Some(ended) = ended else {
         return Vec::new();
     };
@@ -119,27 +128,30 @@ fn returns<'f>(ended: Option<Moment>, later: impl Iterator<Item = &'f Link>) -> 
 /// Until when the client may reconnect without its will being published. It gets this time if its node ended, or if
 /// other nodes may have assumed so, before the end of the connection was surely stored. Otherwise 0.
 fn grace_end(
-    facts: &Facts<'_>,
-    link: &Link,
+    analysis: &Analysis<'_>,
+    record: &ConnectionRecord,
     ended_first: Option<Moment>,
     stored: Option<Micros>,
 ) -> Micros {
     let (Some(first), Some(stored)) = (ended_first, stored) else {
         return Micros(0);
     };
-    let is_its = |node: Option<Node>| node.is_none() || link.node.is_none() || node == link.node;
-    let ends = facts.node_ends.iter();
+    let is_its =
+        |node: Option<Node>| node.is_none() || record.node.is_none() || node == record.node;
+    let ends = analysis.node_ends.iter();
     let mut ends = ends.filter(|(ended, node)| *ended >= first && is_its(*node));
-    let ended = ends.next().filter(|(ended, _)| facts.at(*ended) <= stored);
+    let ended = ends
+        .next()
+        .filter(|(ended, _)| analysis.at(*ended) <= stored);
     let again = ended.map(|(ended, _)| {
-        let again = facts.served_again(*ended);
-        again.map_or(Micros(u64::MAX), |again| facts.at(again))
+        let again = analysis.served_again(*ended);
+        again.map_or(Micros(u64::MAX), |again| analysis.at(again))
     });
-    let cuts = facts.cut_offs.iter();
-    let cuts = cuts.filter(|(from, until)| *from <= stored && facts.at(first) <= *until);
+    let cuts = analysis.cut_offs.iter();
+    let cuts = cuts.filter(|(from, until)| *from <= stored && analysis.at(first) <= *until);
     let reconnected = cuts.map(|(from, until)| (*until).max(from.plus(ASSUMED_DEAD_AFTER)));
     let last = again.into_iter().chain(reconnected).max();
-    last.map_or(Micros(0), |again| again.plus(facts.rules.will_grace))
+    last.map_or(Micros(0), |again| again.plus(analysis.rules.will_grace))
 }
 
 /// When the end of a connection was surely on disk. `back_at`: when the client's return was answered.
@@ -147,42 +159,42 @@ fn grace_end(
 /// A server reads the end of a connection after all packets before it. So while it works on a request, it cannot notice
 /// the end. But it must know before it answers the client's next CONNECT.
 fn end_stored_by(
-    facts: &Facts<'_>,
-    link: &Link,
+    analysis: &Analysis<'_>,
+    record: &ConnectionRecord,
     ended_last: Option<Micros>,
     back_at: Option<Moment>,
 ) -> Option<Micros> {
-    let noticed = ended_last?.plus(facts.rules.clock_slack);
-    Some(if link.unanswered > 0 {
-        back_at.map_or(Micros(u64::MAX), |back_at| facts.at(back_at))
+    let noticed = ended_last?.plus(analysis.rules.clock_slack);
+    Some(if record.unanswered > 0 {
+        back_at.map_or(Micros(u64::MAX), |back_at| analysis.at(back_at))
     } else {
-        stored_after(facts, link, noticed)
+        stored_after(analysis, record, noticed)
     })
 }
 
 /// When the end of a connection was surely on disk, if the node noticed it at `noticed`. That is when the node
 /// answered a later CONNECT for a persistent session, which it also had to store.
-fn stored_after(facts: &Facts<'_>, link: &Link, noticed: Micros) -> Micros {
-    let links = facts.links.values();
-    let later = links.filter(|other| {
-        let is_same = other.node == link.node && other.key.0 == link.key.0;
-        is_same && other.ask.expiry_seconds > 0 && facts.at(other.connect) > noticed
+fn stored_after(analysis: &Analysis<'_>, record: &ConnectionRecord, noticed: Micros) -> Micros {
+    let connections = analysis.connections.values();
+    let later = connections.filter(|other| {
+        let is_same = other.node == record.node && other.key.0 == record.key.0;
+        is_same && other.request.expiry_seconds > 0 && analysis.at(other.connect) > noticed
     });
     let answered = later.filter_map(|other| other.connected);
     answered
         .min()
-        .map_or(Micros(u64::MAX), |answered| facts.at(answered))
+        .map_or(Micros(u64::MAX), |answered| analysis.at(answered))
 }
 
 /// When the server has surely noticed that the connection ended without a normal DISCONNECT.
-fn surely_abrupt(link: &Link) -> Option<Moment> {
-    let no_disconnect = link.disconnect.is_none();
-    match link.closed {
+fn surely_abrupt(record: &ConnectionRecord) -> Option<Moment> {
+    let no_disconnect = record.disconnect.is_none();
+    match record.closed {
         Some((moment, End::Abrupt)) => Some(moment),
         Some((_, End::Normal)) => None,
         Some((_, End::Unknown)) | None if no_disconnect => {
-            let taken_over = link.taken_over_by.map(|(_, connected)| connected);
-            [link.node_ended, taken_over].into_iter().flatten().min()
+            let taken_over = record.taken_over_by.map(|(_, connected)| connected);
+            [record.node_ended, taken_over].into_iter().flatten().min()
         }
         Some((_, End::Unknown)) | None => None,
     }
@@ -196,9 +208,9 @@ struct Seen<'f, 'a> {
 }
 
 impl<'f, 'a> Seen<'f, 'a> {
-    fn new(facts: &'f Facts<'a>, will: &Will) -> Self {
-        let deliveries = facts.deliveries(will.message);
-        let fired = facts.fired.get(&will.message);
+    fn new(analysis: &'f Analysis<'a>, will: &Will) -> Self {
+        let deliveries = analysis.deliveries(will.message);
+        let fired = analysis.fired.get(&will.message);
         Self {
             deliveries: deliveries.filter(|one| !one.may_be_replay()).collect(),
             fired: fired.map_or(&[], Vec::as_slice),
@@ -213,8 +225,8 @@ impl<'f, 'a> Seen<'f, 'a> {
 }
 
 fn judge_seen(
-    facts: &Facts<'_>,
-    link: &Link,
+    analysis: &Analysis<'_>,
+    record: &ConnectionRecord,
     expected: &Expected,
     seen: &Seen<'_, '_>,
     ruling: &mut Ruling<'_>,
@@ -227,12 +239,12 @@ fn judge_seen(
     };
     ruling.judge();
     // If the server ends the connection, it may publish the will before the client notices the end.
-    let at = facts.at(first).plus(facts.rules.clock_slack);
+    let at = analysis.at(first).plus(analysis.rules.clock_slack);
     let wrong = if expected.is_discarded {
         "though its connection ended with a normal DISCONNECT"
     } else if expected
         .ended_first
-        .is_none_or(|ended| at < facts.at(ended))
+        .is_none_or(|ended| at < analysis.at(ended))
     {
         "though its connection has not ended"
     } else if expected.is_resumed {
@@ -242,16 +254,16 @@ fn judge_seen(
     } else {
         return;
     };
-    let own = link.connected.unwrap_or(link.connect);
+    let own = record.connected.unwrap_or(record.connect);
     let moments = expected
         .ended_first
         .into_iter()
-        .chain([link.connect, own, first]);
+        .chain([record.connect, own, first]);
     let moments: Vec<Moment> = moments.collect();
     ruling.add_offence(format!("a will was published {wrong}"), &moments);
 }
 
-fn judge_twice(facts: &Facts<'_>, will: &Will, seen: &Seen<'_, '_>, ruling: &mut Ruling<'_>) {
+fn judge_twice(analysis: &Analysis<'_>, will: &Will, seen: &Seen<'_, '_>, ruling: &mut Ruling<'_>) {
     let mut twice: Vec<Moment> = Vec::new();
     if seen.fired.len() > 1 {
         twice.extend(seen.fired);
@@ -271,7 +283,7 @@ fn judge_twice(facts: &Facts<'_>, will: &Will, seen: &Seen<'_, '_>, ruling: &mut
         }
     }
     if !twice.is_empty() {
-        let brought = facts.origin(will.message).map(|origin| origin.begun);
+        let brought = analysis.origin(will.message).map(|origin| origin.begun);
         twice.extend(brought);
         ruling.add_offence("a will was published twice".to_owned(), &twice);
     }
@@ -279,8 +291,8 @@ fn judge_twice(facts: &Facts<'_>, will: &Will, seen: &Seen<'_, '_>, ruling: &mut
 
 /// Checks whether the clients that had subscribed before the end of the connection received the will.
 fn judge_due(
-    facts: &Facts<'_>,
-    (link, will): (&Link, &Will),
+    analysis: &Analysis<'_>,
+    (record, will): (&ConnectionRecord, &Will),
     expected: &Expected,
     subscribers: &[&Sub],
     ruling: &mut Ruling<'_>,
@@ -291,12 +303,14 @@ fn judge_due(
     if will.qos == Qos::AtMostOnce {
         return;
     }
-    let by = due.plus(facts.rules.will_late);
-    let is_own = |sub: &&&Sub| sub.no_local && sub.key == link.key;
+    let by = due.plus(analysis.rules.will_late);
+    let is_own = |sub: &&&Sub| sub.no_local && sub.key == record.key;
     for sub in subscribers.iter().filter(|sub| !is_own(sub)) {
-        let after = facts.quiets.partition_point(|quiet| facts.at(*quiet) < by);
-        let quiets = facts.quiets.get(after..).unwrap_or_default();
-        let connected = |quiet: &&Moment| facts.is_connected(sub.key, **quiet);
+        let after = analysis
+            .quiets
+            .partition_point(|quiet| analysis.at(*quiet) < by);
+        let quiets = analysis.quiets.get(after..).unwrap_or_default();
+        let connected = |quiet: &&Moment| analysis.is_connected(sub.key, **quiet);
         let Some(quiet) = quiets.iter().find(connected) else {
             continue;
         };
@@ -304,23 +318,23 @@ fn judge_due(
             continue;
         }
         ruling.judge();
-        let mut deliveries = facts.deliveries(will.message);
+        let mut deliveries = analysis.deliveries(will.message);
         if !deliveries.any(|one| one.key == sub.key && one.moment <= *quiet) {
             let what = format!(
                 "a will on {} was not delivered to client {} of tenant {}",
                 will.topic, sub.key.1.0, sub.key.0.0
             );
-            ruling.add_offence(what, &[link.connect, ended, *quiet]);
+            ruling.add_offence(what, &[record.connect, ended, *quiet]);
             return;
         }
     }
 }
 
 /// Subscriptions above QoS 0 that match the topic and are not shared.
-fn subs_taking<'f>(facts: &'f Facts<'_>, tenant: Tenant, topic: &str) -> Vec<&'f Sub> {
+fn subs_taking<'f>(analysis: &'f Analysis<'_>, tenant: Tenant, topic: &str) -> Vec<&'f Sub> {
     let can_tell = |sub: &&Sub| {
         let is_plain = sub.group.is_none() && sub.granted > Qos::AtMostOnce;
         is_plain && sub.key.0 == tenant && takes(&sub.filter, topic)
     };
-    facts.subs.iter().filter(can_tell).collect()
+    analysis.subs.iter().filter(can_tell).collect()
 }

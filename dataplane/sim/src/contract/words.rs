@@ -31,17 +31,17 @@ fn who_text(who: &Who) -> String {
 
 fn act_text(act: &Act) -> String {
     match act {
-        Act::Connect(ask) => {
-            let start = if ask.clean_start {
+        Act::Connect(request) => {
+            let start = if request.clean_start {
                 "with a clean start"
             } else {
                 "to its session"
             };
-            let will = ask.will.as_ref().map(|will| {
+            let will = request.will.as_ref().map(|will| {
                 let (message, delay) = (will.message.0, will.delay_seconds);
                 format!(", will {message} with a delay of {delay} s")
             });
-            let (expiry, will) = (ask.expiry_seconds, will.unwrap_or_default());
+            let (expiry, will) = (request.expiry_seconds, will.unwrap_or_default());
             format!("connects {start}, session expiry {expiry} s{will}")
         }
         Act::Connected {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tessera_mqtt::{Packet, ProtocolVersion, Qos};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::link::Link;
+use super::client_connection::ClientConnection;
 use super::session::Session;
 use super::{DeviceError, IdleState, Phase, Rng, Wire, World, names};
 use crate::contract::{self, Act, End, Subscription, Tenant};
@@ -54,7 +54,7 @@ impl Kind {
     }
 }
 
-/// See the module.
+/// A client that acts at random, and records all that it sends and receives.
 #[derive(Debug)]
 pub(super) struct Device<W: World> {
     world: Arc<W>,
@@ -63,9 +63,9 @@ pub(super) struct Device<W: World> {
     kind: Kind,
     rng: Rng,
     session: Session,
-    link: Option<Link<W::Wire>>,
+    connection: Option<ClientConnection<W::Wire>>,
     /// The former connection, which the present one took over. Kept until it ends.
-    old: Option<Link<W::Wire>>,
+    old: Option<ClientConnection<W::Wire>>,
     /// Whether the former connection had the same session as the present one.
     old_has_same_session: bool,
     /// Whether the session continues after the last connection.
@@ -92,7 +92,7 @@ impl<W: World> Device<W> {
             rng: Rng::of_part(world.seed(), part),
             world: Arc::clone(world),
             session: Session::default(),
-            link: None,
+            connection: None,
             old: None,
             old_has_same_session: false,
             is_persistent: false,
@@ -116,7 +116,7 @@ impl<W: World> Device<W> {
             self.idle_state.set(self.waits_for(now));
             match now {
                 Phase::Over => return Ok(()),
-                Phase::Settle if self.link.is_none() => self.connect_or_wait().await?,
+                Phase::Settle if self.connection.is_none() => self.connect_or_wait().await?,
                 Phase::Work | Phase::Settle => self.step(now).await?,
             }
         }
@@ -128,10 +128,10 @@ impl<W: World> Device<W> {
         if now != Phase::Settle {
             return Some(format!("{who} does random actions"));
         }
-        let Some(link) = &self.link else {
+        let Some(connection) = &self.connection else {
             return Some(format!("{who} is not connected"));
         };
-        let at = link.log.who.connection.0;
+        let at = connection.log.who.connection.0;
         let is_settled = self.session.is_settled();
         (!is_settled).then(|| {
             format!(
@@ -156,7 +156,7 @@ impl<W: World> Device<W> {
         }
         tokio::select! {
             biased;
-            packet = next_of(&mut self.link) => self.handle(packet?).await,
+            packet = next_of(&mut self.connection) => self.handle(packet?).await,
             packet = next_of(&mut self.old) => self.handle_old(packet?),
             () = sleep_until(self.next), if now == Phase::Work => self.act().await,
             () = world.phases().other_than(now) => Ok(()),
@@ -164,7 +164,7 @@ impl<W: World> Device<W> {
     }
 
     async fn act(&mut self) -> Result<(), DeviceError> {
-        if self.link.is_none() {
+        if self.connection.is_none() {
             return self.connect_or_wait().await;
         }
         self.next = Instant::now() + self.rng.millis(1, self.world.pause_ms() * 2);
@@ -173,7 +173,7 @@ impl<W: World> Device<W> {
             800..=889 if !self.session.is_asking() => self.subscribe().await,
             890..=929 if !self.session.is_asking() => self.unsubscribe().await,
             930..=942 => {
-                self.drop_link();
+                self.drop_connection();
                 Ok(())
             }
             943..=952 => self.leave(false).await,
@@ -188,7 +188,7 @@ impl<W: World> Device<W> {
     }
 
     async fn handle(&mut self, packet: Option<Packet>) -> Result<(), DeviceError> {
-        let Some(link) = &mut self.link else {
+        let Some(connection) = &mut self.connection else {
             return Ok(());
         };
         let Some(packet) = packet else {
@@ -196,7 +196,7 @@ impl<W: World> Device<W> {
             return Ok(());
         };
         let is_suback = matches!(packet, Packet::SubAck(_));
-        let answer = self.session.handle_packet(&link.log, packet)?;
+        let answer = self.session.handle_packet(&connection.log, packet)?;
         if let Some(answer) = answer {
             self.send(&answer).await?;
         }
@@ -243,11 +243,11 @@ impl<W: World> Device<W> {
     }
 
     /// Closes the connection without DISCONNECT. The server may lose the last packets.
-    fn drop_link(&mut self) {
-        if let Some(link) = &mut self.link
+    fn drop_connection(&mut self) {
+        if let Some(connection) = &mut self.connection
             && self.rng.chance(500)
         {
-            link.reset();
+            connection.reset();
         }
         self.end(End::Abrupt);
     }
@@ -255,7 +255,7 @@ impl<W: World> Device<W> {
     /// Whether the session has expired. Then a CONNECT without an answer may have created a new one.
     fn has_expired(&self) -> bool {
         let expiry = Duration::from_secs(self.kind.expiry_seconds.into());
-        self.kind.is_v5() && self.link.is_none() && self.ended.elapsed() >= expiry
+        self.kind.is_v5() && self.connection.is_none() && self.ended.elapsed() >= expiry
     }
 
     /// The client requested a new session and got no answer, so it discards the old one.
@@ -268,8 +268,8 @@ impl<W: World> Device<W> {
 
     /// The connection has ended.
     fn end(&mut self, end: End) {
-        if let Some(link) = self.link.take() {
-            link.log.act(Act::Closed { end });
+        if let Some(connection) = self.connection.take() {
+            connection.log.act(Act::Closed { end });
             self.ended = Instant::now();
         }
         self.session.disconnected();
@@ -282,17 +282,17 @@ impl<W: World> Device<W> {
     }
 
     async fn send(&mut self, packet: &Packet) -> Result<(), DeviceError> {
-        let Some(link) = &mut self.link else {
+        let Some(connection) = &mut self.connection else {
             return Ok(());
         };
-        if !link.send(packet).await? {
+        if !connection.send(packet).await? {
             self.end(End::Abrupt);
         }
         Ok(())
     }
 
     async fn publish(&mut self) -> Result<(), DeviceError> {
-        let Some(link) = &self.link else {
+        let Some(connection) = &self.connection else {
             return Ok(());
         };
         let rng = &mut self.rng;
@@ -319,7 +319,7 @@ impl<W: World> Device<W> {
             packet: None,
             dup: false,
         };
-        let packet = self.session.publish(&link.log, publish)?;
+        let packet = self.session.publish(&connection.log, publish)?;
         self.send(&packet).await
     }
 
@@ -338,18 +338,20 @@ impl<W: World> Device<W> {
         filters: Vec<Subscription>,
         is_permanent: bool,
     ) -> Result<(), DeviceError> {
-        let Some(link) = &self.link else {
+        let Some(connection) = &self.connection else {
             return Ok(());
         };
-        let packet = self.session.subscribe(&link.log, filters, is_permanent)?;
+        let packet = self
+            .session
+            .subscribe(&connection.log, filters, is_permanent)?;
         self.send(&packet).await
     }
 
     async fn unsubscribe(&mut self) -> Result<(), DeviceError> {
-        let Some(link) = &self.link else {
+        let Some(connection) = &self.connection else {
             return Ok(());
         };
-        match self.session.unsubscribe(&link.log)? {
+        match self.session.unsubscribe(&connection.log)? {
             Some(packet) => self.send(&packet).await,
             None => Ok(()),
         }
@@ -357,8 +359,8 @@ impl<W: World> Device<W> {
 
     /// Sends DISCONNECT.
     async fn leave(&mut self, with_will: bool) -> Result<(), DeviceError> {
-        if let Some(link) = &mut self.link {
-            let end = link.leave(&mut self.session, with_will).await?;
+        if let Some(connection) = &mut self.connection {
+            let end = connection.leave(&mut self.session, with_will).await?;
             self.end(end);
         }
         Ok(())
@@ -366,9 +368,11 @@ impl<W: World> Device<W> {
 }
 
 /// The next packet of a connection. Waits forever if there is no connection.
-async fn next_of<W: Wire>(link: &mut Option<Link<W>>) -> Result<Option<Packet>, DeviceError> {
-    match link {
-        Some(link) => link.next().await,
+async fn next_of<W: Wire>(
+    connection: &mut Option<ClientConnection<W>>,
+) -> Result<Option<Packet>, DeviceError> {
+    match connection {
+        Some(connection) => connection.next().await,
         None => std::future::pending().await,
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_mqtt::{ProtocolVersion, Qos};
 use tokio::time::sleep;
 
-use super::link::Link;
+use super::client_connection::ClientConnection;
 use super::names::{self, SENTINEL};
 use super::session::Session;
 use super::{DeviceError, Rng, Wire, World};
@@ -52,32 +52,35 @@ async fn publish_all<W: World>(
     messages: Vec<contract::Publish>,
 ) -> Result<bool, DeviceError> {
     let client = (tenant, Client(KEEPER));
-    let Some(mut link) = Link::open(world, rng, client, ProtocolVersion::V311).await else {
+    let Some(mut connection) =
+        ClientConnection::open(world, rng, client, ProtocolVersion::V311).await
+    else {
         return Ok(false);
     };
-    let is_done = link.connect_clean("keeper").await? && publish_on(&mut link, messages).await?;
+    let is_done =
+        connection.connect_clean("keeper").await? && publish_on(&mut connection, messages).await?;
     let end = End::Abrupt;
-    link.log.act(Act::Closed { end });
+    connection.log.act(Act::Closed { end });
     Ok(is_done)
 }
 
 async fn publish_on<W: Wire>(
-    link: &mut Link<W>,
+    connection: &mut ClientConnection<W>,
     messages: Vec<contract::Publish>,
 ) -> Result<bool, DeviceError> {
     let mut session = Session::default();
     for message in messages {
-        let packet = session.publish(&link.log, message)?;
-        if !link.send(&packet).await? {
+        let packet = session.publish(&connection.log, message)?;
+        if !connection.send(&packet).await? {
             return Ok(false);
         }
         while session.inflight() > 0 {
-            let Some(packet) = link.next().await? else {
+            let Some(packet) = connection.next().await? else {
                 return Ok(false);
             };
-            let answer = session.handle_packet(&link.log, packet)?;
+            let answer = session.handle_packet(&connection.log, packet)?;
             if let Some(answer) = answer
-                && !link.send(&answer).await?
+                && !connection.send(&answer).await?
             {
                 return Ok(false);
             }

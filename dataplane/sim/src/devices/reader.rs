@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos};
 use tokio::time::{sleep, timeout};
 
-use super::link::Link;
+use super::client_connection::ClientConnection;
 use super::names::{self, SENTINEL};
 use super::session::{Session, payload_of};
 use super::{DeviceError, Phase, Rng, Wire, World};
@@ -17,7 +17,7 @@ const FIRST: u32 = 1_000;
 /// Longest time for one read.
 const READ_MAX: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// A client that reads retained messages again and again, each time with a new session.
 #[derive(Debug)]
 pub(super) struct Reader<W> {
     world: Arc<W>,
@@ -57,12 +57,12 @@ impl<W: World> Reader<W> {
         self.next += 1;
         let client = (self.tenant, Client(self.next));
         let version = self.rng.pick(&[ProtocolVersion::V311, ProtocolVersion::V5]);
-        let opened = Link::open(&*self.world, &mut self.rng, client, version).await;
-        let Some(link) = opened else {
+        let opened = ClientConnection::open(&*self.world, &mut self.rng, client, version).await;
+        let Some(connection) = opened else {
             return Ok(());
         };
         let mut reading = Reading {
-            link,
+            connection,
             session: Session::default(),
             topic: names::retained(&mut self.rng),
             saw: None,
@@ -73,13 +73,13 @@ impl<W: World> Reader<W> {
             // No answer came in time: the node may be down.
             Err(_elapsed) => End::Abrupt,
         };
-        reading.link.log.act(Act::Closed { end });
+        reading.connection.log.act(Act::Closed { end });
         Ok(())
     }
 }
 
 struct Reading<W> {
-    link: Link<W>,
+    connection: ClientConnection<W>,
     session: Session,
     topic: Arc<str>,
     saw: Option<MessageId>,
@@ -89,11 +89,15 @@ struct Reading<W> {
 
 impl<W: Wire> Reading<W> {
     async fn run(&mut self, number: u32) -> Result<End, DeviceError> {
-        if !self.link.connect_clean(&names::client(number)).await? {
+        if !self
+            .connection
+            .connect_clean(&names::client(number))
+            .await?
+        {
             return Ok(End::Abrupt);
         }
         let topic = Arc::clone(&self.topic);
-        self.link.log.act(Act::ReadRetained { topic });
+        self.connection.log.act(Act::ReadRetained { topic });
         if !self.subscribe().await? || !self.wait_for_sentinel().await? {
             return Ok(End::Abrupt);
         }
@@ -102,23 +106,23 @@ impl<W: Wire> Reading<W> {
                 topic: Arc::clone(&self.topic),
                 saw: self.saw,
             };
-            self.link.log.act(retained);
+            self.connection.log.act(retained);
         }
-        self.link.leave(&mut self.session, false).await
+        self.connection.leave(&mut self.session, false).await
     }
 
     async fn subscribe(&mut self) -> Result<bool, DeviceError> {
         let filters = [&*self.topic, SENTINEL];
         let filters = filters.map(|filter| names::subscription(filter, Qos::AtLeastOnce));
-        let log = &self.link.log;
+        let log = &self.connection.log;
         let packet = self.session.subscribe(log, filters.into(), true)?;
-        self.link.send(&packet).await
+        self.connection.send(&packet).await
     }
 
     /// Waits for the message of [`SENTINEL`]. Retained messages come in the order of the filters, so it is the last
     /// one. `false` if the connection ends before, or the subscription is refused.
     async fn wait_for_sentinel(&mut self) -> Result<bool, DeviceError> {
-        while let Some(packet) = self.link.next().await? {
+        while let Some(packet) = self.connection.next().await? {
             let is_last = match &packet {
                 Packet::Publish(publish) => self.note_retained(publish)?,
                 Packet::SubAck(_) => false,
@@ -137,9 +141,9 @@ impl<W: Wire> Reading<W> {
                 | Packet::PingResp
                 | Packet::Auth(_) => return Err(DeviceError::Unexpected(Box::new(packet))),
             };
-            let answer = self.session.handle_packet(&self.link.log, packet)?;
+            let answer = self.session.handle_packet(&self.connection.log, packet)?;
             if let Some(answer) = answer
-                && !self.link.send(&answer).await?
+                && !self.connection.send(&answer).await?
             {
                 return Ok(false);
             }

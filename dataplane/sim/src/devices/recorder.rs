@@ -13,7 +13,7 @@ use crate::contract::{
 use crate::journal::Journal;
 use crate::rng::hash_bytes;
 
-/// See the module. Cheap to clone.
+/// Collects the history of a run from all its clients. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Recorder(Arc<Shared>);
 

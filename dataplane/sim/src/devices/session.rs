@@ -29,23 +29,23 @@ struct Inflight {
     stage: Stage,
 }
 
-/// A SUBSCRIBE or UNSUBSCRIBE without an answer. There is at most one.
+/// A SUBSCRIBE or UNSUBSCRIBE that is not acknowledged yet. There is at most one.
 #[derive(Debug)]
-struct Asked {
+struct PendingRequest {
     connection: Connection,
     packet: PacketId,
     filters: Vec<Arc<str>>,
     is_permanent: bool,
 }
 
-/// See the module.
+/// A client's side of its session, which continues on its next connection.
 #[derive(Debug, Default)]
 pub(super) struct Session {
     inflight: Vec<Inflight>,
     /// Packet identifiers of received QoS 2 messages, until their PUBREL comes.
     received: BTreeSet<PacketId>,
     last_packet: u16,
-    asked: Option<Asked>,
+    pending: Option<PendingRequest>,
     /// Whether the client has its permanent subscriptions.
     pub(super) has_permanent: bool,
     /// Filters of its other subscriptions.
@@ -56,7 +56,7 @@ impl Session {
     /// Whether the client waits for no answer, and has its permanent subscriptions.
     pub(super) fn is_settled(&self) -> bool {
         let is_idle = self.inflight.is_empty() && self.received.is_empty();
-        is_idle && self.asked.is_none() && self.has_permanent
+        is_idle && self.pending.is_none() && self.has_permanent
     }
 
     pub(super) fn inflight(&self) -> usize {
@@ -65,12 +65,12 @@ impl Session {
 
     /// Whether a SUBSCRIBE or UNSUBSCRIBE waits for its answer.
     pub(super) const fn is_asking(&self) -> bool {
-        self.asked.is_some()
+        self.pending.is_some()
     }
 
     /// The connection has ended, so the waiting request gets no answer.
     pub(super) fn disconnected(&mut self) {
-        self.asked = None;
+        self.pending = None;
     }
 
     fn next_packet(&mut self) -> PacketId {
@@ -120,7 +120,7 @@ impl Session {
             sent.push(SubscribeFilter::new(text, options));
         }
         let names = filters.iter().map(|one| Arc::clone(&one.filter));
-        let id = self.ask(log, names.collect(), is_permanent);
+        let id = self.begin_request(log, names.collect(), is_permanent);
         let packet = id.get();
         log.act(Act::Subscribe { packet, filters });
         Ok(Packet::Subscribe(Subscribe::new(id, sent)))
@@ -136,16 +136,21 @@ impl Session {
         };
         self.temporary.retain(|other| *other != filter);
         let sent = vec![UnsubscribeFilter::new(MqttString::try_from(&*filter)?)];
-        let id = self.ask(log, Vec::new(), false);
+        let id = self.begin_request(log, Vec::new(), false);
         let (packet, filters) = (id.get(), vec![filter]);
         log.act(Act::Unsubscribe { packet, filters });
         Ok(Some(Packet::Unsubscribe(Unsubscribe::new(id, sent))))
     }
 
     /// Notes a request that will be sent now. Returns its packet identifier.
-    fn ask(&mut self, log: &ConnectionLog, filters: Vec<Arc<str>>, is_permanent: bool) -> PacketId {
+    fn begin_request(
+        &mut self,
+        log: &ConnectionLog,
+        filters: Vec<Arc<str>>,
+        is_permanent: bool,
+    ) -> PacketId {
         let packet = self.next_packet();
-        self.asked = Some(Asked {
+        self.pending = Some(PendingRequest {
             connection: log.who.connection,
             packet,
             filters,
@@ -309,11 +314,11 @@ impl Session {
         let granted = suback.codes.iter();
         let granted = granted.map(|code| Qos::try_from(code.as_u8()).ok());
         let granted: Vec<Option<Qos>> = granted.collect();
-        if let Some(asked) = self.answered(log, suback.packet_id) {
-            if asked.is_permanent {
+        if let Some(pending) = self.answered(log, suback.packet_id) {
+            if pending.is_permanent {
                 self.has_permanent = granted.iter().all(Option::is_some);
             } else {
-                self.temporary.extend(asked.filters);
+                self.temporary.extend(pending.filters);
             }
         }
         let packet = suback.packet_id.get();
@@ -321,10 +326,10 @@ impl Session {
     }
 
     /// The request with this packet identifier, which has its answer now.
-    fn answered(&mut self, log: &ConnectionLog, packet: PacketId) -> Option<Asked> {
+    fn answered(&mut self, log: &ConnectionLog, packet: PacketId) -> Option<PendingRequest> {
         let answered = (log.who.connection, packet);
-        self.asked
-            .take_if(|asked| (asked.connection, asked.packet) == answered)
+        self.pending
+            .take_if(|pending| (pending.connection, pending.packet) == answered)
     }
 }
 

@@ -1,16 +1,16 @@
 //! Acknowledged means durable: at the end a row has every change that was acknowledged, no change that nobody
 //! requested, and none that was refused.
 
-use crate::history::{Ask, Op, Outcome};
+use crate::history::{Op, Outcome, Request};
 use crate::register::{Change, Key, Register, chain_after};
 
 pub(crate) const NAME: &str = "acknowledged is durable";
 
 /// The row of `key` at the end, and every operation on it.
 pub(crate) fn check(key: Key, ops: &[Op], row: &Register) -> Result<(), String> {
-    let change_of = |op: &Op| match op.ask {
-        Ask::Change(change) => Some(change),
-        Ask::Read => None,
+    let change_of = |op: &Op| match op.request {
+        Request::Change(change) => Some(change),
+        Request::Read => None,
     };
     for op in ops.iter().filter(|op| change_of(op).is_some()) {
         let is_there = row.ops.contains(&op.id);
@@ -33,7 +33,9 @@ pub(crate) fn check(key: Key, ops: &[Op], row: &Register) -> Result<(), String> 
     if chain == row.chain {
         return Ok(());
     }
-    let writes = ops.iter().filter(|op| op.ask == Ask::Change(Change::Write));
+    let writes = ops
+        .iter()
+        .filter(|op| op.request == Request::Change(Change::Write));
     Err(format!(
         "the chain of {key:?} is not that of its {} writes",
         writes.count()
@@ -54,7 +56,7 @@ mod tests {
         [Op {
             id: OpId(1),
             key: KEY,
-            ask: Ask::Change(Change::Write),
+            request: Request::Change(Change::Write),
             outcome,
             begun: 1,
             ended: 2,

@@ -1,4 +1,4 @@
-//! Applied once: an operation has one place in the log, and a replica applies each place once, in
+//! Applied once: an operation has one position in the log, and a replica applies each position once, in
 //! order, as long as its process lives.
 
 use std::collections::BTreeMap;
@@ -11,16 +11,16 @@ pub(crate) const NAME: &str = "applied once";
 /// Places by operation, and how far each machine is.
 #[derive(Debug, Default)]
 pub(crate) struct AppliedOnce {
-    places: BTreeMap<OpId, (u64, u64, u32)>,
+    positions: BTreeMap<OpId, (u64, u64, u32)>,
     /// By machine.
     reached: BTreeMap<u64, (u64, u32)>,
 }
 
 impl AppliedOnce {
     pub(crate) fn applied(&mut self, applied: &Applied) -> Result<(), String> {
-        let place = (applied.shard, applied.index, applied.ordinal);
-        let first = *self.places.entry(applied.op).or_insert(place);
-        if first != place {
+        let position = (applied.shard, applied.index, applied.ordinal);
+        let first = *self.positions.entry(applied.op).or_insert(position);
+        if first != position {
             return Err(format!("{applied:?} was applied at {first:?} before"));
         }
         let now = (applied.index, applied.ordinal);
@@ -35,8 +35,8 @@ impl AppliedOnce {
 
 impl AppliedOnce {
     /// Where an operation was applied: shard, index and ordinal.
-    pub(crate) fn place(&self, op: OpId) -> Option<(u64, u64, u32)> {
-        self.places.get(&op).copied()
+    pub(crate) fn position(&self, op: OpId) -> Option<(u64, u64, u32)> {
+        self.positions.get(&op).copied()
     }
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn check_row(register: &Register) -> Result<(), String> {
 pub(crate) mod tests {
     use super::*;
 
-    /// Operation `op`, applied by a node at a place of shard 1.
+    /// Operation `op`, applied by a node at a position of shard 1.
     pub(crate) fn applied(node: u64, index: u64, ordinal: u32, op: u64) -> Applied {
         Applied {
             node,
@@ -70,7 +70,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_second_place_of_an_operation_is_noticed() {
+    fn a_second_position_of_an_operation_is_noticed() {
         let mut once = AppliedOnce::default();
         once.applied(&applied(1, 5, 0, 7)).unwrap();
         once.applied(&applied(2, 5, 0, 7)).unwrap();
@@ -78,7 +78,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_place_that_a_machine_applies_twice_is_noticed() {
+    fn a_position_that_a_machine_applies_twice_is_noticed() {
         let mut once = AppliedOnce::default();
         once.applied(&applied(1, 5, 0, 7)).unwrap();
         assert!(once.applied(&applied(1, 5, 0, 7)).is_err());

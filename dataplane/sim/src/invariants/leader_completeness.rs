@@ -9,25 +9,25 @@ use crate::register::Digest;
 
 pub(crate) const NAME: &str = "leader completeness";
 
-/// A place in a shard's log: index and ordinal.
-pub(crate) type Place = (u64, u32);
+/// A position in a shard's log: index and ordinal.
+pub(crate) type CommandPosition = (u64, u32);
 
 /// What was committed and acknowledged so far.
 #[derive(Debug, Default)]
 pub(crate) struct LeaderCompleteness {
-    /// The furthest place that was acknowledged, by shard.
-    acknowledged: BTreeMap<u64, Place>,
+    /// The furthest position that was acknowledged, by shard.
+    acknowledged: BTreeMap<u64, CommandPosition>,
     /// The furthest entry that was known to be committed, by shard and the term of who knew it.
     committed: BTreeMap<(u64, u64), LogPosition>,
 }
 
 impl LeaderCompleteness {
-    pub(crate) fn acknowledged(&mut self, shard: u64, place: Place) {
+    pub(crate) fn acknowledged(&mut self, shard: u64, position: CommandPosition) {
         let furthest = self.acknowledged.entry(shard).or_default();
-        *furthest = (*furthest).max(place);
+        *furthest = (*furthest).max(position);
     }
 
-    pub(crate) fn furthest(&self, shard: u64) -> Place {
+    pub(crate) fn furthest(&self, shard: u64) -> CommandPosition {
         self.acknowledged.get(&shard).copied().unwrap_or_default()
     }
 
@@ -61,11 +61,11 @@ impl LeaderCompleteness {
 }
 
 /// A read of `shard` that began when `before` was acknowledged was confirmed, and saw `digest`.
-pub(crate) fn check(shard: u64, before: Place, digest: &Digest) -> Result<(), String> {
+pub(crate) fn check(shard: u64, before: CommandPosition, digest: &Digest) -> Result<(), String> {
     let has = if digest.shard == shard {
         (digest.index, digest.ordinal)
     } else {
-        Place::default()
+        CommandPosition::default()
     };
     if has >= before {
         return Ok(());

@@ -18,7 +18,7 @@ pub(crate) fn check(key: Key, ops: &[Op]) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::{Ask, Outcome};
+    use crate::history::{Outcome, Request};
     use crate::register::{Change, OpId};
 
     #[test]
@@ -27,16 +27,16 @@ mod tests {
             tenant: 1,
             register: 1,
         };
-        let op = |id, ask, begun| Op {
+        let op = |id, request, begun| Op {
             id: OpId(id),
             key,
-            ask,
+            request,
             outcome: Outcome::Done { chain: 0 },
             begun,
             ended: begun + 1,
         };
-        let write = op(1, Ask::Change(Change::Write), 1);
+        let write = op(1, Request::Change(Change::Write), 1);
         check(key, &[write]).unwrap();
-        assert!(check(key, &[write, op(2, Ask::Read, 3)]).is_err());
+        assert!(check(key, &[write, op(2, Request::Read, 3)]).is_err());
     }
 }

@@ -72,7 +72,7 @@ pub(super) fn holds(does: bool, otherwise: impl fmt::Display) -> Outcome {
     does.then_some(()).ok_or_else(|| otherwise.into())
 }
 
-/// See the module.
+/// A client that exceeds limits on purpose, and reports how the server stopped it.
 #[derive(Debug)]
 pub(super) struct Device {
     wire: DeviceEnd,

@@ -27,7 +27,7 @@ const RELEASED_AFTER: Duration = Duration::from_secs(8);
 /// Bytes that may be on their way between a client and its node.
 const PIPE_BYTES: usize = 16 * 1024;
 
-/// See the module.
+/// The simulated nodes and the tenants on which limits are checked.
 #[derive(Debug)]
 pub(super) struct Nodes<'a> {
     pub(super) world: &'a World,
@@ -78,7 +78,7 @@ impl<'a> Nodes<'a> {
     pub(super) fn stop(&self, only: Option<usize>, how: node::Stop) {
         for (at, node) in self.world.nodes.iter().enumerate() {
             if only.is_none_or(|only| only % self.count() == at) {
-                node.order(how, DOWN);
+                node.request_stop(how, DOWN);
             }
         }
     }

@@ -32,7 +32,7 @@ pub(super) enum Sees {
     Nothing,
 }
 
-/// See the module.
+/// Says how a client reaches one limit or setting, and what it should see beyond it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Probe {
     pub(super) what: Use,

@@ -8,7 +8,7 @@ use crate::net::{NetFaults, SimNet};
 use crate::rng::Rng;
 use crate::service::plan::Plan;
 
-/// See the module.
+/// The plan of a run, and the simulated surroundings that all its nodes and clients share.
 #[derive(Debug)]
 pub(crate) struct Environment {
     pub(crate) plan: Plan,

@@ -49,7 +49,7 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
         Fault::CutPowerEverywhere => {
             world.env.journal.count(FaultKind::PowerCutEverywhere);
             for node in &world.nodes {
-                node.order(Stop::CutPower, down);
+                node.request_stop(Stop::CutPower, down);
             }
         }
         Fault::FailSync => node.disk.fail_next_sync(),
@@ -74,7 +74,7 @@ fn stop(world: &World, node: &Node, stop: Stop, down: Duration) {
         Stop::CutPower => FaultKind::PowerCut,
         Stop::Shutdown => FaultKind::CleanRestart,
     };
-    if node.order(stop, down) {
+    if node.request_stop(stop, down) {
         world.env.journal.count(kind);
     }
 }

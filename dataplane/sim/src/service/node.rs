@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use crate::contract;
 use crate::disk::SimDisk;
 use crate::invariants::{every_operation_ends, fenced_for_a_reason};
-use crate::net::Answers;
+use crate::net::RequestHandler;
 use crate::rng::Rng;
 use crate::service::environment::Environment;
 use crate::service::pipe::{CutHandle, ServerEnd};
@@ -33,15 +33,15 @@ use crate::service::tenants::{self, Refused};
 
 /// Simulated time that a start or a shutdown may take.
 const START_WITHIN: Duration = Duration::from_secs(60);
-/// Most orders that wait at a node; more are dropped.
-const ORDERS_MAX: usize = 4;
+/// Most stop requests that wait at a node; more are dropped.
+const STOP_REQUESTS_MAX: usize = 4;
 /// Pause before a node that could not start tries again.
 const RETRY_AFTER: Duration = Duration::from_millis(400);
 /// The time at which every run begins, in Unix milliseconds.
 const BEGUN_MS: u64 = 1_700_000_000_000;
 const KINDS: [StoreKind; 3] = [StoreKind::Dist, StoreKind::Inbox, StoreKind::Retain];
 
-/// See the module.
+/// A simulated node, whose disk outlives its processes.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) id: NodeId,
@@ -54,14 +54,14 @@ pub(crate) struct Node {
     lives: AtomicU64,
     is_founded: AtomicBool,
     process: Mutex<Option<Process>>,
-    orders: mpsc::Sender<Order>,
+    stop_requests: mpsc::Sender<StopRequest>,
     /// Moved to the task that starts and stops processes.
-    inbox: Mutex<Option<mpsc::Receiver<Order>>>,
+    stop_receiver: Mutex<Option<mpsc::Receiver<StopRequest>>>,
 }
 
 /// How a process ends, and for how long the node is down then.
 #[derive(Debug, Clone, Copy)]
-struct Order {
+struct StopRequest {
     stop: Stop,
     down: Duration,
 }
@@ -151,12 +151,12 @@ impl Process {
 
 /// The connection of one process to all other nodes.
 #[derive(Debug)]
-struct Link {
+struct NodeTransport {
     engines: Arc<dyn Transport>,
     frontends: Arc<dyn Transport>,
 }
 
-impl Transport for Link {
+impl Transport for NodeTransport {
     fn call(
         &self,
         to: NodeId,
@@ -179,7 +179,7 @@ impl Transport for Link {
 /// Answers the requests of other front ends.
 struct Peer(Frontend);
 
-impl Answers for Peer {
+impl RequestHandler for Peer {
     fn answer(&self, _from: NodeId, request: Bytes) -> Option<BoxFuture<'static, Bytes>> {
         let frontend = self.0.clone();
         Some(async move { frontend.handle_peer(request).await }.boxed())
@@ -188,7 +188,7 @@ impl Answers for Peer {
 
 impl Node {
     pub(crate) fn new(id: NodeId, disk: SimDisk, skew_ms: u64) -> Self {
-        let (orders, inbox) = mpsc::channel(ORDERS_MAX);
+        let (stop_requests, stop_receiver) = mpsc::channel(STOP_REQUESTS_MAX);
         Self {
             id,
             disk,
@@ -198,8 +198,8 @@ impl Node {
             lives: AtomicU64::new(0),
             is_founded: AtomicBool::new(false),
             process: Mutex::default(),
-            orders,
-            inbox: Mutex::new(Some(inbox)),
+            stop_requests,
+            stop_receiver: Mutex::new(Some(stop_receiver)),
         }
     }
 
@@ -213,15 +213,19 @@ impl Node {
         self.process.lock().clone()
     }
 
-    /// Orders the process to end. `false`: the node is down, or too many orders wait.
-    pub(crate) fn order(&self, stop: Stop, down: Duration) -> bool {
+    /// Asks the process to end. `false`: the node is down, or too many requests wait.
+    pub(crate) fn request_stop(&self, stop: Stop, down: Duration) -> bool {
         let is_up = self.process.lock().is_some();
-        is_up && self.orders.try_send(Order { stop, down }).is_ok()
+        is_up
+            && self
+                .stop_requests
+                .try_send(StopRequest { stop, down })
+                .is_ok()
     }
 
-    /// Starts processes, and ends them when it is ordered to.
+    /// Starts processes, and ends them on request.
     pub(crate) async fn supervise(self: Arc<Self>, env: Arc<Environment>) {
-        let Some(mut orders) = self.inbox.lock().take() else {
+        let Some(mut stop_requests) = self.stop_receiver.lock().take() else {
             return;
         };
         loop {
@@ -229,10 +233,10 @@ impl Node {
                 sleep(RETRY_AFTER).await;
                 continue;
             };
-            let down = self.live(&env, process, &mut orders).await;
+            let down = self.live(&env, process, &mut stop_requests).await;
             sleep(down).await;
-            // Orders that arrived meanwhile were for the process that has ended.
-            while orders.try_recv().is_ok() {}
+            // Requests that arrived meanwhile were for the process that has ended.
+            while stop_requests.try_recv().is_ok() {}
         }
     }
 
@@ -347,7 +351,7 @@ impl Node {
             self.clock(env),
         );
         if env.plan.nodes > 1 {
-            options.transport = Some(Arc::new(Link {
+            options.transport = Some(Arc::new(NodeTransport {
                 engines: env.shards.line(self.id, life),
                 frontends: env.peers.line(self.id, life),
             }));
@@ -391,25 +395,25 @@ impl Node {
         &self,
         env: &Arc<Environment>,
         process: Process,
-        orders: &mut mpsc::Receiver<Order>,
+        stop_requests: &mut mpsc::Receiver<StopRequest>,
     ) -> Duration {
-        let killed = Order {
+        let killed = StopRequest {
             stop: Stop::Kill,
             down: RETRY_AFTER,
         };
-        let order = tokio::select! {
+        let request = tokio::select! {
             biased;
-            () = self.disk.until_cut() => Order { stop: Stop::CutPower, ..killed },
+            () = self.disk.until_cut() => StopRequest { stop: Stop::CutPower, ..killed },
             cause = fenced(&process.engine) => {
                 if self.disk.is_on() {
                     self.failed(env, &format!("fenced while {cause}"));
                 }
                 killed
             }
-            order = orders.recv() => order.unwrap_or(killed),
+            request = stop_requests.recv() => request.unwrap_or(killed),
         };
-        self.end(env, process, order.stop).await;
-        order.down
+        self.end(env, process, request.stop).await;
+        request.down
     }
 
     async fn end(&self, env: &Arc<Environment>, process: Process, stop: Stop) {

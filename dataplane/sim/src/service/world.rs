@@ -19,7 +19,7 @@ use crate::service::pipe::{self, DeviceEnd};
 use crate::service::plan::Plan;
 use crate::service::tenants;
 
-/// See the module.
+/// All nodes of one simulation of the data plane, with their environment.
 #[derive(Debug)]
 pub(crate) struct World {
     pub(crate) env: Arc<Environment>,
@@ -107,7 +107,7 @@ impl World {
     /// All nodes lose power at once.
     pub(crate) fn cut_all_power(&self) {
         for node in &self.nodes {
-            node.order(Stop::CutPower, Duration::from_millis(100));
+            node.request_stop(Stop::CutPower, Duration::from_millis(100));
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::message::Message;
 use crate::property;
 use crate::publish::topic_fault;
 use crate::reason::{ConnectReturnCode, ReasonCode};
-use crate::scan::{MISPLACED, Place, Scan, close_gaps, scan};
+use crate::scan::{MISPLACED, PropertyContext, Scan, close_gaps, scan};
 use crate::text::ClientId;
 use crate::topic::TopicName;
 use crate::values::{ProtocolVersion, Qos};
@@ -285,7 +285,7 @@ fn read_will_properties(
     limits: &DecodeLimits,
 ) -> Result<(Scan, ForwardedProperties), Fault> {
     let section = body.section()?;
-    let found = scan(&section, Place::Will, limits)?;
+    let found = scan(&section, PropertyContext::Will, limits)?;
     let forwarded = if found.has_gaps {
         let mut copy = section.to_vec();
         let len = close_gaps(&mut copy);

@@ -9,7 +9,7 @@ use crate::header::Header;
 use crate::limits::DecodeLimits;
 use crate::property;
 use crate::reason::ReasonCode;
-use crate::scan::{Place, Scan, close_gaps, cut_short};
+use crate::scan::{PropertyContext, Scan, close_gaps, cut_short};
 use crate::sink::read_varint;
 use crate::text::Characters;
 use crate::topic::{TopicError, check_topic_name};
@@ -65,12 +65,12 @@ impl Checked {
         frame: &mut [u8],
         context: Context<'_>,
     ) -> Result<(), Fault> {
-        let place = match context.role {
-            Role::Server => Place::ToServer,
-            Role::Client => Place::ToClient,
+        let property_context = match context.role {
+            Role::Server => PropertyContext::ToServer,
+            Role::Client => PropertyContext::ToClient,
         };
         let section = &mut frame[self.section.clone()];
-        found.read(section, place, context.limits)?;
+        found.read(section, property_context, context.limits)?;
         if found.has_gaps {
             found.forwarded = 0..close_gaps(section);
         }

@@ -9,7 +9,7 @@ use crate::error::Fault;
 use crate::header::Header;
 use crate::property;
 use crate::reason::ReasonCode;
-use crate::scan::{Place, cut_short, scan};
+use crate::scan::{PropertyContext, cut_short, scan};
 use crate::topic::{TopicError, TopicName, check_topic_name};
 use crate::values::{PacketId, Qos, TopicAlias};
 
@@ -65,7 +65,7 @@ pub(crate) fn refuse(
     let mut refused = RefusedPublish::new(header, packet_id, fault);
     if context.version.is_v5() {
         let section = section_of(frame, frame.len() - rest.len())?;
-        let found = scan(&frame[section], Place::ToServer, context.limits)?;
+        let found = scan(&frame[section], PropertyContext::ToServer, context.limits)?;
         refused.topic_alias = found.topic_alias.map(|alias| alias_of(alias, topic, fault));
     }
     Ok(refused)

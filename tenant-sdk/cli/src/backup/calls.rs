@@ -15,7 +15,7 @@ const PATIENCE: Duration = Duration::from_mins(1);
 /// Pause before asking again.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// See the module.
+/// Sends the requests of a backup or restore to the control plane, and repeats those that fail for a moment.
 #[derive(Debug)]
 pub(super) struct Calls {
     pub(super) client: Client,
@@ -54,40 +54,41 @@ impl Calls {
         }
     }
 
-    /// Repeats an order until it is finished.
-    pub(super) async fn order(
+    /// Forwards a request to a node, and repeats it until it is finished.
+    pub(super) async fn forward(
         &self,
         (tenant, node): (TenantId, NodeId),
-        order: BackupRequest,
+        request: BackupRequest,
     ) -> anyhow::Result<BackupResponse> {
         let mut delayed_since = None;
         loop {
-            let answer = self
-                .call(BackupCall::Forward(tenant, node, order.clone()))
+            let response = self
+                .call(BackupCall::Forward(tenant, node, request.clone()))
                 .await;
-            let answer: BackupResponse = answer.with_context(|| format!("asking node {node}"))?;
-            if let BackupResponse::Failed { reason } = answer {
+            let response: BackupResponse =
+                response.with_context(|| format!("asking node {node}"))?;
+            if let BackupResponse::Failed { reason } = response {
                 bail!("node {node}: {reason}");
-            } else if let BackupResponse::Delayed { reason } = answer {
+            } else if let BackupResponse::Delayed { reason } = response {
                 if delayed_since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
                     bail!("node {node}: {reason}");
                 }
                 sleep(PAUSE).await;
-            } else if answer == BackupResponse::Working {
+            } else if response == BackupResponse::Working {
                 delayed_since = None;
             } else {
-                return Ok(answer);
+                return Ok(response);
             }
         }
     }
 
-    /// The same for an order whose answer is `Done`.
+    /// The same for a request whose response is `Done`.
     pub(super) async fn carry_out(
         &self,
         through: (TenantId, NodeId),
-        order: BackupRequest,
+        request: BackupRequest,
     ) -> anyhow::Result<()> {
-        let is_done = self.order(through, order).await? == BackupResponse::Done;
+        let is_done = self.forward(through, request).await? == BackupResponse::Done;
         is_done.then_some(()).with_context(|| lost_file(through.1))
     }
 }
@@ -100,7 +101,7 @@ pub(super) fn holder(nodes: &BackupNodes, preferred: Option<NodeId>) -> Option<N
         .min_by_key(|id| Some(*id) != preferred)
 }
 
-/// The error for an answer that does not fit its order.
+/// The error for a response that does not fit its request.
 pub(super) fn lost_file(node: NodeId) -> String {
     format!("node {node} does not have the file with the tenant's data any more")
 }

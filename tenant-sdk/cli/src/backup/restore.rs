@@ -124,7 +124,7 @@ impl Restoring {
             offset,
             base64,
         };
-        let BackupResponse::Received { bytes } = self.calls.order(through, write).await? else {
+        let BackupResponse::Received { bytes } = self.calls.forward(through, write).await? else {
             bail!(lost_file(through.1));
         };
         Ok(bytes)

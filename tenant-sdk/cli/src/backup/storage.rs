@@ -67,7 +67,7 @@ pub(super) struct S3Args {
     s3_timeout: u64,
 }
 
-/// See the module.
+/// Reads and writes the files of one backup, in a folder or in S3-compatible storage.
 #[derive(Debug)]
 pub(super) struct Storage {
     store: Box<dyn ObjectStore>,

@@ -272,7 +272,8 @@ impl Taking<'_> {
         let export = BackupRequest::Export {
             backup: self.backup,
         };
-        let BackupResponse::Exported(file) = self.calls.order((self.tenant, node), export).await?
+        let BackupResponse::Exported(file) =
+            self.calls.forward((self.tenant, node), export).await?
         else {
             bail!(lost_file(node));
         };
@@ -325,7 +326,10 @@ impl Taking<'_> {
                 return Ok(Some(part));
             }
             let read = BackupRequest::Read { file, offset };
-            let answer = self.calls.order((self.tenant, progress.node), read).await?;
+            let answer = self
+                .calls
+                .forward((self.tenant, progress.node), read)
+                .await?;
             let BackupResponse::Chunk { base64 } = answer else {
                 return Ok(None);
             };

@@ -60,13 +60,13 @@ struct TestArgs {
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
     #[command(flatten)]
-    asked: AskedArgs,
+    action: ActionArgs,
 }
 
 /// What the device wants to do.
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = false)]
-struct AskedArgs {
+struct ActionArgs {
     /// Publishes to this topic.
     #[arg(long, value_name = "TOPIC")]
     publish: Option<String>,
@@ -120,7 +120,7 @@ impl PolicyCommandArgs {
 
 impl TestArgs {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let (action, topic) = self.asked.question();
+        let (action, topic) = self.action.action_and_topic();
         let mut test = PolicyTest::new(action, topic);
         test.credential = self.credential;
         test.policy_name = self.policy;
@@ -143,8 +143,8 @@ impl TestArgs {
     }
 }
 
-impl AskedArgs {
-    fn question(self) -> (DeviceAction, Option<String>) {
+impl ActionArgs {
+    fn action_and_topic(self) -> (DeviceAction, Option<String>) {
         let topics = [
             (DeviceAction::Publish, self.publish),
             (DeviceAction::PublishRetained, self.publish_retained),

@@ -17,7 +17,7 @@ use base64::prelude::BASE64_STANDARD;
 use tessera_login_methods::password::password_matches;
 
 use super::found::{
-    Device, Found, Password, Place, Remark, Rights, read_username, without_repetitions,
+    Device, Found, Location, Password, Remark, Rights, read_username, without_repetitions,
 };
 use super::text;
 use hash::HashingArgs;
@@ -104,7 +104,7 @@ fn read_records(
     for record in &records {
         match read_user(record, &options.hashing, rights) {
             Ok(device) => found.devices.push(device),
-            Err(reason) => found.remarks.push(Remark::loss(record.place, reason)),
+            Err(reason) => found.remarks.push(Remark::loss(record.location, reason)),
         }
     }
     let mut hashes = records
@@ -119,7 +119,7 @@ fn unknown_columns(records: &[Record]) -> Option<Remark> {
     let columns = records.iter().flat_map(Record::columns);
     let unknown: BTreeSet<&str> = columns.filter(|name| !COLUMNS.contains(name)).collect();
     let text = format!("these columns are not read: {}", listed(&unknown));
-    (!unknown.is_empty()).then(|| Remark::note(Place::WholeFile, text))
+    (!unknown.is_empty()).then(|| Remark::note(Location::WholeFile, text))
 }
 
 /// Users of different namespaces are strangers to each other, and in one tenant they would share all topics.
@@ -150,7 +150,7 @@ fn keep_one_namespace(
             )
         }
     };
-    Ok(Some(Remark::note(Place::WholeFile, text)))
+    Ok(Some(Remark::note(Location::WholeFile, text)))
 }
 
 fn namespace_of(record: &Record) -> &str {
@@ -206,7 +206,7 @@ fn read_user(record: &Record, hashing: &HashingArgs, rights: &Rights) -> Result<
         },
     };
     Ok(Device {
-        place: record.place,
+        location: record.location,
         username,
         password,
         rights: if is_superuser {

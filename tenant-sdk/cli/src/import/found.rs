@@ -20,7 +20,7 @@ pub(super) struct Found {
 /// A login of the other broker, as Tessera stores it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Device {
-    pub(super) place: Place,
+    pub(super) location: Location,
     pub(super) username: DeviceUsername,
     pub(super) password: Password,
     pub(super) rights: Rights,
@@ -50,9 +50,9 @@ pub(super) enum Password {
     Plain(String),
 }
 
-/// Where something stands in a file. Counts from 1.
+/// A location in an imported file. Lines and entries are counted from 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Place {
+pub(super) enum Location {
     WholeFile,
     Line(usize),
     /// An entry of a list in JSON.
@@ -62,32 +62,32 @@ pub(super) enum Place {
 /// Something that the user must know.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Remark {
-    pub(super) place: Place,
+    pub(super) location: Location,
     pub(super) text: String,
     /// Whether something was not imported.
     pub(super) is_loss: bool,
 }
 
 impl Remark {
-    pub(super) fn loss(place: Place, text: impl Into<String>) -> Self {
+    pub(super) fn loss(location: Location, text: impl Into<String>) -> Self {
         let (text, is_loss) = (text.into(), true);
         Self {
-            place,
+            location,
             text,
             is_loss,
         }
     }
 
-    pub(super) fn note(place: Place, text: impl Into<String>) -> Self {
+    pub(super) fn note(location: Location, text: impl Into<String>) -> Self {
         let is_loss = false;
         Self {
             is_loss,
-            ..Self::loss(place, text)
+            ..Self::loss(location, text)
         }
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::WholeFile => f.write_str("whole file"),
@@ -156,19 +156,19 @@ pub(super) fn read_username(name: &str) -> Result<DeviceUsername, String> {
 
 /// Leaves one login for each user name. The last one in the file counts, as it does for the other broker.
 pub(super) fn without_repetitions(devices: Vec<Device>, remarks: &mut Vec<Remark>) -> Vec<Device> {
-    let last: HashMap<String, Place> = devices
+    let last: HashMap<String, Location> = devices
         .iter()
-        .map(|device| (device.username.as_str().to_owned(), device.place))
+        .map(|device| (device.username.as_str().to_owned(), device.location))
         .collect();
     let mut kept = Vec::with_capacity(last.len());
     for device in devices {
         match last.get(device.username.as_str()) {
-            Some(place) if *place != device.place => {
+            Some(location) if *location != device.location => {
                 let text = format!(
-                    "{} is there again in {place}, which counts",
+                    "{} is there again in {location}, which counts",
                     device.username
                 );
-                remarks.push(Remark::note(device.place, text));
+                remarks.push(Remark::note(device.location, text));
             }
             Some(_) | None => kept.push(device),
         }

@@ -9,7 +9,7 @@ use clap::Parser as _;
 use tessera_login_methods::password::check_hash;
 use tessera_tenancy::{Action, Policy};
 
-use super::found::{Device, Found, Password, Place, Rights};
+use super::found::{Device, Found, Location, Password, Rights};
 use super::{emqx, mosquitto, text};
 
 const HASH: &str = "$7$101$o47h7qJIoNeFhYo7$qzkbnPJXssQliytIop7MWSjeqr3fJcZ7E2uIuZuz2NfAMBYpjbMFRs36D42HhjDB8RI+6rKAJ+yrSQ7orV1dxA==";
@@ -98,20 +98,20 @@ fn check_devices(devices: &[Device]) {
 
 /// Each line of a password file becomes one login or one remark.
 fn check_all_lines_are_named(text: &str, found: &Found) {
-    let mut named: Vec<Place> = found.devices.iter().map(|device| device.place).collect();
-    named.extend(found.remarks.iter().map(|remark| remark.place));
-    named.retain(|place| *place != Place::WholeFile);
+    let mut named: Vec<Location> = found.devices.iter().map(|device| device.location).collect();
+    named.extend(found.remarks.iter().map(|remark| remark.location));
+    named.retain(|location| *location != Location::WholeFile);
     named.sort();
     assert!(
         named
             .into_iter()
-            .eq(text::lines(text).map(|(number, _)| Place::Line(number)))
+            .eq(text::lines(text).map(|(number, _)| Location::Line(number)))
     );
 }
 
 /// The line that is reported for a user has that user's name.
 fn check_line(text: &str, device: &Device) {
-    if let Place::Line(number) = device.place {
+    if let Location::Line(number) = device.location {
         let line = text.lines().nth(number - 1).unwrap();
         assert!(
             line.contains(device.username.as_str()),

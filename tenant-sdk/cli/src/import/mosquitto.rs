@@ -12,7 +12,7 @@ use tessera_login_methods::password::check_hash;
 use tessera_tenancy::PasswordHash;
 
 use super::found::{
-    Device, Found, Password, Place, Remark, Rights, read_username, without_repetitions,
+    Device, Found, Location, Password, Remark, Rights, read_username, without_repetitions,
 };
 use super::sharing::share_equal_policies;
 use super::text;
@@ -25,7 +25,7 @@ pub(super) fn read(passwords: &[u8], acl: Option<&[u8]>) -> Found {
     if found.devices.is_empty() && found.remarks.is_empty() {
         found
             .remarks
-            .push(Remark::loss(Place::WholeFile, "it names no user"));
+            .push(Remark::loss(Location::WholeFile, "it names no user"));
     }
     let Some(acl) = acl else { return found };
     let remarks = &mut found.acl_remarks;
@@ -43,16 +43,16 @@ pub(super) fn read(passwords: &[u8], acl: Option<&[u8]>) -> Found {
 fn read_passwords(text: &str, remarks: &mut Vec<Remark>) -> Vec<Device> {
     let mut devices = Vec::new();
     for (number, line) in text::lines(text) {
-        let place = Place::Line(number);
-        match read_password(place, line) {
+        let location = Location::Line(number);
+        match read_password(location, line) {
             Ok(device) => devices.push(device),
-            Err(reason) => remarks.push(Remark::loss(place, reason)),
+            Err(reason) => remarks.push(Remark::loss(location, reason)),
         }
     }
     without_repetitions(devices, remarks)
 }
 
-fn read_password(place: Place, line: &str) -> Result<Device, String> {
+fn read_password(location: Location, line: &str) -> Result<Device, String> {
     let form = "expected `user:hash`, as mosquitto_passwd writes it";
     let (username, hash) = line.split_once(':').ok_or(form)?;
     let hash = hash.trim();
@@ -67,7 +67,7 @@ fn read_password(place: Place, line: &str) -> Result<Device, String> {
     check_hash(&hash).map_err(|error| format!("{username:?} cannot log in: {error}"))?;
     let username = read_username(username.trim())?;
     Ok(Device {
-        place,
+        location,
         username,
         password: Password::Hash(hash),
         rights: Rights::Everything,

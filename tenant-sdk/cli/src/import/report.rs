@@ -38,7 +38,8 @@ struct Credential {
 #[derive(Debug, Serialize)]
 struct FileRemark {
     file: String,
-    place: String,
+    #[serde(rename = "place")]
+    location: String,
     text: String,
     left_out: bool,
 }
@@ -63,7 +64,7 @@ pub(super) fn print_result(
     for remark in report.remarks.iter().take(REMARKS_SHOWN_MAX) {
         note(&format!(
             "{}, {}: {}",
-            remark.file, remark.place, remark.text
+            remark.file, remark.location, remark.text
         ));
     }
     if let more @ 1.. = report.remarks.len().saturating_sub(REMARKS_SHOWN_MAX) {
@@ -91,10 +92,10 @@ pub(super) fn print_result(
 /// In the order of the file.
 fn remarks_of(file: &Path, remarks: &[Remark]) -> Vec<FileRemark> {
     let mut remarks: Vec<&Remark> = remarks.iter().collect();
-    remarks.sort_by_key(|remark| remark.place);
+    remarks.sort_by_key(|remark| remark.location);
     let remarks = remarks.into_iter().map(|remark| FileRemark {
         file: file.display().to_string(),
-        place: remark.place.to_string(),
+        location: remark.location.to_string(),
         text: remark.text.clone(),
         left_out: remark.is_loss,
     });

@@ -11,7 +11,7 @@ use tessera_login_methods::password::hash_password;
 use tessera_sdk::rest::{TenantClient, Wait};
 use tessera_tenancy::Statements;
 
-use super::found::{Device, Found, Password, Place, Remark, Rights};
+use super::found::{Device, Found, Location, Password, Remark, Rights};
 use crate::output::note;
 
 /// Credentials of one request. The server takes 1,000; smaller ones show earlier that something happens.
@@ -38,7 +38,9 @@ pub(super) async fn filter_wide_subscriptions(
         {
             let text =
                 format!("a subscription to more than a device may read will be refused: {error}");
-            found.acl_remarks.push(Remark::loss(Place::WholeFile, text));
+            found
+                .acl_remarks
+                .push(Remark::loss(Location::WholeFile, text));
         }
         Err(error) => return Err(error).context("setting wide_subscriptions=filter"),
     }
@@ -61,7 +63,9 @@ pub(super) async fn create_policies(
         let ensured = ensure_policy(tenant, name, statements).await;
         if let Err(reason) = ensured.with_context(|| format!("creating the policy {name}"))? {
             let text = format!("the users of {name} get policies of their own: {reason}");
-            found.acl_remarks.push(Remark::note(Place::WholeFile, text));
+            found
+                .acl_remarks
+                .push(Remark::note(Location::WholeFile, text));
             refused.insert(name.clone());
         }
     }
@@ -130,7 +134,7 @@ pub(super) async fn create_credentials(
                 None => created.push(device),
                 Some(reason) => {
                     let text = format!("{}: {reason}", device.username);
-                    found.remarks.push(Remark::loss(device.place, text));
+                    found.remarks.push(Remark::loss(device.location, text));
                 }
             }
         }

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use super::driver::{Driver, Reply, Request};
 use super::error::{Closed, ConnectError, RequestError};
-use super::machine::{Answer, Delivery, Machine, Received, ServerLimits, Unacknowledged};
+use super::machine::{Delivery, Machine, PendingAck, Received, Response, ServerLimits};
 use super::options::ConnectOptions;
 use super::stream::Stream;
 use super::transport;
@@ -42,9 +42,9 @@ pub struct Connected {
 #[derive(Debug)]
 pub struct Messages {
     received: mpsc::Receiver<Delivery>,
-    acknowledgements: mpsc::Sender<Unacknowledged>,
+    acknowledgements: mpsc::Sender<PendingAck>,
     /// Messages that the application has and that are not acknowledged yet, in order.
-    unacknowledged: Vec<Unacknowledged>,
+    unacknowledged: Vec<PendingAck>,
     closed: Arc<OnceLock<Closed>>,
 }
 
@@ -95,11 +95,15 @@ impl Client {
     /// Publishes a message and waits for the acknowledgement that its `QoS` requires. `QoS` 0 has none: then
     /// this returns when the message is queued for sending. The reason code says whether there are subscribers.
     pub async fn publish(&self, message: Message) -> Result<ReasonCode, RequestError> {
-        let answer = self
+        let response = self
             .request(|reply| Request::Publish(message, reply))
             .await?;
-        let reason = answer.codes.first().copied().unwrap_or(ReasonCode::Success);
-        check_reason(reason, answer.text)
+        let reason = response
+            .codes
+            .first()
+            .copied()
+            .unwrap_or(ReasonCode::Success);
+        check_reason(reason, response.text)
     }
 
     /// Like [`Self::publish`], for a message that has only a topic, a payload and a `QoS`.
@@ -123,15 +127,15 @@ impl Client {
             ..SubscriptionOptions::default()
         };
         let filter = SubscribeFilter::new(text(filter)?, options);
-        let answer = self
+        let response = self
             .request(|reply| Request::Subscribe(vec![filter], reply))
             .await?;
-        let reason = answer
+        let reason = response
             .codes
             .first()
             .copied()
             .unwrap_or(ReasonCode::UnspecifiedError);
-        let granted = check_reason(reason, answer.text)?.as_u8();
+        let granted = check_reason(reason, response.text)?.as_u8();
         Qos::try_from(granted).map_err(|_| RequestError::Invalid("no QoS was granted".to_owned()))
     }
 
@@ -150,21 +154,25 @@ impl Client {
     /// Unsubscribes from one filter.
     pub async fn unsubscribe(&self, filter: &str) -> Result<(), RequestError> {
         let filter = UnsubscribeFilter::new(text(filter)?);
-        let answer = self
+        let response = self
             .request(|reply| Request::Unsubscribe(vec![filter], reply))
             .await?;
         // UNSUBACK has no reason codes in MQTT 3.x.
-        let reason = answer.codes.first().copied().unwrap_or(ReasonCode::Success);
-        check_reason(reason, answer.text).map(|_| ())
+        let reason = response
+            .codes
+            .first()
+            .copied()
+            .unwrap_or(ReasonCode::Success);
+        check_reason(reason, response.text).map(|_| ())
     }
 
     /// Sends DISCONNECT and closes the connection. The server does not publish the will. Requests that the
     /// server has not answered yet fail with an error.
     pub async fn disconnect(&self) {
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         // If the connection has ended already, there is nothing to do.
         if self.disconnects.send(reply).await.is_ok() {
-            answer.await.map(drop).unwrap_or_default();
+            response.await.map(drop).unwrap_or_default();
         }
     }
 
@@ -176,13 +184,13 @@ impl Client {
     async fn request(
         &self,
         request: impl FnOnce(Reply) -> Request,
-    ) -> Result<Answer, RequestError> {
-        let (reply, answer) = oneshot::channel();
+    ) -> Result<Response, RequestError> {
+        let (reply, response) = oneshot::channel();
         self.requests
             .send(request(reply))
             .await
             .map_err(|_| self.closed_error())?;
-        answer.await.map_err(|_| self.closed_error())?
+        response.await.map_err(|_| self.closed_error())?
     }
 
     fn closed_error(&self) -> RequestError {

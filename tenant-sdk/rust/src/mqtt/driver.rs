@@ -11,7 +11,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::error::{Closed, RequestError};
-use super::machine::{Answer, Delivery, Effect, Machine, Unacknowledged};
+use super::machine::{Delivery, Effect, Machine, PendingAck, Response};
 use super::stream::Stream;
 
 /// While more bytes than this wait to be written, the driver accepts no new requests.
@@ -33,7 +33,7 @@ pub(crate) enum Request {
     Unsubscribe(Vec<UnsubscribeFilter>, Reply),
 }
 
-pub(crate) type Reply = oneshot::Sender<Result<Answer, RequestError>>;
+pub(crate) type Reply = oneshot::Sender<Result<Response, RequestError>>;
 
 pub(crate) struct Driver {
     reader: ReadHalf<Box<dyn Stream>>,
@@ -51,7 +51,7 @@ pub(crate) struct Driver {
     are_requests_open: bool,
     deliver: mpsc::Sender<Delivery>,
     /// Messages that the application has acknowledged.
-    acknowledged: mpsc::Receiver<Unacknowledged>,
+    acknowledged: mpsc::Receiver<PendingAck>,
     /// A message that waits until the application takes earlier ones. Until then nothing is read.
     waiting: Option<Delivery>,
     pings: Pings,
@@ -61,7 +61,7 @@ pub(crate) struct Driver {
 /// What happened while the driver waited.
 enum Event {
     BytesMoved,
-    Acknowledged(Unacknowledged),
+    Acknowledged(PendingAck),
     Request(Request),
     NoClientsLeft,
     Disconnect(Reply),
@@ -82,7 +82,7 @@ impl Driver {
         machine: Machine<Reply>,
         keep_alive_seconds: u16,
         (requests, disconnects): (mpsc::Receiver<Request>, mpsc::Receiver<Reply>),
-        (deliver, acknowledged): (mpsc::Sender<Delivery>, mpsc::Receiver<Unacknowledged>),
+        (deliver, acknowledged): (mpsc::Sender<Delivery>, mpsc::Receiver<PendingAck>),
     ) -> Self {
         let (reader, writer) = tokio::io::split(stream);
         Self {
@@ -115,7 +115,7 @@ impl Driver {
         if let Some(reply) = self.disconnect_reply.take() {
             send_reply(
                 reply,
-                Ok(Answer {
+                Ok(Response {
                     codes: Vec::new(),
                     text: None,
                 }),
@@ -186,7 +186,7 @@ impl Driver {
         match self.machine.handle_packet(packet, &mut self.out)? {
             Effect::Nothing => {}
             Effect::PingResponse => self.pings.response_deadline = None,
-            Effect::Answered(reply, answer) => send_reply(reply, Ok(answer)),
+            Effect::Responded(reply, response) => send_reply(reply, Ok(response)),
             Effect::Ended(how) => return Err(how),
             Effect::Deliver(message) => match self.deliver.try_send(message) {
                 Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => {}
@@ -204,7 +204,7 @@ impl Driver {
                 Ok(Some(reply)) => {
                     return send_reply(
                         reply,
-                        Ok(Answer {
+                        Ok(Response {
                             codes: Vec::new(),
                             text: None,
                         }),
@@ -335,9 +335,9 @@ async fn send(
     Ok(())
 }
 
-fn send_reply(reply: Reply, answer: Result<Answer, RequestError>) {
+fn send_reply(reply: Reply, response: Result<Response, RequestError>) {
     // Sending fails if the caller no longer waits. Then nobody needs the answer.
-    reply.send(answer).map_or_else(drop, drop);
+    reply.send(response).map_or_else(drop, drop);
 }
 
 #[cfg(test)]

@@ -28,9 +28,9 @@ pub(crate) struct ServerLimits {
     pub(crate) packet_bytes_max: u32,
 }
 
-/// The server's answer to a request: one reason code for each message or filter in it.
+/// The server's response to a request: one reason code for each message or filter in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Answer {
+pub(crate) struct Response {
     pub(crate) codes: Vec<ReasonCode>,
     pub(crate) text: Option<String>,
 }
@@ -51,12 +51,12 @@ pub struct Received {
 pub(crate) struct Delivery {
     pub(crate) received: Received,
     /// `None` for `QoS` 0.
-    pub(crate) unacknowledged: Option<Unacknowledged>,
+    pub(crate) unacknowledged: Option<PendingAck>,
 }
 
 /// A message of `QoS` 1 or 2 that the server keeps until it is acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Unacknowledged {
+pub(crate) struct PendingAck {
     packet_id: PacketId,
     qos: Qos,
 }
@@ -74,7 +74,7 @@ enum ReceivedQos2 {
 pub(crate) enum Effect<R> {
     Nothing,
     Deliver(Delivery),
-    Answered(R, Answer),
+    Responded(R, Response),
     PingResponse,
     Ended(Closed),
 }
@@ -86,8 +86,8 @@ enum InFlight<R> {
     PublishQos1(R),
     /// A `QoS` 2 PUBLISH was sent.
     PublishQos2(R),
-    /// PUBREL was sent. The answer from PUBREC is kept until PUBCOMP.
-    Released(R, Answer),
+    /// PUBREL was sent. The response from PUBREC is kept until PUBCOMP.
+    Released(R, Response),
     Subscribe(R),
     Unsubscribe(R),
 }
@@ -194,16 +194,16 @@ impl<R> Machine<R> {
             Packet::PubComp(ack) => self.handle_pubcomp(&ack),
             Packet::PubRel(ack) => self.handle_pubrel(&ack, out),
             Packet::SubAck(ack) => match self.in_flight.remove(&ack.packet_id) {
-                Some(InFlight::Subscribe(reply)) => Ok(Effect::Answered(
+                Some(InFlight::Subscribe(reply)) => Ok(Effect::Responded(
                     reply,
-                    answer(ack.codes, ack.reason_string),
+                    response(ack.codes, ack.reason_string),
                 )),
                 other => Err(unexpected("SUBACK", other.is_some())),
             },
             Packet::UnsubAck(ack) => match self.in_flight.remove(&ack.packet_id) {
-                Some(InFlight::Unsubscribe(reply)) => Ok(Effect::Answered(
+                Some(InFlight::Unsubscribe(reply)) => Ok(Effect::Responded(
                     reply,
-                    answer(ack.codes, ack.reason_string),
+                    response(ack.codes, ack.reason_string),
                 )),
                 other => Err(unexpected("UNSUBACK", other.is_some())),
             },
@@ -247,7 +247,7 @@ impl<R> Machine<R> {
                 dup,
                 subscription_ids,
             },
-            unacknowledged: packet_id.map(|packet_id| Unacknowledged { packet_id, qos }),
+            unacknowledged: packet_id.map(|packet_id| PendingAck { packet_id, qos }),
         };
         if let (Qos::ExactlyOnce, Some(id)) = (qos, packet_id) {
             match self.received_qos2.get(&id) {
@@ -267,7 +267,7 @@ impl<R> Machine<R> {
     /// Writes the acknowledgement of a message that the application has taken.
     pub(crate) fn acknowledge(
         &mut self,
-        message: Unacknowledged,
+        message: PendingAck,
         out: &mut BytesMut,
     ) -> Result<(), Closed> {
         let ack = Ack::new(message.packet_id);
@@ -286,9 +286,9 @@ impl<R> Machine<R> {
         match self.in_flight.remove(&ack.packet_id) {
             Some(InFlight::PublishQos1(reply)) => {
                 self.publishing -= 1;
-                Ok(Effect::Answered(
+                Ok(Effect::Responded(
                     reply,
-                    answer(vec![ack.reason], ack.reason_string),
+                    response(vec![ack.reason], ack.reason_string),
                 ))
             }
             other => Err(unexpected("PUBACK", other.is_some())),
@@ -301,13 +301,13 @@ impl<R> Machine<R> {
             // A refusal ends the exchange (MQTT 5, 4.3.3).
             Some(InFlight::PublishQos2(reply)) if ack.reason.is_failure() => {
                 self.publishing -= 1;
-                Ok(Effect::Answered(
+                Ok(Effect::Responded(
                     reply,
-                    answer(vec![ack.reason], ack.reason_string),
+                    response(vec![ack.reason], ack.reason_string),
                 ))
             }
             Some(InFlight::PublishQos2(reply)) => {
-                let kept = answer(vec![ack.reason], ack.reason_string);
+                let kept = response(vec![ack.reason], ack.reason_string);
                 self.in_flight.insert(id, InFlight::Released(reply, kept));
                 self.write_acknowledgement(Packet::PubRel(Ack::new(id)), out)?;
                 Ok(Effect::Nothing)
@@ -325,7 +325,7 @@ impl<R> Machine<R> {
         match self.in_flight.remove(&ack.packet_id) {
             Some(InFlight::Released(reply, kept)) => {
                 self.publishing -= 1;
-                Ok(Effect::Answered(reply, kept))
+                Ok(Effect::Responded(reply, kept))
             }
             other => Err(unexpected("PUBCOMP", other.is_some())),
         }
@@ -403,8 +403,8 @@ impl<R> Machine<R> {
     }
 }
 
-fn answer(codes: Vec<ReasonCode>, text: Option<MqttString>) -> Answer {
-    Answer {
+fn response(codes: Vec<ReasonCode>, text: Option<MqttString>) -> Response {
+    Response {
         codes,
         text: text.map(|text| text.as_str().to_owned()),
     }

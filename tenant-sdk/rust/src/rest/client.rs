@@ -25,8 +25,8 @@ use super::versioned::Versioned;
 const DEADLINE_DEFAULT: Duration = Duration::from_secs(30);
 /// How long one connection may take to be made.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Largest answer that is read; the largest page of the API is far below.
-const ANSWER_BYTES_MAX: usize = 16 << 20;
+/// Largest response that is read; the largest page of the API is far below.
+const RESPONSE_BYTES_MAX: usize = 16 << 20;
 /// Random bytes of an idempotency key.
 const IDEMPOTENCY_KEY_BYTES: usize = 16;
 /// What the client calls itself.
@@ -250,8 +250,8 @@ impl Request {
     }
 }
 
-/// A successful answer.
-pub(crate) struct Answer {
+/// A successful response.
+pub(crate) struct Response {
     url: String,
     status: StatusCode,
     etag: Option<String>,
@@ -260,7 +260,7 @@ pub(crate) struct Answer {
     body: Bytes,
 }
 
-impl Answer {
+impl Response {
     pub(crate) fn json<T: DeserializeOwned>(self) -> Result<T, Error> {
         serde_json::from_slice(&self.body).map_err(|error| Error::UnexpectedAnswer {
             status: self.status.as_u16(),
@@ -290,12 +290,12 @@ impl Answer {
         self.date
     }
 
-    /// The operation that goes on after this answer: the last part of its `Location`.
+    /// The operation that goes on after this response: the last part of its `Location`.
     pub(crate) fn operation(&self) -> Option<OperationId> {
         self.location.as_deref()?.rsplit('/').next()?.parse().ok()
     }
 
-    /// The body of an answer that may have none, as with 204.
+    /// The body of a response that may have none, as with 204.
     pub(crate) fn optional_json<T: DeserializeOwned>(self) -> Result<Option<T>, Error> {
         if self.body.is_empty() {
             Ok(None)
@@ -323,13 +323,13 @@ impl Client {
         &self.inner.address
     }
 
-    pub(crate) async fn send(&self, request: Request) -> Result<Answer, Error> {
+    pub(crate) async fn send(&self, request: Request) -> Result<Response, Error> {
         let deadline = Instant::now() + self.inner.deadline;
         let mut attempt = 1;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let error = match self.send_once(&request, left).await {
-                Ok(answer) => return Ok(answer),
+                Ok(response) => return Ok(response),
                 Err(error) => error,
             };
             // Without random bytes all clients pause equally long, which is still correct.
@@ -344,7 +344,7 @@ impl Client {
         }
     }
 
-    async fn send_once(&self, request: &Request, left: Duration) -> Result<Answer, Error> {
+    async fn send_once(&self, request: &Request, left: Duration) -> Result<Response, Error> {
         let url = format!("{}{}", self.inner.address, request.path.text()?);
         let mut sending = self
             .inner
@@ -359,15 +359,15 @@ impl Client {
         if let Some(body) = &request.body {
             sending = sending.body(body.clone());
         }
-        let answer = sending
+        let response = sending
             .send()
             .await
             .map_err(|error| Error::transport(&url, &error))?;
-        let (status, headers) = (answer.status(), answer.headers().clone());
-        let body = read_body(answer, &url).await?;
+        let (status, headers) = (response.status(), response.headers().clone());
+        let body = read_body(response, &url).await?;
         if status.is_success() {
             let header = |name| text_of(&headers, name).map(str::to_owned);
-            return Ok(Answer {
+            return Ok(Response {
                 url,
                 status,
                 etag: header(&ETAG),
@@ -388,16 +388,16 @@ fn without_version(address: &str) -> &str {
         .map_or(address, |address| address.trim_end_matches('/'))
 }
 
-async fn read_body(mut answer: reqwest::Response, url: &str) -> Result<Bytes, Error> {
+async fn read_body(mut response: reqwest::Response, url: &str) -> Result<Bytes, Error> {
     let mut body = BytesMut::new();
-    let status = answer.status().as_u16();
-    while let Some(chunk) = answer
+    let status = response.status().as_u16();
+    while let Some(chunk) = response
         .chunk()
         .await
         .map_err(|error| Error::transport(url, &error))?
     {
-        if body.len() + chunk.len() > ANSWER_BYTES_MAX {
-            let detail = format!("more than {ANSWER_BYTES_MAX} bytes");
+        if body.len() + chunk.len() > RESPONSE_BYTES_MAX {
+            let detail = format!("more than {RESPONSE_BYTES_MAX} bytes");
             return Err(Error::UnexpectedAnswer {
                 url: url.to_owned(),
                 status,

@@ -8,7 +8,7 @@ use tessera_api_types::{
 use tessera_tenancy::OperationId;
 use tokio::time::Instant;
 
-use super::client::{Answer, Client, Request};
+use super::client::{Client, Request, Response};
 use super::error::Error;
 use super::listing::Listing;
 use super::path::{PathAndQuery, Wait};
@@ -30,10 +30,10 @@ pub struct Deletion {
 }
 
 impl Deletion {
-    pub(super) fn of(answer: Answer) -> Result<Self, Error> {
+    pub(super) fn of(response: Response) -> Result<Self, Error> {
         Ok(Self {
-            operation: answer.operation(),
-            accepted: answer.optional_json()?,
+            operation: response.operation(),
+            accepted: response.optional_json()?,
         })
     }
 }

@@ -5,7 +5,7 @@ use super::*;
 /// A subscriber of `w`, and a client with a will on this topic.
 fn with_will(
     builder: &mut HistoryBuilder,
-    ask: Connect,
+    request: Connect,
     delay_seconds: u32,
 ) -> (Who, Who, Publish) {
     let subscriber = builder.open(1, 1);
@@ -17,11 +17,11 @@ fn with_will(
         retain: false,
         delay_seconds,
     };
-    let ask = Connect {
+    let request = Connect {
         will: Some(will),
-        ..ask
+        ..request
     };
-    let client = builder.connect((1, 2), ask, false);
+    let client = builder.connect((1, 2), request, false);
     (subscriber, client, message(9, "w", ExactlyOnce))
 }
 
@@ -61,15 +61,15 @@ fn c8_a_will_is_published_once_after_its_delay_unless_there_was_a_disconnect() {
 
 #[test]
 fn c8_a_will_is_not_published_if_the_session_is_resumed_before_the_delay_ends() {
-    let build = |ask: Connect, delay_seconds: u32, times: usize| {
+    let build = |request: Connect, delay_seconds: u32, times: usize| {
         move |builder: &mut HistoryBuilder| {
             let (subscriber, client, will) = with_will(builder, persistent(NEVER), delay_seconds);
             builder.push(Event::NodeEnded { node: None });
             builder.close(client, End::Abrupt);
             builder.close(subscriber, End::Abrupt);
             let subscriber = builder.connect((1, 1), persistent(NEVER), true);
-            let present = !ask.clean_start;
-            builder.connect((1, 2), ask, present);
+            let present = !request.clean_start;
+            builder.connect((1, 2), request, present);
             for _ in 0..times {
                 builder.deliver(subscriber, &will);
             }
@@ -92,9 +92,9 @@ fn c8_a_clean_start_ends_the_will_delay_even_after_failed_connects() {
         move |builder: &mut HistoryBuilder| {
             let (subscriber, client, will) = with_will(builder, persistent(NEVER), 9);
             builder.close(client, End::Abrupt);
-            for ask in [persistent(NEVER), last] {
+            for request in [persistent(NEVER), last] {
                 let unanswered = builder.who(1, 2);
-                builder.act(unanswered, Act::Connect(ask));
+                builder.act(unanswered, Act::Connect(request));
                 builder.close(unanswered, End::Abrupt);
             }
             builder.deliver(subscriber, &will);

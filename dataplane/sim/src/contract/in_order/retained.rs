@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use tessera_mqtt::Qos;
 
 use super::may_be_shared;
-use crate::contract::facts::{Facts, Message, Received, Sub};
+use crate::contract::analysis::{Analysis, Message, Received, Sub};
 use crate::contract::history::{Connection, MessageId, Moment};
 use crate::contract::matching::takes;
 use crate::contract::verdict::Ruling;
@@ -35,10 +35,10 @@ struct Seen {
     last: Option<MessageId>,
 }
 
-pub(super) fn judge(facts: &Facts<'_>, ruling: &mut Ruling<'_>) {
+pub(super) fn judge(analysis: &Analysis<'_>, ruling: &mut Ruling<'_>) {
     let mut topics: BTreeMap<(Connection, &str), Seen> = BTreeMap::new();
-    for received in &facts.received {
-        let Some(message) = received.message().and_then(|id| facts.messages.get(&id)) else {
+    for received in &analysis.received {
+        let Some(message) = received.message().and_then(|id| analysis.messages.get(&id)) else {
             continue;
         };
         let key = (received.connection, &*received.delivery.topic);
@@ -51,9 +51,9 @@ pub(super) fn judge(facts: &Facts<'_>, ruling: &mut Ruling<'_>) {
                 false => seen.newest_acknowledged,
             };
             if let Some(live) = live.filter(|_| !is_repeated) {
-                judge_retained(facts, (message, received), live, ruling);
+                judge_retained(analysis, (message, received), live, ruling);
             }
-        } else if !may_be_shared(facts, received) {
+        } else if !may_be_shared(analysis, received) {
             let live = Some(Live {
                 published: message.begun(),
                 delivered: received.moment,
@@ -69,16 +69,16 @@ pub(super) fn judge(facts: &Facts<'_>, ruling: &mut Ruling<'_>) {
 
 /// Judges a delivery with RETAIN that follows a live message of its topic.
 fn judge_retained(
-    facts: &Facts<'_>,
+    analysis: &Analysis<'_>,
     (message, received): (&Message, &Received<'_>),
     live: Live,
     ruling: &mut Ruling<'_>,
 ) {
-    let Some(suback) = last_suback(facts, received).filter(|suback| *suback < live.published)
+    let Some(suback) = last_suback(analysis, received).filter(|suback| *suback < live.published)
     else {
         return;
     };
-    if may_be_live(facts, message, received) || may_be_left_over(facts, message, received) {
+    if may_be_live(analysis, message, received) || may_be_left_over(analysis, message, received) {
         return;
     }
     ruling.judge();
@@ -95,8 +95,8 @@ fn judge_retained(
 
 /// The SUBACK of the client's last SUBSCRIBE that may have caused a delivery. `None`: it was on another connection, or
 /// has no answer.
-fn last_suback(facts: &Facts<'_>, received: &Received<'_>) -> Option<Moment> {
-    let all = facts.subscribes.get(&received.key)?;
+fn last_suback(analysis: &Analysis<'_>, received: &Received<'_>) -> Option<Moment> {
+    let all = analysis.subscribes.get(&received.key)?;
     let before = all.partition_point(|subscribe| subscribe.sent < received.moment);
     let takes_it = |filter: &str| takes(filter, &received.delivery.topic);
     let last = all.get(..before)?.iter().rfind(|subscribe| {
@@ -107,19 +107,21 @@ fn last_suback(facts: &Facts<'_>, received: &Received<'_>) -> Option<Moment> {
 }
 
 /// With Retain As Published, a live message has RETAIN too.
-fn may_be_live(facts: &Facts<'_>, message: &Message, received: &Received<'_>) -> bool {
-    let mut subs = facts.subs_for(received.key, &message.topic);
+fn may_be_live(analysis: &Analysis<'_>, message: &Message, received: &Received<'_>) -> bool {
+    let mut subs = analysis.subs_for(received.key, &message.topic);
     subs.any(|sub| sub.retain_as_published && sub.may_exist(message.begun(), received.moment))
 }
 
 /// Whether an earlier connection may have put the message into the session's queue.
-fn may_be_left_over(facts: &Facts<'_>, message: &Message, received: &Received<'_>) -> bool {
-    let link = facts.links.get(&received.connection);
-    let Some(connected) = link.and_then(|link| link.connected) else {
+fn may_be_left_over(analysis: &Analysis<'_>, message: &Message, received: &Received<'_>) -> bool {
+    let record = analysis.connections.get(&received.connection);
+    let Some(connected) = record.and_then(|record| record.connected) else {
         return true;
     };
     let is_earlier = |sub: &Sub| sub.is_persistent && sub.invoked < connected;
     received.delivery.qos > Qos::AtMostOnce
         && message.begun() < connected
-        && facts.subs_for(received.key, &message.topic).any(is_earlier)
+        && analysis
+            .subs_for(received.key, &message.topic)
+            .any(is_earlier)
 }

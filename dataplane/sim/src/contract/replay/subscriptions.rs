@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tessera_mqtt::Qos;
 
 use super::Replay;
-use crate::contract::facts::{Key, Sub, Subscribe};
+use crate::contract::analysis::{Key, Sub, Subscribe};
 use crate::contract::history::{Connection, Moment, Subscription};
 use crate::contract::matching::group;
 
@@ -22,7 +22,7 @@ impl Replay<'_> {
             .map(|filter| self.subscribe_one(moment, key, filter))
             .collect();
         self.client(key).asked.insert(packet, asked);
-        let subscribes = self.facts.subscribes.entry(key).or_default();
+        let subscribes = self.analysis.subscribes.entry(key).or_default();
         subscribes.push(Subscribe {
             packet,
             filters: filters.to_vec(),
@@ -35,7 +35,7 @@ impl Replay<'_> {
     fn subscribe_one(&mut self, moment: Moment, key: Key, filter: &Subscription) -> usize {
         let state = self.client(key);
         let (is_persistent, session) = (state.expiry.0 > 0, state.number);
-        let subs = &mut self.facts.subs;
+        let subs = &mut self.analysis.subs;
         let state = self.clients.entry(key).or_default();
         for at in &state.subs {
             let Some(sub) = subs.get_mut(*at) else {
@@ -70,7 +70,7 @@ impl Replay<'_> {
             unsubscribed: None,
         });
         state.subs.push(at);
-        self.facts.subs_of.entry(key).or_default().push(at);
+        self.analysis.subs_of.entry(key).or_default().push(at);
         at
     }
 
@@ -84,14 +84,14 @@ impl Replay<'_> {
         let Some(asked) = self.client(key).asked.remove(&packet) else {
             return self.mark_invalid(moment, "a SUBACK without a SUBSCRIBE");
         };
-        let mut subscribes = self.facts.subscribes.get_mut(&key).into_iter().flatten();
+        let mut subscribes = self.analysis.subscribes.get_mut(&key).into_iter().flatten();
         if let Some(subscribe) = subscribes.rfind(|subscribe| subscribe.packet == packet) {
             subscribe.acked = Some(moment);
         }
         let is_overtaken = self.client(key).asking != Some(packet.0);
-        let is_excused = is_overtaken && self.facts.rules.overtaken_may_subscribe;
+        let is_excused = is_overtaken && self.analysis.rules.overtaken_may_subscribe;
         for (at, granted) in asked.into_iter().zip(granted) {
-            let Some(sub) = self.facts.subs.get_mut(at) else {
+            let Some(sub) = self.analysis.subs.get_mut(at) else {
                 continue;
             };
             match granted {
@@ -116,7 +116,7 @@ impl Replay<'_> {
     /// A new subscription replaces the former ones with the same filter.
     fn replace_former(&mut self, moment: Moment, key: Key, filter: &str, by: usize) {
         let unanswered = self.overtaken(key);
-        let subs = &mut self.facts.subs;
+        let subs = &mut self.analysis.subs;
         let state = self.clients.entry(key).or_default();
         state.subs.retain(|at| {
             let Some(sub) = subs.get_mut(*at) else {
@@ -136,7 +136,7 @@ impl Replay<'_> {
 
     /// Subscriptions that were requested on an earlier connection and not answered. They may still take effect.
     fn overtaken(&mut self, key: Key) -> Vec<usize> {
-        if !self.facts.rules.overtaken_may_subscribe {
+        if !self.analysis.rules.overtaken_may_subscribe {
             return Vec::new();
         }
         let state = self.client(key);
@@ -157,7 +157,7 @@ impl Replay<'_> {
     ) {
         let mut asked = Vec::new();
         for at in self.client(key).subs.clone() {
-            let Some(sub) = self.facts.subs.get_mut(at) else {
+            let Some(sub) = self.analysis.subs.get_mut(at) else {
                 continue;
             };
             if filters.contains(&sub.filter) {
@@ -177,7 +177,7 @@ impl Replay<'_> {
         asked.retain(|at| !overtaken.contains(at));
         self.client(key).subs.retain(|at| !asked.contains(at));
         for at in asked {
-            if let Some(sub) = self.facts.subs.get_mut(at) {
+            if let Some(sub) = self.analysis.subs.get_mut(at) {
                 sub.surely_ended = Some(moment);
                 sub.unsubscribed = Some(moment);
             }

@@ -8,12 +8,12 @@ use crate::contract::history::{Act, Connection, MessageId};
 impl Replay<'_> {
     /// Counts a request or an answer. Publishes of QoS 0 and 1 do not count: a server reads on while it stores them.
     pub(super) fn count_unanswered(&mut self, connection: Connection, act: &Act) {
-        let messages = &self.facts.messages;
+        let messages = &self.analysis.messages;
         let is_exact = |id: &MessageId| {
             let message = messages.get(id);
             message.is_some_and(|message| message.qos == Qos::ExactlyOnce)
         };
-        let Some(link) = self.facts.links.get_mut(&connection) else {
+        let Some(record) = self.analysis.connections.get_mut(&connection) else {
             return;
         };
         let (asked, answered) = match act {
@@ -34,6 +34,6 @@ impl Replay<'_> {
             | Act::ReadRetained { .. }
             | Act::Retained { .. } => (0, 0),
         };
-        link.unanswered = (link.unanswered + asked).saturating_sub(answered);
+        record.unanswered = (record.unanswered + asked).saturating_sub(answered);
     }
 }

@@ -7,14 +7,14 @@ use tokio::time::Instant;
 
 use super::{Device, RETRY};
 use crate::contract::{self, Act, Client, End};
-use crate::devices::link::Link;
+use crate::devices::client_connection::ClientConnection;
 use crate::devices::session::{Session, payload};
 use crate::devices::{DeviceError, World, names};
 
 impl<W: World> Device<W> {
     /// Connects, taking over the present connection if there is one.
     pub(super) async fn connect_or_wait(&mut self) -> Result<(), DeviceError> {
-        if !self.connect().await? && self.link.is_none() {
+        if !self.connect().await? && self.connection.is_none() {
             tokio::time::sleep(RETRY).await;
         }
         Ok(())
@@ -22,18 +22,19 @@ impl<W: World> Device<W> {
 
     async fn connect(&mut self) -> Result<bool, DeviceError> {
         let client = (self.tenant, Client(self.number));
-        let opened = Link::open(&*self.world, &mut self.rng, client, self.kind.version).await;
-        let Some(mut link) = opened else {
+        let opened =
+            ClientConnection::open(&*self.world, &mut self.rng, client, self.kind.version).await;
+        let Some(mut connection) = opened else {
             return Ok(false);
         };
-        let (connect, ask) = self.request()?;
-        let is_clean = ask.clean_start;
-        if let Some(connack) = link.connect(connect, ask).await? {
-            self.connected(link, &connack, is_clean).await?;
+        let (connect, request) = self.request()?;
+        let is_clean = request.clean_start;
+        if let Some(connack) = connection.connect(connect, request).await? {
+            self.connected(connection, &connack, is_clean).await?;
             return Ok(true);
         }
         let end = End::Abrupt;
-        link.log.act(Act::Closed { end });
+        connection.log.act(Act::Closed { end });
         if is_clean || self.has_expired() {
             self.discard_session();
         }
@@ -67,12 +68,12 @@ impl<W: World> Device<W> {
                 delay_seconds: will.delay_seconds,
             });
         }
-        let ask = contract::Connect {
+        let request = contract::Connect {
             clean_start: connect.clean_start,
             expiry_seconds,
             will,
         };
-        Ok((connect, ask))
+        Ok((connect, request))
     }
 
     fn will(&mut self) -> Option<contract::Will> {
@@ -91,12 +92,12 @@ impl<W: World> Device<W> {
 
     async fn connected(
         &mut self,
-        link: Link<W::Wire>,
+        connection: ClientConnection<W::Wire>,
         connack: &ConnAck,
         is_clean: bool,
     ) -> Result<(), DeviceError> {
         // The server sent these packets on the former connection before this CONNACK, so they have arrived already.
-        if let Some(mut old) = self.link.take() {
+        if let Some(mut old) = self.connection.take() {
             while let Some(packet) = old.receive_arrived()? {
                 self.session.handle_packet(&old.log, packet)?;
             }
@@ -112,7 +113,7 @@ impl<W: World> Device<W> {
             session_present: has_flag.then_some(connack.session_present),
             epoch: None,
         };
-        link.log.act(connected);
+        connection.log.act(connected);
         self.session.disconnected();
         if !is_kept {
             // The unfinished messages belonged to the old session, which has ended.
@@ -120,8 +121,8 @@ impl<W: World> Device<W> {
         }
         self.old_has_same_session = is_kept;
         self.next = Instant::now() + self.rng.millis(0, 10);
-        let again = self.session.resend(&link.log)?;
-        self.link = Some(link);
+        let again = self.session.resend(&connection.log)?;
+        self.connection = Some(connection);
         for packet in again {
             self.send(&packet).await?;
         }

@@ -29,7 +29,7 @@ pub(super) enum Row {
     Setting(&'static SettingRow),
 }
 
-/// See the module.
+/// The check of one limit or setting with one version of MQTT.
 #[derive(Debug)]
 pub(super) struct Case<'a> {
     tenant: Tenant<'a>,

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tessera_tenancy::PasswordHash;
 
-use super::super::found::{Device, Found, Password, Place, Remark, Rights, read_username};
+use super::super::found::{Device, Found, Location, Password, Remark, Rights, read_username};
 use super::hash::HashingArgs;
 
 /// Bytes of the salt, which stands in front of the hash.
@@ -49,21 +49,21 @@ pub(super) fn read(text: &str, rights: &Rights) -> anyhow::Result<Found> {
     ensure!(logins.iter().any(|list| !list.is_empty()), EXPECTED);
     let mut found = Found::default();
     for (login, number) in logins.into_iter().flatten().zip(1..) {
-        let place = Place::Entry(number);
-        match login.device(place, rights) {
+        let location = Location::Entry(number);
+        match login.device(location, rights) {
             Ok(device) => found.devices.push(device),
-            Err(reason) => found.remarks.push(Remark::loss(place, reason)),
+            Err(reason) => found.remarks.push(Remark::loss(location, reason)),
         }
     }
     if !export.acl_mnesia.is_empty() {
         let text = "the rules in `acl_mnesia` are not imported";
         found.remarks.push(match rights.policy_name() {
             Some(name) => Remark::note(
-                Place::WholeFile,
+                Location::WholeFile,
                 format!("{text}: the policy {name} replaces them"),
             ),
             None => Remark::loss(
-                Place::WholeFile,
+                Location::WholeFile,
                 format!("{text}: without --policy, devices may do everything"),
             ),
         });
@@ -71,13 +71,13 @@ pub(super) fn read(text: &str, rights: &Rights) -> anyhow::Result<Found> {
     if !export.blacklist.is_empty() {
         let text =
             "the bans in `blacklist` are not imported: delete the credentials of banned users";
-        found.remarks.push(Remark::note(Place::WholeFile, text));
+        found.remarks.push(Remark::note(Location::WholeFile, text));
     }
     Ok(found)
 }
 
 impl Login {
-    fn device(&self, place: Place, rights: &Rights) -> Result<Device, String> {
+    fn device(&self, location: Location, rights: &Rights) -> Result<Device, String> {
         let name = self.clientid.as_ref().unwrap_or(&self.login);
         if self.clientid.is_some() || self.r#type.as_deref() == Some("clientid") {
             return Err(format!(
@@ -89,7 +89,7 @@ impl Login {
             format!("the password of {name:?} is no hash of md5, sha, sha256 or sha512")
         })?;
         Ok(Device {
-            place,
+            location,
             username,
             password: Password::Hash(hash),
             rights: rights.clone(),

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use anyhow::{Context as _, bail};
 use serde_json::Value;
 
-use super::super::found::Place;
+use super::super::found::Location;
 
 /// What separates columns depends on the program and the country.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
@@ -14,7 +14,7 @@ const ROWS_ABOVE_MAX: usize = 20;
 
 /// One user: texts by the names of their columns.
 pub(super) struct Record {
-    pub(super) place: Place,
+    pub(super) location: Location,
     /// A separator inside a field has moved the later ones to other columns.
     pub(super) has_extra_fields: bool,
     fields: HashMap<String, String>,
@@ -54,7 +54,7 @@ pub(super) fn read_csv(text: &str) -> anyhow::Result<Vec<Record>> {
             };
             let rows = rows.filter(is_filled).filter(|(_, row)| !is_header(row));
             let users = rows.map(|(line, row)| Record {
-                place: Place::Line(line),
+                location: Location::Line(line),
                 has_extra_fields: row.iter().skip(header.len()).any(|field| !field.is_empty()),
                 fields: header.iter().cloned().zip(row).collect(),
             });
@@ -89,7 +89,7 @@ pub(super) fn read_json(text: &str) -> anyhow::Result<Vec<Record>> {
     let entries: Vec<HashMap<String, Value>> = serde_json::from_str(text)
         .context("expected a list of objects, `[{\"user_id\": …}, …]`")?;
     let users = entries.into_iter().zip(1..).map(|(entry, number)| Record {
-        place: Place::Entry(number),
+        location: Location::Entry(number),
         has_extra_fields: false,
         fields: entry
             .into_iter()

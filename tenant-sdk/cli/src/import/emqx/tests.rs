@@ -90,9 +90,9 @@ fn files_of_spreadsheets_are_read() {
         assert_eq!(remarks, []);
         let found: Vec<_> = devices
             .iter()
-            .map(|device| (device.username.as_str(), device.place))
+            .map(|device| (device.username.as_str(), device.location))
             .collect();
-        assert_eq!(found, [("a", Place::Line(4)), ("b", Place::Line(6))]);
+        assert_eq!(found, [("a", Location::Line(4)), ("b", Location::Line(6))]);
         assert!(matches(&devices[1], "secret"));
     }
 }
@@ -129,12 +129,12 @@ fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
     ];
     assert_eq!(remarks.len(), expected.len(), "{remarks:?}");
     for (remark, (line, says)) in remarks.iter().zip(expected) {
-        assert_eq!(remark.place, Place::Line(line));
+        assert_eq!(remark.location, Location::Line(line));
         assert!(remark.text.contains(says), "{}", remark.text);
     }
     let (_, remarks) = read(r#"[{"user_id":"a"},{"user_id":7,"password":"x"}]"#, "");
     assert_eq!(remarks.len(), 1);
-    assert_eq!(remarks[0].place, Place::Entry(1));
+    assert_eq!(remarks[0].location, Location::Entry(1));
 }
 
 #[test]

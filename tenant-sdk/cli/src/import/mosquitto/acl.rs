@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_tenancy::{Action, DeviceUsername, Effect, Statement, Statements};
 
-use super::super::found::{Place, Remark};
+use super::super::found::{Location, Remark};
 use super::super::text;
 use super::topic::{convert, is_filter, with_username};
 
@@ -24,13 +24,13 @@ pub(super) struct Acl {
 /// What stands below `user NAME`.
 #[derive(Debug)]
 struct Section {
-    place: Place,
+    location: Location,
     rules: Vec<Rule>,
 }
 
 #[derive(Debug, Clone)]
 struct Rule {
-    place: Place,
+    location: Location,
     effect: Effect,
     actions: &'static [Action],
     /// Empty if a `deny` has no equivalent. No policy can hold it then.
@@ -44,22 +44,22 @@ impl Acl {
         let mut acl = Self::default();
         let mut user = None;
         for (number, line) in text::lines(text) {
-            let place = Place::Line(number);
+            let location = Location::Line(number);
             let (keyword, rest) = first_word(line);
             let rule = match keyword {
                 "user" if !rest.is_empty() => {
                     let rules = Vec::new();
                     acl.users
                         .entry(rest.to_owned())
-                        .or_insert(Section { place, rules });
+                        .or_insert(Section { location, rules });
                     user = Some(rest);
                     continue;
                 }
-                "topic" | "pattern" => Rule::read(place, rest, keyword == "pattern", remarks),
+                "topic" | "pattern" => Rule::read(location, rest, keyword == "pattern", remarks),
                 _ => {
                     let text =
                         "expected `user NAME`, `topic …` or `pattern …`; the line is left out";
-                    remarks.push(Remark::loss(place, text));
+                    remarks.push(Remark::loss(location, text));
                     continue;
                 }
             };
@@ -68,7 +68,7 @@ impl Acl {
                 _ if keyword == "pattern" => acl.patterns.push(rule),
                 Some(section) => section.rules.push(rule),
                 None => remarks.push(Remark::note(
-                    place,
+                    location,
                     "a `topic` line above the first `user` is for clients without a login, which Tessera does not have",
                 )),
             }
@@ -94,7 +94,7 @@ impl Acl {
                 let text = format!(
                     "{username} may use no topic: a `deny` line has no equivalent, or {TOO_LONG} for all of them"
                 );
-                remarks.push(Remark::loss(first.place, text));
+                remarks.push(Remark::loss(first.location, text));
             }
             return Statements::default();
         };
@@ -102,14 +102,14 @@ impl Acl {
             if kept.iter().any(|other| other.key() == rule.key()) {
                 continue;
             }
-            let place = rule.place;
+            let location = rule.location;
             kept.push(rule);
             if let Ok(longer) = Statements::try_from(statements(&kept)) {
                 policy = longer;
             } else {
                 kept.pop();
                 let text = format!("not allowed for {username}: {TOO_LONG} for this line");
-                remarks.push(Remark::loss(place, text));
+                remarks.push(Remark::loss(location, text));
             }
         }
         policy
@@ -124,7 +124,7 @@ impl Acl {
             let text = format!(
                 "as in mosquitto, no `pattern` line holds for {name:?}, which has `+` or `#`"
             );
-            remarks.push(Remark::note(first.place, text));
+            remarks.push(Remark::note(first.location, text));
             return Vec::new();
         }
         let mut rules = Vec::new();
@@ -137,7 +137,7 @@ impl Acl {
                 let text = format!(
                     "not allowed for {name:?}: a policy cannot hold `{{` and `}}` in a topic"
                 );
-                remarks.push(Remark::loss(pattern.place, text));
+                remarks.push(Remark::loss(pattern.location, text));
                 continue;
             }
             let filter = filter.unwrap_or_default();
@@ -152,7 +152,7 @@ impl Acl {
             if !known.contains(user.as_str()) {
                 let text =
                     format!("{user:?} has no login that was imported; its rules are left out");
-                remarks.push(Remark::note(section.place, text));
+                remarks.push(Remark::note(section.location, text));
             }
         }
     }
@@ -162,7 +162,12 @@ const TOO_LONG: &str = "a policy has no room (16 statements with 16 topics each,
 
 impl Rule {
     /// Reads what follows `topic` or `pattern`: `[read|write|readwrite|deny] TOPIC`.
-    fn read(place: Place, rest: &str, is_pattern: bool, remarks: &mut Vec<Remark>) -> Option<Self> {
+    fn read(
+        location: Location,
+        rest: &str,
+        is_pattern: bool,
+        remarks: &mut Vec<Remark>,
+    ) -> Option<Self> {
         const READ: &[Action] = &[Action::Subscribe];
         const WRITE: &[Action] = &[Action::Publish];
         const BOTH: &[Action] = &[Action::Publish, Action::Subscribe];
@@ -174,7 +179,7 @@ impl Rule {
             ("deny", topic) => (Effect::Deny, BOTH, topic),
             _ => {
                 let text = "expected read, write, readwrite or deny before a topic with spaces; the line is left out";
-                remarks.push(Remark::loss(place, text));
+                remarks.push(Remark::loss(location, text));
                 return None;
             }
         };
@@ -186,17 +191,17 @@ impl Rule {
             _ if is_usable && converted.widened.is_none() => {}
             Effect::Allow => {
                 let text = format!("{fault}; the line is left out");
-                remarks.push(Remark::loss(place, text));
+                remarks.push(Remark::loss(location, text));
                 return None;
             }
             Effect::Deny if is_usable => {
                 let text = format!("{fault}; `{filter}` is denied instead");
-                remarks.push(Remark::note(place, text));
+                remarks.push(Remark::note(location, text));
             }
             Effect::Deny => filter.clear(),
         }
         Some(Self {
-            place,
+            location,
             effect,
             actions,
             filter,

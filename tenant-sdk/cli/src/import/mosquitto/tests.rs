@@ -82,7 +82,7 @@ fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
     ];
     assert_eq!(remarks.len(), expected.len(), "{remarks:?}");
     for (remark, (line, says)) in remarks.iter().zip(expected) {
-        assert_eq!(remark.place, Place::Line(line));
+        assert_eq!(remark.location, Location::Line(line));
         assert!(remark.is_loss);
         assert!(remark.text.contains(says), "{}", remark.text);
         assert!(!remark.text.contains("secret"), "{}", remark.text);
@@ -94,8 +94,8 @@ fn the_last_line_of_a_user_counts() {
     let again = BOB.replace("bob:", "alice:");
     let (devices, remarks) = passwords(&format!("{ALICE}\n{again}"));
     assert_eq!(devices.len(), 1);
-    assert_eq!(devices[0].place, Place::Line(2));
-    assert_eq!(remarks[0].place, Place::Line(1));
+    assert_eq!(devices[0].location, Location::Line(2));
+    assert_eq!(remarks[0].location, Location::Line(1));
     assert!(!remarks[0].is_loss);
 }
 
@@ -168,7 +168,7 @@ topic read \u{fffd}";
     let (_, remarks) = acl(text);
     let found: Vec<_> = remarks
         .iter()
-        .map(|remark| (remark.place, remark.is_loss))
+        .map(|remark| (remark.location, remark.is_loss))
         .collect();
     let expected = [
         (2, true),
@@ -181,7 +181,7 @@ topic read \u{fffd}";
     ];
     assert_eq!(
         found,
-        expected.map(|(line, is_loss)| (Place::Line(line), is_loss))
+        expected.map(|(line, is_loss)| (Location::Line(line), is_loss))
     );
     assert!(
         remarks[1].text.contains("`x/+/z` is denied instead"),
@@ -225,7 +225,7 @@ fn users_without_a_login_are_named() {
     let mut remarks = Vec::new();
     acl.check_users(&["alice"].into(), &mut remarks);
     assert_eq!(remarks.len(), 1);
-    assert_eq!(remarks[0].place, Place::Line(3));
+    assert_eq!(remarks[0].location, Location::Line(3));
 }
 
 /// A password file in which each user has the password of alice.

@@ -41,8 +41,8 @@ fn written(out: &mut BytesMut) -> Vec<Packet> {
         .collect()
 }
 
-fn success(codes: Vec<ReasonCode>) -> Answer {
-    Answer { codes, text: None }
+fn success(codes: Vec<ReasonCode>) -> Response {
+    Response { codes, text: None }
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn a_qos_0_publish_is_done_at_once_and_a_qos_1_publish_after_puback() {
         .unwrap();
     assert_eq!(
         effect,
-        Effect::Answered(2, success(vec![ReasonCode::NoMatchingSubscribers]))
+        Effect::Responded(2, success(vec![ReasonCode::NoMatchingSubscribers]))
     );
 }
 
@@ -91,7 +91,7 @@ fn a_qos_2_publish_returns_the_reason_code_of_pubrec() {
         .unwrap();
     assert_eq!(
         effect,
-        Effect::Answered(1, success(vec![ReasonCode::NoMatchingSubscribers]))
+        Effect::Responded(1, success(vec![ReasonCode::NoMatchingSubscribers]))
     );
 }
 
@@ -107,11 +107,11 @@ fn no_pubrel_is_sent_for_a_refused_qos_2_message() {
     let effect = machine
         .handle_packet(Packet::PubRec(refused), &mut out)
         .unwrap();
-    let answer = Answer {
+    let response = Response {
         codes: vec![ReasonCode::QuotaExceeded],
         text: Some("why".into()),
     };
-    assert_eq!(effect, Effect::Answered(1, answer));
+    assert_eq!(effect, Effect::Responded(1, response));
     assert!(out.is_empty());
     assert!(machine.has_room());
 }
@@ -150,7 +150,7 @@ fn a_received_qos_2_message_is_delivered_once() {
                 delivered += 1;
             }
             Effect::Nothing => {}
-            effect @ (Effect::Answered(..) | Effect::PingResponse | Effect::Ended(_)) => {
+            effect @ (Effect::Responded(..) | Effect::PingResponse | Effect::Ended(_)) => {
                 panic!("{effect:?}")
             }
         }
@@ -198,7 +198,7 @@ fn a_subscribe_returns_the_reason_codes_of_suback() {
     let effect = machine
         .handle_packet(Packet::SubAck(suback), &mut out)
         .unwrap();
-    assert_eq!(effect, Effect::Answered(1, success(codes)));
+    assert_eq!(effect, Effect::Responded(1, success(codes)));
 }
 
 #[test]

@@ -1,25 +1,25 @@
-//! Whose expensive work runs next. Tenants take turns, so one with a thousand waiting devices delays another by one piece
+//! Decides whose expensive work runs next. Tenants take turns, so one with a thousand waiting devices delays another by one piece
 //! of work at most.
 
 use std::collections::{BTreeMap, VecDeque};
 
 /// Bounds of what runs and waits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct TurnBounds {
+pub(crate) struct SchedulerBounds {
     /// Work that runs at once.
     pub(crate) running: usize,
-    /// Of one tenant.
+    /// Work of one tenant that runs at once.
     pub(crate) running_of_tenant: usize,
     /// Work that waits.
     pub(crate) waiting: usize,
-    /// Of one tenant.
+    /// Work of one tenant that waits.
     pub(crate) waiting_of_tenant: usize,
 }
 
-/// Work that runs and waits, by tenant.
+/// Queues work by tenant, and lets it start in round-robin order within [`SchedulerBounds`].
 #[derive(Debug)]
-pub(crate) struct Turns<K, W> {
-    bounds: TurnBounds,
+pub(crate) struct Scheduler<K, W> {
+    bounds: SchedulerBounds,
     running: usize,
     waiting: usize,
     /// Only those whose work runs or waits.
@@ -38,8 +38,8 @@ struct Tenant<W> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TooManyWait;
 
-impl<K: Ord + Copy, W> Turns<K, W> {
-    pub(crate) const fn new(bounds: TurnBounds) -> Self {
+impl<K: Ord + Copy, W> Scheduler<K, W> {
+    pub(crate) const fn new(bounds: SchedulerBounds) -> Self {
         Self {
             bounds,
             running: 0,
@@ -49,7 +49,7 @@ impl<K: Ord + Copy, W> Turns<K, W> {
         }
     }
 
-    /// Puts work in line. [`Self::next`] says when it may run.
+    /// Queues work. [`Self::next`] says when it may run.
     pub(crate) fn add(&mut self, tenant: K, work: W) -> Result<(), TooManyWait> {
         let found = self.tenants.get(&tenant);
         let waiting = found.map_or(0, |found| found.waiting.len());
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    const BOUNDS: TurnBounds = TurnBounds {
+    const BOUNDS: SchedulerBounds = SchedulerBounds {
         running: 2,
         running_of_tenant: 1,
         waiting: 6,
@@ -120,37 +120,37 @@ mod tests {
 
     #[test]
     fn a_tenant_with_much_work_delays_others_by_one_piece() {
-        let mut turns = Turns::new(TurnBounds {
+        let mut scheduler = Scheduler::new(SchedulerBounds {
             running: 1,
             ..BOUNDS
         });
         for work in 0..4 {
-            turns.add("busy", work).unwrap();
+            scheduler.add("busy", work).unwrap();
         }
-        assert_eq!(turns.add("busy", 4), Err(TooManyWait));
-        assert_eq!(turns.next(), Some(("busy", 0)));
-        assert_eq!(turns.next(), None);
-        turns.add("quiet", 10).unwrap();
-        turns.finish("busy");
-        assert_eq!(turns.next(), Some(("busy", 1)));
-        turns.finish("busy");
-        assert_eq!(turns.next(), Some(("quiet", 10)));
+        assert_eq!(scheduler.add("busy", 4), Err(TooManyWait));
+        assert_eq!(scheduler.next(), Some(("busy", 0)));
+        assert_eq!(scheduler.next(), None);
+        scheduler.add("quiet", 10).unwrap();
+        scheduler.finish("busy");
+        assert_eq!(scheduler.next(), Some(("busy", 1)));
+        scheduler.finish("busy");
+        assert_eq!(scheduler.next(), Some(("quiet", 10)));
     }
 
     proptest! {
         #[test]
         fn all_that_was_taken_runs_once_within_the_bounds(steps in prop::collection::vec((0..3, 0..4u8), 0..60)) {
-            let mut turns = Turns::new(BOUNDS);
+            let mut scheduler = Scheduler::new(BOUNDS);
             let (mut added, mut ran, mut running) = (Vec::new(), Vec::new(), Vec::new());
             for (number, (step, tenant)) in steps.into_iter().enumerate() {
                 match step {
-                    0 => added.extend(turns.add(tenant, number).map(|()| number).ok()),
-                    1 => if let Some((tenant, work)) = turns.next() {
+                    0 => added.extend(scheduler.add(tenant, number).map(|()| number).ok()),
+                    1 => if let Some((tenant, work)) = scheduler.next() {
                         running.push(tenant);
                         ran.push(work);
                     },
                     _ => if let Some(tenant) = running.pop() {
-                        turns.finish(tenant);
+                        scheduler.finish(tenant);
                     },
                 }
                 prop_assert!(running.len() <= BOUNDS.running);
@@ -158,15 +158,15 @@ mod tests {
                 prop_assert!(added.len() - ran.len() <= BOUNDS.waiting);
             }
             while let Some(tenant) = running.pop() {
-                turns.finish(tenant);
+                scheduler.finish(tenant);
             }
-            while let Some((tenant, work)) = turns.next() {
+            while let Some((tenant, work)) = scheduler.next() {
                 ran.push(work);
-                turns.finish(tenant);
+                scheduler.finish(tenant);
             }
             ran.sort_unstable();
             prop_assert_eq!(ran, added);
-            prop_assert!(turns.tenants.is_empty() && turns.order.is_empty());
+            prop_assert!(scheduler.tenants.is_empty() && scheduler.order.is_empty());
         }
     }
 }

@@ -5,7 +5,7 @@
 
 /// What a device shows that may name its tenant. Each is a slug, except the user name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Signals<'t, 'u> {
+pub struct TenantNames<'t, 'u> {
     /// From the names under which the device knows the server: see [`slug_in_server_name`].
     pub server_names: Vec<&'t str>,
     /// The tenant that accepts its certificate, if there is only one.
@@ -38,7 +38,7 @@ pub enum NotNamed {
     Disagreement,
 }
 
-impl<'t, 'u: 't> Signals<'t, 'u> {
+impl<'t, 'u: 't> TenantNames<'t, 'u> {
     /// The tenant, and the user name without it.
     ///
     /// A user name may begin with the slug and a dot on any connection, and this is taken away once. So the user `a.b` of
@@ -83,14 +83,14 @@ mod tests {
         username: &'a str,
     ) -> Result<(&'a str, &'a str), NotNamed> {
         let [certificate, token_issuer, key_id] = others;
-        let signals = Signals {
+        let names = TenantNames {
             server_names: server_names.to_vec(),
             certificate,
             token_issuer,
             key_id,
             username,
         };
-        signals.tenant().map(|named| (named.tenant, named.username))
+        names.tenant().map(|named| (named.tenant, named.username))
     }
 
     #[test]

@@ -21,9 +21,9 @@ const WRITE_MAX: Duration = Duration::from_secs(30);
 /// Longest wait until the server closes the connection after a DISCONNECT.
 const CLOSE_MAX: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// A client's end of one connection, which sends and receives packets.
 #[derive(Debug)]
-pub(super) struct Link<W> {
+pub(super) struct ClientConnection<W> {
     pub(super) log: ConnectionLog,
     dialed: Dialed<W>,
     version: ProtocolVersion,
@@ -31,7 +31,7 @@ pub(super) struct Link<W> {
     buffer: BytesMut,
 }
 
-impl<W: Wire> Link<W> {
+impl<W: Wire> ClientConnection<W> {
     /// Opens a connection, without sending anything. `None` if the node does not accept it.
     pub(super) async fn open(
         world: &impl World<Wire = W>,
@@ -53,9 +53,9 @@ impl<W: Wire> Link<W> {
     pub(super) async fn connect(
         &mut self,
         mut connect: Connect,
-        ask: contract::Connect,
+        request: contract::Connect,
     ) -> Result<Option<Box<ConnAck>>, DeviceError> {
-        self.log.act(Act::Connect(ask));
+        self.log.act(Act::Connect(request));
         connect.username = Some(MqttString::try_from(self.dialed.username.as_str())?);
         connect.password = Some(Password::new(self.dialed.password.clone()));
         if !self.send(&Packet::Connect(Box::new(connect))).await? {
@@ -73,12 +73,12 @@ impl<W: Wire> Link<W> {
     /// Connects with a new session that ends with the connection. `false` if it does not succeed.
     pub(super) async fn connect_clean(&mut self, id: &str) -> Result<bool, DeviceError> {
         let connect = Connect::new(self.version, Some(ClientId::try_from(id)?));
-        let ask = contract::Connect {
+        let request = contract::Connect {
             clean_start: true,
             expiry_seconds: 0,
             will: None,
         };
-        let Some(connack) = self.connect(connect, ask).await? else {
+        let Some(connack) = self.connect(connect, request).await? else {
             return Ok(false);
         };
         self.log.act(Act::Connected {

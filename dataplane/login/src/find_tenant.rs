@@ -13,31 +13,31 @@ use crate::identity::{Identity, Proof, has_key};
 use crate::issued::{CANDIDATES_MAX, authority_of};
 use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
-use crate::signals::{Named, Signals, slug_in_server_name};
+use crate::tenant_names::{Named, TenantNames, slug_in_server_name};
 
-/// See the module.
+/// Finds the tenant of a device from its server name, certificate, token, secret or user name.
 #[derive(Debug)]
-pub(crate) struct Places {
+pub(crate) struct TenantFinder {
     config: Config,
     device_domain: Option<String>,
 }
 
 /// A tenant that a device named, and its user name there.
-pub(crate) struct Place<'a> {
+pub(crate) struct FoundTenant<'a> {
     pub(crate) tenant: TenantId,
-    /// Empty: the device sent none.
+    /// It is empty if the device sent none.
     pub(crate) username: &'a str,
 }
 
 /// A device whose tenant was not found.
-pub(crate) struct Unplaced<'a> {
+pub(crate) struct TenantNotFound<'a> {
     pub(crate) cause: RefusedCause,
-    /// The tenant that it named. Empty: none, or several.
+    /// The tenant that it named. It is empty if the device named no tenant, or several.
     pub(crate) slug: String,
     pub(crate) username: &'a str,
 }
 
-impl<'a> Place<'a> {
+impl<'a> FoundTenant<'a> {
     pub(crate) const fn request(
         self,
         shown: Shown<'a>,
@@ -52,7 +52,7 @@ impl<'a> Place<'a> {
     }
 }
 
-impl Places {
+impl TenantFinder {
     pub(crate) const fn new(config: Config, device_domain: Option<String>) -> Self {
         Self {
             config,
@@ -60,24 +60,24 @@ impl Places {
         }
     }
 
-    /// The tenant that the device names. `by_token`: which one its token names. A secret or token that nobody knows
-    /// becomes a password: it may only look like one.
+    /// Finds the tenant that the device names. `by_token` is the tenant that its token names. If no tenant knows its
+    /// secret or token, `shown` becomes a password, because a password may look like either.
     pub(crate) fn find<'a>(
         &self,
         attempt: &Attempt<'a>,
         shown: &mut Shown<'a>,
         by_token: HintedTenant,
-    ) -> Result<Place<'a>, Unplaced<'a>> {
+    ) -> Result<FoundTenant<'a>, TenantNotFound<'a>> {
         let username = attempt.username.unwrap_or_default();
-        let mut signals = Signals {
+        let mut names = TenantNames {
             server_names: self.slugs_in_server_names(attempt),
             username,
-            ..Signals::default()
+            ..TenantNames::default()
         };
         let by_password = match &*shown {
             Shown::Nothing | Shown::Password(_) => None,
             Shown::Secret(secret) => {
-                let owner = self.owner_of_secret(&signals, secret);
+                let owner = self.owner_of_secret(&names, secret);
                 if owner.is_none() && secret.is_short() {
                     *shown = Shown::Password(attempt.password.unwrap_or_default());
                 }
@@ -92,19 +92,19 @@ impl Places {
         };
         let by_password = by_password.as_deref().map(slug_of);
         match shown {
-            Shown::Token { .. } => signals.token_issuer = by_password,
-            Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => signals.key_id = by_password,
+            Shown::Token { .. } => names.token_issuer = by_password,
+            Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => names.key_id = by_password,
         }
         let by_certificate = match shown {
             Shown::Nothing => self.tenant_of_certificate(attempt, shown),
             // A certificate must not keep a right password from its tenant.
-            _ if by_password.is_some() || !signals.server_names.is_empty() => None,
+            _ if by_password.is_some() || !names.server_names.is_empty() => None,
             Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => self
                 .tenant_of_certificate(attempt, shown)
-                .filter(|issuing| !self.is_user_elsewhere(&signals, issuing)),
+                .filter(|issuing| !self.is_user_elsewhere(&names, issuing)),
         };
-        signals.certificate = by_certificate.as_deref().map(slug_of);
-        let named = signals.tenant().map_err(|cause| Unplaced {
+        names.certificate = by_certificate.as_deref().map(slug_of);
+        let named = names.tenant().map_err(|cause| TenantNotFound {
             cause: cause.into(),
             slug: String::new(),
             username,
@@ -115,9 +115,9 @@ impl Places {
         } = named;
         match self.tenant(slug) {
             Some((tenant, _)) if !self.config.is_being_erased(tenant) => {
-                Ok(Place { tenant, username })
+                Ok(FoundTenant { tenant, username })
             }
-            Some(_) | None => Err(Unplaced {
+            Some(_) | None => Err(TenantNotFound {
                 cause: RefusedCause::UnknownTenant,
                 slug: slug.to_owned(),
                 username,
@@ -140,8 +140,8 @@ impl Places {
 
     fn slugs_in_server_names<'a>(&self, attempt: &Attempt<'a>) -> Vec<&'a str> {
         let domain = self.device_domain.as_deref();
-        let names = attempt.peer.server_names().iter();
-        names
+        let server_names = attempt.peer.server_names().iter();
+        server_names
             .filter_map(|name| slug_in_server_name(name, domain?))
             .collect()
     }
@@ -151,24 +151,24 @@ impl Places {
         self.config.tenant_by_slug(&slug)
     }
 
-    /// The credential that the signals name, and its tenant.
-    fn credential(&self, signals: &Signals<'_, '_>) -> Option<(TenantId, Arc<CredentialRecord>)> {
-        let named = signals.tenant().ok()?;
+    /// The credential that `names` lead to, and its tenant.
+    fn credential(&self, names: &TenantNames<'_, '_>) -> Option<(TenantId, Arc<CredentialRecord>)> {
+        let named = names.tenant().ok()?;
         let username: DeviceUsername = named.username.parse().ok()?;
         let (tenant, _) = self.tenant(named.tenant)?;
         let (_, record) = self.config.credential(tenant, &username)?;
         Some((tenant, record))
     }
 
-    /// The tenant that has this secret. The credential that the signals name is tried first: that spares most devices two
+    /// The tenant that has this secret. The credential that `names` lead to is tried first: that spares most devices two
     /// reads of the disk.
     fn owner_of_secret(
         &self,
-        signals: &Signals<'_, '_>,
+        names: &TenantNames<'_, '_>,
         secret: &GeneratedSecret,
     ) -> Option<Arc<TenantRecord>> {
         let key_id = secret.key_id();
-        let tenant = match self.credential(signals) {
+        let tenant = match self.credential(names) {
             Some((tenant, record)) if has_key(&record, key_id) => tenant,
             Some(_) | None => self.config.credential_by_key_id(key_id)?.0,
         };
@@ -176,12 +176,12 @@ impl Places {
     }
 
     /// Whether the user name alone names a credential, and none of the tenant that has issued the device's certificate.
-    fn is_user_elsewhere(&self, signals: &Signals<'_, '_>, issuing: &TenantRecord) -> bool {
-        let with_certificate = Signals {
+    fn is_user_elsewhere(&self, names: &TenantNames<'_, '_>, issuing: &TenantRecord) -> bool {
+        let with_certificate = TenantNames {
             certificate: Some(slug_of(issuing)),
-            ..signals.clone()
+            ..names.clone()
         };
-        self.credential(&with_certificate).is_none() && self.credential(signals).is_some()
+        self.credential(&with_certificate).is_none() && self.credential(names).is_some()
     }
 
     /// The only tenant that knows the device's certificate or who issued it.

@@ -43,13 +43,13 @@ impl Message {
     }
 }
 
-/// A connection.
+/// What the history says about one connection.
 #[derive(Debug)]
-pub(crate) struct Link {
+pub(crate) struct ConnectionRecord {
     pub(crate) key: Key,
     pub(crate) connection: Connection,
     pub(crate) node: Option<Node>,
-    pub(crate) ask: Connect,
+    pub(crate) request: Connect,
     pub(crate) connect: Moment,
     pub(crate) connected: Option<Moment>,
     /// The number of the client's session. Known from the CONNACK on.
@@ -154,9 +154,9 @@ pub(crate) enum SessionFaultKind {
     Expired,
 }
 
-/// See the module.
+/// The messages, connections, sessions and subscriptions that follow from a history. The rules are checked against it.
 #[derive(Debug)]
-pub(crate) struct Facts<'a> {
+pub(crate) struct Analysis<'a> {
     pub(crate) history: &'a History,
     pub(crate) rules: &'a Rules,
     pub(crate) messages: BTreeMap<MessageId, Message>,
@@ -164,7 +164,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) published: Vec<MessageId>,
     /// All wills by their message, with the connection that they belong to.
     pub(crate) wills: BTreeMap<MessageId, (Connection, Will)>,
-    pub(crate) links: BTreeMap<Connection, Link>,
+    pub(crate) connections: BTreeMap<Connection, ConnectionRecord>,
     pub(crate) subs: Vec<Sub>,
     pub(crate) subs_of: BTreeMap<Key, Vec<usize>>,
     /// For each client, in the order in which they were sent.
@@ -217,7 +217,7 @@ pub(crate) struct Read {
     pub(crate) saw: Option<MessageId>,
 }
 
-impl<'a> Facts<'a> {
+impl<'a> Analysis<'a> {
     /// Finds the subscriptions that match the topics of the received messages.
     pub(crate) fn match_received(&mut self) {
         for received in &self.received {
@@ -273,13 +273,13 @@ impl<'a> Facts<'a> {
             });
         }
         let (connection, will) = self.wills.get(&id)?;
-        let link = self.links.get(connection)?;
+        let record = self.connections.get(connection)?;
         Some(Origin {
-            publisher: link.key,
+            publisher: record.key,
             topic: &will.topic,
             qos: will.qos,
             retain: will.retain,
-            begun: link.connect,
+            begun: record.connect,
         })
     }
 
