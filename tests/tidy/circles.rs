@@ -5,12 +5,30 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::repository::{assert_none, files, read};
+
+#[test]
+fn modules_of_one_parent_do_not_import_each_other_in_a_circle() {
+    let mut crates: BTreeMap<&str, Modules> = BTreeMap::new();
+    for path in files(".rs") {
+        if let Some((folder, file)) = path.split_once("/src/") {
+            crates.entry(folder).or_default().add(file, &read(path));
+        }
+    }
+    let mut faults = Vec::new();
+    for (folder, modules) in crates {
+        let circles = modules.circles().into_iter();
+        faults.extend(circles.map(|circle| format!("{folder}/{circle}")));
+    }
+    assert_none(&faults);
+}
+
 /// The path of a module below its crate's root, whose own path is empty.
 type ModulePath = Vec<String>;
 
 /// The modules of one crate, and what each of them imports.
 #[derive(Debug, Default)]
-pub(super) struct Modules {
+struct Modules {
     imports: BTreeMap<ModulePath, Vec<Import>>,
 }
 
@@ -24,7 +42,7 @@ struct Import {
 
 impl Modules {
     /// `file` is a path below `src`, for example `connection/burst.rs`. Tests are left out.
-    pub(super) fn add(&mut self, file: &str, text: &str) {
+    fn add(&mut self, file: &str, text: &str) {
         let path: ModulePath = match file.trim_end_matches(".rs") {
             "lib" | "main" => Vec::new(),
             path => path.split('/').map(str::to_owned).collect(),
@@ -35,7 +53,7 @@ impl Modules {
     }
 
     /// Each circle as one line: the parent, and the children that import each other.
-    pub(super) fn circles(&self) -> Vec<String> {
+    fn circles(&self) -> Vec<String> {
         let mut found = Vec::new();
         for (parent, arrows) in self.arrows() {
             let mut seen = BTreeSet::new();

@@ -1,0 +1,116 @@
+//! The length of pages, their links, and the references to them in comments.
+
+use crate::markdown::Prose;
+use crate::repository::{assert_none, exists, files, folder_of, packages, read};
+
+/// Most words of a page, without its code blocks. A longer one has more than one topic, and should be split.
+const PAGE_WORDS_MAX: usize = 3_000;
+
+/// The pages that may be longer, and their own limits.
+const LONG_PAGES: [(&str, usize); 5] = [
+    // These three are each the only page on their subject.
+    ("ARCHITECTURE.md", 4_500),
+    ("dataplane/PROTOCOLS.md", 5_500),
+    ("loadtests/README.md", 5_000),
+    // It grows with each release.
+    ("CHANGELOG.md", 10_000),
+    // It is generated, and grows with each command.
+    ("docs/command-line.md", 15_000),
+];
+
+#[test]
+fn pages_are_short() {
+    let mut faults = Vec::new();
+    for path in files(".md") {
+        let own = LONG_PAGES.iter().find(|(page, _)| *page == path);
+        let words_max = own.map_or(PAGE_WORDS_MAX, |(_, words_max)| *words_max);
+        let words = Prose::of(&read(path)).word_count();
+        if words > words_max {
+            faults.push(format!(
+                "{path} has {words} words, and may have {words_max}"
+            ));
+        }
+    }
+    assert_none(&faults);
+}
+
+#[test]
+fn relative_links_and_their_anchors_resolve() {
+    let (mut faults, mut checked) = (Vec::new(), 0);
+    for path in files(".md") {
+        let prose = Prose::of(&read(path));
+        for link in prose.links().filter(|link| !link.contains(':')) {
+            checked += 1;
+            if !resolves(path, link) {
+                faults.push(format!("{path} links to {link}"));
+            }
+        }
+    }
+    assert_none(&faults);
+    assert!(checked > 100, "only {checked} links were found");
+}
+
+#[test]
+fn a_link_to_a_missing_file_or_heading_does_not_resolve() {
+    let page = "dataplane/PROMISES.md";
+    assert!(resolves(page, "PROTOCOLS.md#wills"));
+    assert!(resolves(page, "#messages"));
+    assert!(!resolves(page, "PROTOCOLS.md#no-such-heading"));
+    assert!(!resolves(page, "../PROTOCOLS.md"));
+}
+
+/// Comments cite the page of protocols by its headings.
+#[test]
+fn references_to_the_protocols_name_a_heading() {
+    let page = Prose::of(&read("dataplane/PROTOCOLS.md"));
+    let mark = concat!("PROTOCOLS", ".md, ");
+    let (mut faults, mut cited) = (Vec::new(), 0);
+    for path in files(".rs") {
+        let text = read(path);
+        // A reference may go on in the next line of its comment.
+        let lines = text
+            .lines()
+            .map(|line| line.trim().trim_start_matches(['/', '!', ' ']));
+        let text = lines.collect::<Vec<_>>().join(" ");
+        for reference in text.split(mark).skip(1) {
+            cited += 1;
+            if !page
+                .headings()
+                .any(|heading| reference.starts_with(heading))
+            {
+                let start: String = reference.chars().take(40).collect();
+                faults.push(format!("{path}: no heading for {start:?}"));
+            }
+        }
+    }
+    assert_none(&faults);
+    assert!(cited > 10, "only {cited} references were found");
+}
+
+#[test]
+fn the_architecture_page_names_every_crate() {
+    let page = Prose::of(&read("ARCHITECTURE.md"));
+    let faults: Vec<String> = packages()
+        .iter()
+        .map(folder_of)
+        .filter(|folder| !page.code_spans().any(|span| span == folder))
+        .map(|folder| format!("ARCHITECTURE.md does not name {folder}"))
+        .collect();
+    assert_none(&faults);
+}
+
+fn resolves(page: &str, link: &str) -> bool {
+    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let target = match page.rsplit_once('/') {
+        _ if file.is_empty() => page.to_owned(),
+        Some((folder, _)) => format!("{folder}/{file}"),
+        None => file.to_owned(),
+    };
+    let has_anchor = || {
+        Prose::of(&read(&target))
+            .anchors()
+            .iter()
+            .any(|known| known == anchor)
+    };
+    exists(&target) && (anchor.is_empty() || has_anchor())
+}
