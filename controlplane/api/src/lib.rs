@@ -17,7 +17,7 @@
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
 //! - `jobs`: news from the database, what nodes said, pruning, purging deleted tenants.
-//! - `ports`: where the API is served. `certificates`: what it shows over TLS. `serve`: connections, bounded in number and time.
+//! - `ports`: where the API is served.
 //!
 //! # Invariants
 //! - Every refusal is a problem (RFC 9457) with a stable code, the path and the request's id.
@@ -41,7 +41,6 @@ pub mod time_limits;
 
 mod app;
 mod caller;
-mod certificates;
 mod contract;
 mod edge;
 mod error;
@@ -65,11 +64,10 @@ mod request_log;
 mod request_rates;
 mod resource;
 mod routes;
-mod serve;
 mod shape;
 mod upgrade;
 mod write;
 
-pub use certificates::CertificateFiles;
 pub use control::{Control, run};
 pub use options::{ControlOptions, TENANT_IN_HOST, TlsOptions};
+pub use tessera_http_server::CertificateFiles;

@@ -11,9 +11,9 @@ use std::str::FromStr;
 use anyhow::Context as _;
 use tessera_api_types::Endpoint;
 use tessera_egress::AllowedNetworks;
+use tessera_http_server::CertificateFiles;
 use tessera_tenancy::{FrameKey, GeneratedSecret, KeyFileError, SecretKind, ServerKey};
 
-use crate::certificates::CertificateFiles;
 use crate::random::random_bytes;
 
 /// Stands for the slug of a tenant in the host of an endpoint.

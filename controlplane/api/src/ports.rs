@@ -1,39 +1,30 @@
 //! Where the API is served: plain HTTP, and HTTPS if there is a certificate.
 
-use std::fmt;
 use std::net::SocketAddr;
-use std::sync::Arc;
 
 use anyhow::Context as _;
 use axum::Router;
+use tessera_http_server::{HttpPort, HttpsCertificate, LogMessages};
 use tokio::net::TcpListener;
-use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::certificates::Certificates;
 use crate::options::{ControlOptions, TlsOptions};
-use crate::serve::serve;
+
+/// Connections at once, on each port. More wait to be accepted.
+const CONNECTIONS_MAX: usize = 2_048;
 
 /// The open ports, not served yet.
 #[derive(Debug)]
 pub(crate) struct Ports {
-    plain: TcpListener,
+    plain: HttpPort,
     tls: Option<TlsPort>,
 }
 
+#[derive(Debug)]
 struct TlsPort {
-    listener: TcpListener,
-    acceptor: TlsAcceptor,
-    certificates: Certificates,
-}
-
-impl fmt::Debug for TlsPort {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = f.debug_struct("TlsPort");
-        text.field("listener", &self.listener)
-            .finish_non_exhaustive()
-    }
+    port: HttpPort,
+    certificate: HttpsCertificate,
 }
 
 impl Ports {
@@ -55,7 +46,7 @@ impl Ports {
 
     /// The address of plain HTTP.
     pub(crate) fn plain_address(&self) -> std::io::Result<SocketAddr> {
-        self.plain.local_addr()
+        self.plain.listener.local_addr()
     }
 
     /// Serves every port until `stopping`.
@@ -65,31 +56,35 @@ impl Ports {
         tasks: &TaskTracker,
         stopping: &CancellationToken,
     ) {
-        let plain = serve(self.plain, None, router.clone(), tasks, stopping);
-        let Some(port) = self.tls else {
+        let plain = self.plain.serve(router.clone(), tasks, stopping);
+        let Some(TlsPort { port, certificate }) = self.tls else {
             return plain.await;
         };
-        tasks.spawn(port.certificates.keep_up_to_date(stopping.clone()));
-        let tls = serve(port.listener, Some(port.acceptor), router, tasks, stopping);
-        tokio::join!(plain, tls);
+        tasks.spawn(certificate.keep_up_to_date(stopping.clone()));
+        tokio::join!(plain, port.serve(router, tasks, stopping));
     }
 }
 
 impl TlsPort {
     async fn open(options: &TlsOptions) -> anyhow::Result<Self> {
-        let certificates = Certificates::load(options.certificate.clone())?;
-        let config = certificates.server_config().context("cannot set up TLS")?;
-        let listener = listen(options.listen).await?;
-        tracing::info!(address = %listener.local_addr()?, "the API is served over TLS");
-        Ok(Self {
-            listener,
-            acceptor: TlsAcceptor::from(Arc::new(config)),
-            certificates,
-        })
+        let certificate = HttpsCertificate::load(options.certificate.clone())?;
+        let acceptor = certificate.acceptor().context("cannot set up TLS")?;
+        let mut port = listen(options.listen).await?;
+        port.tls = Some(acceptor);
+        tracing::info!(address = %port.listener.local_addr()?, "the API is served over TLS");
+        Ok(Self { port, certificate })
     }
 }
 
-async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
+async fn listen(address: SocketAddr) -> anyhow::Result<HttpPort> {
     let listener = TcpListener::bind(address).await;
-    listener.with_context(|| format!("cannot listen on {address}"))
+    Ok(HttpPort {
+        listener: listener.with_context(|| format!("cannot listen on {address}"))?,
+        tls: None,
+        connections_max: CONNECTIONS_MAX,
+        messages: LogMessages {
+            accept_failed: "no connection accepted",
+            connection_failed: "a connection broke off",
+        },
+    })
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use ipnet::IpNet;
+use tessera_http_server::CertificateFiles;
 
 use crate::listen_on::ListenOn;
 
@@ -39,15 +40,6 @@ impl ListenerOptions {
             proxies: Vec::new(),
         }
     }
-}
-
-/// Where a certificate of the server is. Both files are in PEM form.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CertificateFiles {
-    /// The server's certificate and those between it and the root, in any order.
-    pub chain: PathBuf,
-    /// The server's private key.
-    pub key: PathBuf,
 }
 
 /// Issues a certificate of the server during a handshake, for names that are not known in advance.

@@ -1,17 +1,14 @@
 //! TLS: what an encrypted port shows and demands, and its handshakes.
 //!
-//! - `files`: something that is made of files, and made again when they change.
-//! - `certificate`: a certificate of the server. `by_name`: which one a client gets.
+//! - `by_name`: which certificate of the server a client gets.
 //! - `clients`: what is demanded of the certificates of clients.
 //! - `handshake`: one handshake, with settings that fit the client. `hello`: the limits of small TLS stacks.
 //! - `device`: a device's stream after the handshake.
 
 mod by_name;
-mod certificate;
 mod clients;
 mod device;
 mod error;
-mod files;
 mod handshake;
 pub(crate) mod hello;
 
@@ -21,6 +18,7 @@ use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use tessera_frontend::Peer;
+use tessera_http_server::{READ_AGAIN_EVERY, WatchedCertificate, WatchedFiles};
 use tokio::net::TcpStream;
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
@@ -30,7 +28,6 @@ use tokio_rustls::rustls::server::{
     ProducesTickets, ServerConfig, ServerConnection, ServerSessionMemoryCache,
     StoresServerSessions, WebPkiClientVerifier,
 };
-use tokio_rustls::rustls::sign::CertifiedKey;
 use tokio_rustls::rustls::{HandshakeKind, version};
 use tokio_util::sync::CancellationToken;
 
@@ -38,14 +35,11 @@ use self::by_name::CertificatesByName;
 use self::clients::Clients;
 pub use self::device::TlsDevice;
 pub use self::error::CertificateError;
-use self::files::FromFiles;
 use self::handshake::{Configs, HTTP, MQTT};
 use crate::listen_on::Carrier;
 use crate::options::{CertificateIssuer, ClientCertificates, ListenerOptions};
 use crate::peer;
 
-/// How often the files are read again.
-const READ_AGAIN_EVERY: Duration = Duration::from_secs(5);
 /// How often the warning about an expired certificate or revocation list is repeated.
 const WARN_AGAIN_EVERY: Duration = Duration::from_secs(3_600);
 /// Sessions of clients that know no tickets, which are small devices with TLS 1.2. Each takes about 200 bytes.
@@ -75,8 +69,8 @@ struct FixedSettings {
 /// What comes from files.
 #[derive(Debug)]
 struct Files {
-    certificates: Vec<FromFiles<Arc<CertifiedKey>>>,
-    clients: FromFiles<Arc<Clients>>,
+    certificates: Vec<WatchedCertificate>,
+    clients: WatchedFiles<Arc<Clients>>,
     /// The last warnings about dates, and when they were logged.
     warned: Option<(Vec<String>, Instant)>,
 }
@@ -102,7 +96,7 @@ impl TlsPort {
     pub(crate) fn load(options: &ListenerOptions) -> Result<Self, CertificateError> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let certificates = options.certificates.iter();
-        let certificates = certificates.map(|files| certificate::load(files.clone(), &provider));
+        let certificates = certificates.map(|files| files.clone().load(&provider));
         let mut files = Files {
             certificates: certificates.collect::<Result<_, _>>()?,
             clients: clients::load(&options.client_certificates, &provider)?,
@@ -178,17 +172,17 @@ impl Files {
     /// `true`: something is new.
     fn read_again(&mut self) -> bool {
         let certificates = self.certificates.iter_mut();
-        let renewed = certificates.filter_map(|one| one.read_again().then_some(()));
+        let renewed = certificates.filter_map(|one| read_again(one).then_some(()));
         // All are read, whatever the first one says.
         let renewed = renewed.count() > 0;
-        self.clients.read_again() || renewed
+        read_again(&mut self.clients) || renewed
     }
 
     /// Certificates and revocation lists also expire while their files stay the same.
     fn warn_of_dates(&mut self) {
         let now = UnixTime::now().as_secs();
         let certificates = self.certificates.iter();
-        let faults = certificates.flat_map(|files| certificate::faults(files, now));
+        let faults = certificates.flat_map(|files| files.faults(now));
         let faults: Vec<_> = faults.chain(self.clients.value().faults(now)).collect();
         let warned = self.warned.as_ref();
         if warned.is_some_and(|(same, at)| *same == faults && at.elapsed() < WARN_AGAIN_EVERY) {
@@ -201,7 +195,7 @@ impl Files {
     }
 
     fn current(&self, fixed: &FixedSettings) -> Result<CurrentSettings, rustls::Error> {
-        let certificates = self.certificates.iter().map(FromFiles::value).cloned();
+        let certificates = self.certificates.iter().map(WatchedFiles::value).cloned();
         let certificates = CertificatesByName::new(certificates.collect(), fixed.issuer.clone());
         let certificates = Arc::new(certificates);
         let builder = ServerConfig::builder_with_provider(Arc::clone(&fixed.provider))
@@ -224,6 +218,19 @@ impl Files {
         };
         Ok(CurrentSettings { configs, clients })
     }
+}
+
+/// Returns whether the value is new. If the files cannot be used, the value stays, and a warning says so once.
+fn read_again<T>(files: &mut WatchedFiles<T>) -> bool {
+    let is_new = files.read_again().unwrap_or_else(|error| {
+        let error = CertificateError::from(error);
+        tracing::warn!(%error, "the files of before stay in use");
+        false
+    });
+    if is_new {
+        tracing::info!(files = ?files.paths(), "new connections use the new files");
+    }
+    is_new
 }
 
 impl FixedSettings {

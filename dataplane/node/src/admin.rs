@@ -1,6 +1,7 @@
 //! The operator's port: `/healthz`, `/readyz`, `/metrics`, `/tenants/{id}`.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
@@ -8,15 +9,22 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use tessera_config::Config;
+use tessera_http_server::{HttpPort, LogMessages};
 use tessera_shard::FenceCause;
 use tessera_tenancy::IdParseError;
+use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::cluster::ClusterView;
+use crate::control_plane::PushProblem;
 use crate::figures::{FiguresError, TenantFigures};
 use crate::metrics::NodeMetrics;
-use crate::push_client::PushProblem;
+
+/// Connections at once. More wait to be accepted.
+const CONNECTIONS_MAX: usize = 256;
+/// How long requests may take to end when the node stops.
+const STOP_LIMIT: Duration = Duration::from_secs(1);
 
 /// What the pages show.
 #[derive(Debug, Clone)]
@@ -56,8 +64,25 @@ impl Life {
     }
 }
 
+/// Serves until `stop`, then answers the requests that have arrived completely. Returns within [`STOP_LIMIT`].
+pub(crate) async fn serve(listener: TcpListener, admin: Admin, stop: CancellationToken) {
+    let port = HttpPort {
+        listener,
+        tls: None,
+        connections_max: CONNECTIONS_MAX,
+        messages: LogMessages {
+            accept_failed: "a connection to the operator's port was not accepted",
+            connection_failed: "a connection to the operator's port failed",
+        },
+    };
+    let left = port.serve_and_close(router(admin), &stop, STOP_LIMIT).await;
+    if left > 0 {
+        tracing::debug!(left, "requests to the operator's port were cut off");
+    }
+}
+
 /// The routes.
-pub(crate) fn router(admin: Admin) -> Router {
+fn router(admin: Admin) -> Router {
     Router::new()
         .route("/healthz", get(healthz))
         .route("/readyz", get(readyz))

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::reports::Reporter;
+use crate::control_plane::Reporter;
 
 /// How often to look for deleted tenants.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -213,7 +213,7 @@ impl Eraser {
         let forgotten = tokio::task::spawn_blocking(move || config.erased(tenant)).await;
         match forgotten {
             Ok(Ok(())) => info!(%tenant, "the data of a deleted tenant is removed"),
-            // The disk failed. `push_client` will end the process.
+            // The disk failed. `PushClient` will end the process.
             Ok(Err(error)) => {
                 warn!(%tenant, %error, "a deleted tenant stays on the list of data to remove");
             }

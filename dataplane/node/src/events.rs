@@ -13,7 +13,7 @@ use tessera_tenancy::Report;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use crate::reports::Reporter;
+use crate::control_plane::Reporter;
 
 /// How often refused connections are reported. So devices that try again and again cause one report in this time.
 const REPORT_EVERY: Duration = Duration::from_secs(1);
@@ -90,13 +90,13 @@ mod tests {
     use tessera_tenancy::TenantId;
 
     use super::*;
-    use crate::reports::channel;
+    use crate::control_plane::report_channel;
 
     #[tokio::test(start_paused = true)]
     async fn a_thousand_wrong_logins_become_one_report() {
         let refused = Arc::new(RefusedConnections::new("1-1".into()));
         let events = Events::new(vec![Arc::<RefusedConnections>::clone(&refused)]);
-        let (reporter, mut reports) = channel();
+        let (reporter, mut reports) = report_channel();
         let task =
             tokio::spawn(async move { report_refused(&refused, reporter, Arc::new(|| 5)).await });
         for _ in 0..1_000 {

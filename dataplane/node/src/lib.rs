@@ -5,8 +5,8 @@
 //! - [`NodeOptions`]: what a node is started with.
 //! - [`ClusterOptions`]: how a node belongs to a cluster of several nodes.
 //!   [`request_cluster`]: how operators see and change it.
-//! - `push_client`: receives the configuration from the control plane. `reports`: sends reports to it.
-//!   `questions`: answers its questions about devices.
+//! - `control_plane`: receives the configuration from the control plane, sends it reports, and polls it for requests.
+//!   `dispatch`: which part of the node carries out such a request.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //!   [`EgressOptions`]: what the webhooks of tenants may reach.
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
@@ -27,6 +27,7 @@ mod clock;
 mod cluster;
 mod control_plane;
 mod disk;
+mod dispatch;
 mod egress;
 mod eraser;
 mod error;
@@ -36,12 +37,8 @@ mod histogram;
 mod identity;
 mod metrics;
 mod options;
-mod push_client;
-mod questions;
 mod recover;
-mod reports;
 mod run;
-mod serve;
 mod tenant_settings;
 mod unused_data;
 mod usage;

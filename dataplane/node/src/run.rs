@@ -21,8 +21,11 @@ use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock::StoreClock;
 use crate::cluster::{ClusterLevel, ClusterMember, ServingMember};
-use crate::control_plane::ControlPlane;
+use crate::control_plane::{
+    ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter, RequestPoller,
+};
 use crate::disk::ConfigDisk;
+use crate::dispatch::Dispatcher;
 use crate::eraser::Eraser;
 use crate::error::NodeError;
 use crate::events::Collectors;
@@ -30,10 +33,6 @@ use crate::figures::TenantFigures;
 use crate::identity;
 use crate::metrics::NodeMetrics;
 use crate::options::NodeOptions;
-use crate::push_client::{PushClient, PushProblem};
-use crate::questions::Questions;
-use crate::reports::{ReportSender, Reporter};
-use crate::serve;
 use crate::tenant_settings;
 use crate::unused_data::UnusedData;
 use crate::usage;
@@ -168,9 +167,8 @@ impl Node {
             .map_err(NodeError::Setup)?;
         let frontend = self.start_frontend(options, &collectors, egress);
         let member = self.serve_cluster(&frontend, &tasks);
-        let ca_file = options.control_ca_file.as_deref();
-        let control_plane = ControlPlane::new(&options.control_url, ca_file)?;
-        let push_client = self.push_client(options, control_plane.clone())?;
+        let control_plane = control_plane(options)?;
+        let push_client = self.push_client(options, &control_plane)?;
         let tls_failures = Arc::<TlsFailures>::default();
         let metrics = NodeMetrics {
             frontend: Arc::clone(frontend.metrics()),
@@ -183,11 +181,7 @@ impl Node {
         };
         let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
         let listener = admin_listener(options.admin_listen).await?;
-        tasks.spawn(serve::serve(
-            listener,
-            admin::router(admin),
-            tasks.stop.clone(),
-        ));
+        tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
         let config_failed = CancellationToken::new();
         tasks.spawn(push_client.run(tasks.stop.clone(), config_failed.clone()));
         tasks.spawn(frontend.background().run(tasks.stop.clone()));
@@ -195,10 +189,13 @@ impl Node {
             let frontend = frontend.clone();
             tasks.spawn(settings.run(move || frontend.connected_tenants(), tasks.stop.clone()));
         }
-        let (reporter, sender) = self.reports(options, &control_plane)?;
+        let (reporter, sender) = ReportSender::new(
+            control_plane.clone(),
+            self.identity.node,
+            self.identity.incarnation,
+        );
         tasks.spawn(sender.run(tasks.stop.clone()));
-        let questions = self.questions(options, control_plane, &frontend, member.as_ref())?;
-        tasks.spawn(questions.run(tasks.stop.clone()));
+        self.start_requests(options, control_plane, &frontend, member.as_ref(), &tasks);
         self.start_clean_up(&frontend, &reporter, &tasks);
         tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
         let clock = self.clock.shared();
@@ -285,12 +282,11 @@ impl Node {
     fn push_client(
         &self,
         options: &NodeOptions,
-        control_plane: ControlPlane,
+        control_plane: &ControlPlane,
     ) -> Result<PushClient, NodeError> {
         let cluster = options.cluster.as_ref();
         PushClient::new(
             control_plane,
-            options.push_key.clone(),
             self.identity.node,
             self.identity.incarnation,
             cluster.map_or(ClusterLevel::LATEST, |cluster| cluster.level_max),
@@ -299,29 +295,16 @@ impl Node {
         .map_err(|error| NodeError::Setup(error.to_string()))
     }
 
-    /// The reports to the control plane: who takes them, and who sends them.
-    fn reports(
-        &self,
-        options: &NodeOptions,
-        control_plane: &ControlPlane,
-    ) -> Result<(Reporter, ReportSender), NodeError> {
-        ReportSender::new(
-            control_plane,
-            options.push_key.clone(),
-            self.identity.node,
-            self.identity.incarnation,
-        )
-        .map_err(|error| NodeError::Setup(error.to_string()))
-    }
-
-    fn questions(
+    /// Starts to carry out the requests of the control plane.
+    fn start_requests(
         &self,
         options: &NodeOptions,
         control_plane: ControlPlane,
         frontend: &Frontend,
         member: Option<&ServingMember>,
-    ) -> Result<Questions, NodeError> {
-        let (key, node) = (options.push_key.clone(), self.identity.node);
+        tasks: &Tasks,
+    ) {
+        let node = self.identity.node;
         let operator_requests = member.map(|member| Arc::clone(&member.requests));
         let parts = BackupParts {
             config: self.config.clone(),
@@ -332,15 +315,19 @@ impl Node {
             operator_requests: operator_requests.clone(),
         };
         let backups = Backups::new(&options.data_dir, parts);
-        Questions::new(
-            control_plane,
-            key,
+        tasks.spawn_until_stop(Arc::clone(&backups).keep_tidy());
+        let handler = Dispatcher {
             node,
-            frontend.clone(),
+            frontend: frontend.clone(),
             operator_requests,
             backups,
-        )
-        .map_err(|error| NodeError::Setup(error.to_string()))
+        };
+        let poller = RequestPoller {
+            control_plane,
+            node,
+            handler,
+        };
+        tasks.spawn(poller.run(tasks.stop.clone()));
     }
 
     /// Starts what removes data that is not needed any more.
@@ -402,6 +389,12 @@ async fn until_over(member: Option<&ServingMember>, tasks: &Tasks) -> Result<End
         None => std::future::pending().await,
     }
     Ok(Ending::Left)
+}
+
+fn control_plane(options: &NodeOptions) -> Result<ControlPlane, NodeError> {
+    let endpoint = Endpoint::new(&options.control_url, options.control_ca_file.as_deref())?;
+    ControlPlane::new(endpoint, options.push_key.clone())
+        .map_err(|error| NodeError::Setup(error.to_string()))
 }
 
 async fn admin_listener(address: SocketAddr) -> Result<TcpListener, NodeError> {

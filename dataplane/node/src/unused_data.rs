@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
-use crate::reports::Reporter;
+use crate::control_plane::Reporter;
 
 /// How often to check whether a round is due.
 const LOOK_EVERY: Duration = Duration::from_secs(1);

@@ -7,7 +7,7 @@ use tessera_tenancy::Report;
 use tokio::sync::Notify;
 use tracing::debug;
 
-use crate::reports::Reporter;
+use crate::control_plane::Reporter;
 
 /// How often usage is measured. A rate is the average over this time.
 const MEASURE_EVERY: Duration = Duration::from_secs(5);

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use tessera_http_server::{FileError, WatchedFiles};
 use tessera_login_methods::certificate::{
     self as proofs, NextUpdate, PortAuthorities, PublicKey, Untrusted,
 };
@@ -17,8 +18,6 @@ use tokio_rustls::rustls::{
     PeerMisbehaved, SignatureScheme,
 };
 
-use super::error::CertificateError;
-use super::files::FromFiles;
 use crate::options::ClientCertificates;
 
 /// Verifies that a client has its certificate's key and, if the port requires certificates, who issued it.
@@ -48,13 +47,15 @@ struct Required {
 pub(super) fn load(
     demanded: &ClientCertificates,
     provider: &CryptoProvider,
-) -> Result<FromFiles<Arc<Clients>>, CertificateError> {
+) -> Result<WatchedFiles<Arc<Clients>>, FileError> {
     let algorithms = provider.signature_verification_algorithms;
     let clients = move |demand| Arc::new(Clients { demand, algorithms });
     match demanded {
-        ClientCertificates::Off => FromFiles::load(Vec::new(), move |_| Ok(clients(Demand::Off))),
+        ClientCertificates::Off => {
+            WatchedFiles::load(Vec::new(), move |_| Ok(clients(Demand::Off)))
+        }
         ClientCertificates::Optional => {
-            FromFiles::load(Vec::new(), move |_| Ok(clients(Demand::Optional)))
+            WatchedFiles::load(Vec::new(), move |_| Ok(clients(Demand::Optional)))
         }
         ClientCertificates::Required {
             authorities,
@@ -62,7 +63,7 @@ pub(super) fn load(
         } => {
             let paths = [authorities].into_iter().chain(revocation_lists);
             let paths: Vec<_> = paths.cloned().collect();
-            FromFiles::load(paths.clone(), move |contents| {
+            WatchedFiles::load(paths.clone(), move |contents| {
                 Ok(clients(Demand::Required(Required::read(&paths, contents)?)))
             })
         }
@@ -71,18 +72,18 @@ pub(super) fn load(
 
 impl Required {
     /// The first file has the authorities, and the others have revocation lists.
-    fn read(paths: &[PathBuf], contents: &[Vec<u8>]) -> Result<Self, CertificateError> {
+    fn read(paths: &[PathBuf], contents: &[Vec<u8>]) -> Result<Self, FileError> {
         let authorities = tessera_pem::certificates(&contents[0]);
-        let authorities = authorities.map_err(|error| CertificateError::pem(&paths[0], error))?;
+        let authorities = authorities.map_err(|error| FileError::pem(&paths[0], error))?;
         let mut authorities = PortAuthorities::new(&authorities)
-            .map_err(|error| CertificateError::unusable(&paths[..1], &error))?;
+            .map_err(|error| FileError::unusable(&paths[..1], &error))?;
         let mut next_updates = Vec::new();
         for (path, content) in paths.iter().zip(contents).skip(1) {
             let lists = tessera_pem::revocation_lists(content);
-            for list in lists.map_err(|error| CertificateError::pem(path, error))? {
-                let next_update = authorities.add_revocation_list(&list).map_err(|error| {
-                    CertificateError::unusable(std::slice::from_ref(path), &error)
-                })?;
+            for list in lists.map_err(|error| FileError::pem(path, error))? {
+                let next_update = authorities
+                    .add_revocation_list(&list)
+                    .map_err(|error| FileError::unusable(std::slice::from_ref(path), &error))?;
                 next_updates.push((path.clone(), next_update));
             }
         }

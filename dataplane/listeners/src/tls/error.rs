@@ -1,8 +1,9 @@
 //! Why the files of an encrypted port cannot be used.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
+use tessera_http_server::FileError;
 use tessera_pem::PemError;
 use tokio_rustls::rustls;
 
@@ -38,19 +39,15 @@ pub enum CertificateError {
     Settings(rustls::Error),
 }
 
-impl CertificateError {
-    pub(super) fn pem(path: &Path, fault: PemError) -> Self {
-        Self::Pem {
-            path: path.to_owned(),
-            fault,
-        }
-    }
-
-    pub(super) fn unusable(paths: &[PathBuf], reason: &impl ToString) -> Self {
-        let names = paths.iter().map(|path| path.display().to_string());
-        Self::Unusable {
-            files: names.collect::<Vec<_>>().join(" and "),
-            reason: reason.to_string(),
+impl From<FileError> for CertificateError {
+    fn from(error: FileError) -> Self {
+        match error {
+            FileError::Read { path, source } => Self::Read {
+                path,
+                reason: source.kind(),
+            },
+            FileError::Pem { path, fault } => Self::Pem { path, fault },
+            FileError::Unusable { files, reason } => Self::Unusable { files, reason },
         }
     }
 }

@@ -72,7 +72,7 @@ async fn add_route(unused_data: &UnusedData, client: &ClientId, incarnation: u64
 #[tokio::test(flavor = "multi_thread")]
 async fn routes_of_sessions_that_are_no_more_go_and_the_others_stay() {
     let folder = TempDir::new().unwrap();
-    let (reporter, _reports) = crate::reports::channel();
+    let (reporter, _reports) = crate::control_plane::report_channel();
     let unused_data = unused_data(&folder, reporter).await;
     let [present, gone] = ["present", "gone"].map(|name| ClientId::try_from(name).unwrap());
     let request = AttachRequest {
@@ -109,7 +109,7 @@ async fn routes_of_sessions_that_are_no_more_go_and_the_others_stay() {
 #[tokio::test(flavor = "multi_thread")]
 async fn tenants_that_the_configuration_does_not_know_are_reported() {
     let folder = TempDir::new().unwrap();
-    let (reporter, mut reports) = crate::reports::channel();
+    let (reporter, mut reports) = crate::control_plane::report_channel();
     let unused_data = unused_data(&folder, reporter).await;
     let client = ClientId::try_from("c").unwrap();
     add_route(&unused_data, &client, 1).await;

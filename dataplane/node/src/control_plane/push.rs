@@ -8,22 +8,22 @@ use std::time::Duration;
 
 use reqwest::StatusCode;
 use tessera_config::{Config, Progress, PushRefused, PushStream};
-use tessera_tenancy::{ClusterLevel, ConfigReport, Frame, FrameKey, Incarnation, NodeId};
+use tessera_tenancy::{ClusterLevel, ConfigReport, Frame, Incarnation, NodeId};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use crate::control_plane::{ControlPlane, tls_problem};
+use super::backoff::Backoff;
+use super::endpoint::tls_problem;
+use super::{ControlPlane, nonce};
 
 /// A stream without data for this long has failed: the control plane sends something every second.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// Pause before the first retry.
-const RETRY_MIN: Duration = Duration::from_millis(100);
 /// Longest pause between retries.
 const RETRY_MAX: Duration = Duration::from_secs(2);
 /// Longest wait for a connection to the control plane.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// Longest wait for the answer to an acknowledgement.
+/// Longest wait for the response to an acknowledgement.
 const ACKNOWLEDGE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Why a stream ended.
@@ -49,12 +49,10 @@ pub(crate) enum PushStreamError {
     Apply(tokio::task::JoinError),
 }
 
-/// See the module.
+/// Follows the stream of changes, applies them to the configuration, and acknowledges them.
 #[derive(Debug)]
 pub(crate) struct PushClient {
-    http: reqwest::Client,
     control_plane: ControlPlane,
-    key: FrameKey,
     node: NodeId,
     incarnation: Incarnation,
     level_max: ClusterLevel,
@@ -79,19 +77,14 @@ enum PushVersion {
 
 impl PushClient {
     pub(crate) fn new(
-        control_plane: ControlPlane,
-        key: FrameKey,
+        control_plane: &ControlPlane,
         node: NodeId,
         incarnation: Incarnation,
         level_max: ClusterLevel,
         config: Config,
     ) -> Result<Self, reqwest::Error> {
-        let http = control_plane.http().connect_timeout(CONNECT_TIMEOUT);
-        let http = http.build()?;
         Ok(Self {
-            http,
-            control_plane,
-            key,
+            control_plane: control_plane.with_connect_timeout(CONNECT_TIMEOUT)?,
             node,
             incarnation,
             level_max,
@@ -109,7 +102,7 @@ impl PushClient {
     /// Runs until `shutdown`, or until the configuration's disk fails. Then it cancels `failed`, and the
     /// process must end.
     pub(crate) async fn run(mut self, shutdown: CancellationToken, failed: CancellationToken) {
-        let mut pause = RETRY_MIN;
+        let mut backoff = Backoff::new(RETRY_MAX);
         loop {
             let before = self.config.history_point();
             let outcome = tokio::select! {
@@ -118,7 +111,7 @@ impl PushClient {
             };
             let Err(error) = outcome;
             if self.config.history_point() != before {
-                pause = RETRY_MIN;
+                backoff.reset();
             }
             self.note(&error);
             if matches!(&error, PushStreamError::Refused(refused) if refused.is_fatal()) {
@@ -127,9 +120,8 @@ impl PushClient {
             }
             tokio::select! {
                 () = shutdown.cancelled() => return,
-                () = tokio::time::sleep(pause) => {}
+                () = backoff.wait() => {}
             }
-            pause = (pause * 2).min(RETRY_MAX);
         }
     }
 
@@ -164,9 +156,9 @@ impl PushClient {
 
     /// One stream, from its request to its end.
     async fn follow(&mut self) -> Result<std::convert::Infallible, PushStreamError> {
-        let nonce = self.nonce()?;
+        let nonce = nonce().map_err(PushStreamError::Random)?;
         let (mut response, version) = self.open(&nonce).await?;
-        let mut stream = PushStream::new(&self.config, self.key.clone(), nonce);
+        let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
         let mut pending = Vec::new();
         self.acknowledge(version).await;
         loop {
@@ -219,12 +211,8 @@ impl PushClient {
             path += "&change=";
             path += &text(change.map(|id| id.to_string()));
         }
-        let signature = self.key.sign(format!("GET {path}").as_bytes());
-        let request = self
-            .http
-            .get(self.control_plane.at(&path))
-            .header("x-tessera-signature", signature);
-        let response = tokio::time::timeout(SILENCE_MAX, request.send())
+        let request = self.control_plane.get_signed(&path);
+        let response = tokio::time::timeout(SILENCE_MAX, request)
             .await
             .map_err(|_elapsed| PushStreamError::Silent)??;
         if response.status() != StatusCode::OK {
@@ -255,28 +243,17 @@ impl PushClient {
         }
     }
 
-    /// Returns the status of the answer, if there is one.
+    /// Returns the status of the response, if there is one.
     async fn post(&self, report: &ConfigReport) -> Option<StatusCode> {
-        let body = serde_json::to_vec(report).ok()?;
+        let path = "/internal/v1/push/applied";
         let sent = self
-            .http
-            .post(self.control_plane.at("/internal/v1/push/applied"))
-            .header("x-tessera-signature", self.key.sign(&body))
-            .header("content-type", "application/json")
-            .timeout(ACKNOWLEDGE_TIMEOUT)
-            .body(body)
-            .send()
+            .control_plane
+            .post_signed(path, report, ACKNOWLEDGE_TIMEOUT)
             .await;
         if let Err(error) = &sent {
             debug!(node = %self.node, revision = %report.revision, %error, "acknowledgement not delivered");
         }
         sent.ok().map(|response| response.status())
-    }
-
-    fn nonce(&self) -> Result<String, PushStreamError> {
-        let mut random = [0; 16];
-        getrandom::fill(&mut random).map_err(PushStreamError::Random)?;
-        Ok(tessera_tenancy::encode_hex(&random))
     }
 }
 

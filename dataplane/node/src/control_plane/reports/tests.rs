@@ -7,17 +7,18 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::routing::post;
 use parking_lot::Mutex;
-use tessera_tenancy::{Revision, TenantId};
+use tessera_tenancy::{FrameKey, Revision, TenantId};
 use tokio::net::TcpListener;
 
 use super::*;
+use crate::control_plane::Endpoint;
 
 const KEY: [u8; 32] = [7; 32];
 
-/// A control plane that answers with these states, then takes everything.
+/// A control plane that responds with these statuses, then takes everything.
 #[derive(Clone, Default)]
 struct Control {
-    answers: Arc<Mutex<VecDeque<StatusCode>>>,
+    statuses: Arc<Mutex<VecDeque<StatusCode>>>,
     batches: Arc<Mutex<Vec<ReportBatch>>>,
 }
 
@@ -26,13 +27,13 @@ async fn take(State(control): State<Control>, headers: HeaderMap, body: Bytes) -
     assert!(FrameKey::from_bytes(KEY).verifies(&body, signature));
     let batch = serde_json::from_slice(&body).unwrap();
     control.batches.lock().push(batch);
-    let answer = control.answers.lock().pop_front();
-    answer.unwrap_or(StatusCode::NO_CONTENT)
+    let status = control.statuses.lock().pop_front();
+    status.unwrap_or(StatusCode::NO_CONTENT)
 }
 
-async fn start(answers: &[StatusCode]) -> (Control, Reporter, CancellationToken) {
+async fn start(statuses: &[StatusCode]) -> (Control, Reporter, CancellationToken) {
     let control = Control::default();
-    control.answers.lock().extend(answers);
+    control.statuses.lock().extend(statuses);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let route = Router::new().route("/internal/v1/reports", post(take));
@@ -42,9 +43,8 @@ async fn start(answers: &[StatusCode]) -> (Control, Reporter, CancellationToken)
     let server = axum::serve(listener, router).with_graceful_shutdown(stopped);
     tokio::spawn(async move { server.await.unwrap() });
     let key = FrameKey::from_bytes(KEY);
-    let control_plane = ControlPlane::new(&url, None).unwrap();
-    let (reporter, sender) =
-        ReportSender::new(&control_plane, key, NodeId(4), Incarnation(2)).unwrap();
+    let control_plane = ControlPlane::new(Endpoint::new(&url, None).unwrap(), key).unwrap();
+    let (reporter, sender) = ReportSender::new(control_plane, NodeId(4), Incarnation(2));
     tokio::spawn(sender.run(stop.clone()));
     (control, reporter, stop)
 }
@@ -56,12 +56,12 @@ pub(crate) fn channel() -> (Reporter, Reports) {
 }
 
 /// What was reported.
-pub(crate) struct Reports(mpsc::Receiver<Waiting>);
+pub(crate) struct Reports(mpsc::Receiver<QueuedReport>);
 
 impl Reports {
     /// Takes the next report.
     pub(crate) async fn take(&mut self) -> Report {
-        let Waiting { report, outcome } = self.0.recv().await.unwrap();
+        let QueuedReport { report, outcome } = self.0.recv().await.unwrap();
         outcome.send(Ok(())).unwrap();
         report
     }

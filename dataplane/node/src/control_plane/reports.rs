@@ -9,19 +9,18 @@
 use std::time::Duration;
 
 use reqwest::StatusCode;
-use tessera_tenancy::{FrameKey, Incarnation, NodeId, NumberedReport, Report, ReportBatch};
+use tessera_tenancy::{Incarnation, NodeId, NumberedReport, Report, ReportBatch};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error};
 
-use crate::control_plane::ControlPlane;
+use super::ControlPlane;
+use super::backoff::Backoff;
 
 /// Reports that wait for the control plane. Callers with more wait for room.
 const WAITING_MAX: usize = 256;
-/// Longest wait for one answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause before the first retry.
-const RETRY_MIN: Duration = Duration::from_millis(100);
+/// Longest wait for one response.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest pause between retries.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
@@ -36,23 +35,21 @@ pub(crate) enum ReportError {
 
 /// Accepts reports, to be sent. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Reporter(mpsc::Sender<Waiting>);
+pub(crate) struct Reporter(mpsc::Sender<QueuedReport>);
 
 /// Sends the reports that wait.
 #[derive(Debug)]
 pub(crate) struct ReportSender {
-    http: reqwest::Client,
-    url: String,
-    key: FrameKey,
+    control_plane: ControlPlane,
     node: NodeId,
     incarnation: Incarnation,
-    waiting: mpsc::Receiver<Waiting>,
+    waiting: mpsc::Receiver<QueuedReport>,
     /// The number of the last report.
     number: u64,
 }
 
 #[derive(Debug)]
-struct Waiting {
+struct QueuedReport {
     report: Report,
     outcome: oneshot::Sender<Result<(), ReportError>>,
 }
@@ -60,32 +57,28 @@ struct Waiting {
 impl Reporter {
     /// Waits until the control plane has accepted the report, however long that takes.
     pub(crate) async fn deliver(&self, report: Report) -> Result<(), ReportError> {
-        let (outcome, told) = oneshot::channel();
-        let sent = self.0.send(Waiting { report, outcome }).await;
+        let (outcome, delivered) = oneshot::channel();
+        let sent = self.0.send(QueuedReport { report, outcome }).await;
         sent.map_err(|_closed| ReportError::Stopping)?;
-        told.await.unwrap_or(Err(ReportError::Stopping))
+        delivered.await.unwrap_or(Err(ReportError::Stopping))
     }
 }
 
 impl ReportSender {
     pub(crate) fn new(
-        control_plane: &ControlPlane,
-        key: FrameKey,
+        control_plane: ControlPlane,
         node: NodeId,
         incarnation: Incarnation,
-    ) -> Result<(Reporter, Self), reqwest::Error> {
+    ) -> (Reporter, Self) {
         let (sender, waiting) = mpsc::channel(WAITING_MAX);
-        let http = control_plane.http().timeout(ANSWER_TIMEOUT).build()?;
         let this = Self {
-            http,
-            url: control_plane.at("/internal/v1/reports"),
-            key,
+            control_plane,
             node,
             incarnation,
             waiting,
             number: 0,
         };
-        Ok((Reporter(sender), this))
+        (Reporter(sender), this)
     }
 
     /// Sends what is reported until `shutdown`.
@@ -103,7 +96,7 @@ impl ReportSender {
         {
             let (reports, callers): (Vec<_>, Vec<_>) = waiting
                 .drain(..)
-                .map(|Waiting { report, outcome }| (report, outcome))
+                .map(|QueuedReport { report, outcome }| (report, outcome))
                 .unzip();
             let batch = self.numbered(reports);
             let outcome = self.send(&batch).await;
@@ -131,17 +124,12 @@ impl ReportSender {
 
     /// Sends one batch until it is accepted. The control plane counts it once, however often it arrives.
     async fn send(&self, batch: &ReportBatch) -> Result<(), ReportError> {
-        // Serialising these types cannot fail: no map has keys that are not text.
-        let body = serde_json::to_vec(batch).unwrap_or_default();
-        let signature = self.key.sign(&body);
-        let mut pause = RETRY_MIN;
+        let mut backoff = Backoff::new(RETRY_MAX);
         loop {
-            let request = self.http.post(&self.url);
-            let request = request
-                .header("x-tessera-signature", &signature)
-                .header("content-type", "application/json")
-                .body(body.clone());
-            match request.send().await.map(|answer| answer.status()) {
+            let sent =
+                self.control_plane
+                    .post_signed("/internal/v1/reports", batch, RESPONSE_TIMEOUT);
+            match sent.await.map(|response| response.status()) {
                 Ok(status) if status.is_success() => return Ok(()),
                 Ok(status) if is_refusal(status) => {
                     error!(node = %self.node, %status, "the control plane refuses reports of this node");
@@ -150,8 +138,7 @@ impl ReportSender {
                 Ok(status) => debug!(node = %self.node, %status, "reports not accepted yet"),
                 Err(error) => debug!(node = %self.node, %error, "reports not accepted yet"),
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
+            backoff.wait().await;
         }
     }
 }

@@ -1,0 +1,174 @@
+//! The connections of an HTTP port, bounded in number and time.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use hyper::server::conn::http1;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio_rustls::TlsAcceptor;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// How long a TLS handshake may take.
+const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
+/// How long the head of a request may take, the idle time before it included.
+const HEAD_LIMIT: Duration = Duration::from_secs(30);
+/// Headers of one request.
+const HEADERS_MAX: usize = 100;
+/// Bytes of a request's head.
+const HEAD_LEN_MAX: usize = 32 * 1024;
+/// How long to wait after an accept that failed, usually for lack of file descriptors.
+const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
+
+/// An open port for HTTP/1.1 that is not served yet.
+pub struct HttpPort {
+    /// Its socket.
+    pub listener: TcpListener,
+    /// With this, the port serves HTTPS only.
+    pub tls: Option<TlsAcceptor>,
+    /// Connections at once. More wait to be accepted.
+    pub connections_max: usize,
+    /// What the log says about it.
+    pub messages: LogMessages,
+}
+
+/// The log messages of a port, by which an operator tells it from the other ports of the process.
+#[derive(Debug, Clone, Copy)]
+pub struct LogMessages {
+    /// The warning for an accept that failed.
+    pub accept_failed: &'static str,
+    /// The debug message for a connection that ended with an error.
+    pub connection_failed: &'static str,
+}
+
+/// What the task of one connection needs.
+struct Connection {
+    router: Router,
+    stopping: CancellationToken,
+    messages: LogMessages,
+}
+
+impl HttpPort {
+    /// Accepts until `stopping`. Each connection is a task of `tasks`, and then ends after its current request.
+    /// Connections go on if this future is dropped.
+    pub async fn serve(self, router: Router, tasks: &TaskTracker, stopping: &CancellationToken) {
+        let never = CancellationToken::new();
+        self.accept_all(router, tasks, stopping, &never).await;
+    }
+
+    /// Accepts until `stopping`, and then gives the current requests `stop_limit` to end. Returns when no connection is
+    /// left, with the number of those that were cut off.
+    pub async fn serve_and_close(
+        self,
+        router: Router,
+        stopping: &CancellationToken,
+        stop_limit: Duration,
+    ) -> usize {
+        let (tasks, cut_off) = (TaskTracker::new(), CancellationToken::new());
+        let cut_off_guard = cut_off.clone().drop_guard();
+        self.accept_all(router, &tasks, stopping, &cut_off).await;
+        tasks.close();
+        let _elapsed = tokio::time::timeout(stop_limit, tasks.wait()).await;
+        let left = tasks.len();
+        drop(cut_off_guard);
+        tasks.wait().await;
+        left
+    }
+
+    async fn accept_all(
+        self,
+        router: Router,
+        tasks: &TaskTracker,
+        stopping: &CancellationToken,
+        cut_off: &CancellationToken,
+    ) {
+        let permits = Arc::new(Semaphore::new(self.connections_max));
+        while let Some(accepted) = stopping.run_until_cancelled(self.accept(&permits)).await {
+            let Some((stream, permit)) = accepted else {
+                continue;
+            };
+            let connection = Connection {
+                router: router.clone(),
+                stopping: stopping.clone(),
+                messages: self.messages,
+            };
+            let (tls, cut_off) = (self.tls.clone(), cut_off.clone());
+            tasks.spawn(async move {
+                cut_off
+                    .run_until_cancelled(connection.serve(stream, tls))
+                    .await;
+                drop(permit);
+            });
+        }
+    }
+
+    /// `None`: the accept failed, and the pause after it is over.
+    async fn accept(&self, permits: &Arc<Semaphore>) -> Option<(TcpStream, OwnedSemaphorePermit)> {
+        let permit = Arc::clone(permits).acquire_owned().await.ok()?;
+        match self.listener.accept().await {
+            Ok((stream, _address)) => Some((stream, permit)),
+            Err(error) => {
+                tracing::warn!(%error, "{}", self.messages.accept_failed);
+                tokio::time::sleep(ACCEPT_AGAIN).await;
+                None
+            }
+        }
+    }
+}
+
+impl fmt::Debug for HttpPort {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut debug = f.debug_struct("HttpPort");
+        debug
+            .field("listener", &self.listener)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Connection {
+    async fn serve(self, stream: TcpStream, tls: Option<TlsAcceptor>) {
+        if let Err(error) = stream.set_nodelay(true) {
+            tracing::debug!(%error, "a connection sends in small packets");
+        }
+        let Some(tls) = tls else {
+            return self.serve_requests(stream).await;
+        };
+        let handshake = tokio::time::timeout(HANDSHAKE_LIMIT, tls.accept(stream));
+        let handshake = self.stopping.run_until_cancelled(handshake).await;
+        match handshake {
+            Some(Ok(Ok(stream))) => self.serve_requests(stream).await,
+            Some(Ok(Err(error))) => tracing::debug!(%error, "a TLS handshake failed"),
+            Some(Err(_elapsed)) => tracing::debug!("a TLS handshake took too long"),
+            None => {}
+        }
+    }
+
+    async fn serve_requests(self, stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static) {
+        let serving = http1::Builder::new()
+            .timer(TokioTimer::new())
+            .header_read_timeout(HEAD_LIMIT)
+            .max_headers(HEADERS_MAX)
+            .max_buf_size(HEAD_LEN_MAX)
+            .serve_connection(TokioIo::new(stream), TowerToHyperService::new(self.router));
+        let mut serving = std::pin::pin!(serving);
+        let ended = tokio::select! {
+            ended = serving.as_mut() => ended,
+            () = self.stopping.cancelled() => {
+                serving.as_mut().graceful_shutdown();
+                serving.await
+            }
+        };
+        if let Err(error) = ended {
+            tracing::debug!(%error, "{}", self.messages.connection_failed);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,120 @@
+//! The same routes over plain HTTP and over TLS, and how a port closes.
+
+use std::fs;
+
+use axum::routing::get;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+use super::*;
+use crate::certificate::CertificateFiles;
+use crate::https::HttpsCertificate;
+
+async fn open(tls: Option<TlsAcceptor>) -> HttpPort {
+    HttpPort {
+        listener: TcpListener::bind("127.0.0.1:0").await.unwrap(),
+        tls,
+        connections_max: 256,
+        messages: LogMessages {
+            accept_failed: "accept failed",
+            connection_failed: "connection failed",
+        },
+    }
+}
+
+/// A port that answers "served". Returns its address, and what clients must trust.
+async fn port(stopping: &CancellationToken, tls: bool) -> (std::net::SocketAddr, String) {
+    let folder = tempfile::tempdir().unwrap();
+    let files = CertificateFiles {
+        chain: folder.path().join("server.pem"),
+        key: folder.path().join("server.key"),
+    };
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    fs::write(&files.chain, made.cert.pem()).unwrap();
+    fs::write(&files.key, made.signing_key.serialize_pem()).unwrap();
+    let acceptor = HttpsCertificate::load(files).unwrap().acceptor().unwrap();
+    let port = open(tls.then_some(acceptor)).await;
+    let address = port.listener.local_addr().unwrap();
+    let router = Router::new().route("/", get(|| async { "served" }));
+    let stopping = stopping.clone();
+    tokio::spawn(async move {
+        port.serve(router, &TaskTracker::new(), &stopping).await;
+    });
+    (address, made.cert.pem())
+}
+
+fn client(trusted: &str) -> reqwest::Client {
+    let trusted = reqwest::Certificate::from_pem(trusted.as_bytes()).unwrap();
+    let builder = reqwest::Client::builder().no_proxy();
+    builder.tls_certs_only([trusted]).build().unwrap()
+}
+
+#[tokio::test]
+async fn clients_that_trust_the_certificate_are_served_over_tls() {
+    let stopping = CancellationToken::new();
+    let (address, trusted) = port(&stopping, true).await;
+    let (_, other) = port(&stopping, true).await;
+    let url = format!("https://localhost:{}/", address.port());
+    let response = client(&trusted).get(&url).send().await.unwrap();
+    assert_eq!(response.text().await.unwrap(), "served");
+    assert!(client(&other).get(&url).send().await.is_err());
+    stopping.cancel();
+}
+
+/// Neither is served on the other's port, and the port goes on.
+#[tokio::test]
+async fn plain_text_on_the_port_for_tls_ends_only_its_own_connection() {
+    let stopping = CancellationToken::new();
+    let (address, trusted) = port(&stopping, true).await;
+    let mut plain = TcpStream::connect(address).await.unwrap();
+    let request = b"GET / HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer k\r\n\r\n";
+    plain.write_all(request).await.unwrap();
+    let mut response = Vec::new();
+    // The server may close before it has read everything, which is an error here.
+    drop(plain.read_to_end(&mut response).await);
+    assert!(!response.starts_with(b"HTTP"), "{response:?}");
+    let url = format!("https://localhost:{}/", address.port());
+    let response = client(&trusted).get(&url).send().await.unwrap();
+    assert_eq!(response.status(), 200);
+
+    let (address, trusted) = port(&stopping, false).await;
+    let url = format!("https://localhost:{}/", address.port());
+    assert!(client(&trusted).get(&url).send().await.is_err());
+    let url = format!("http://localhost:{}/", address.port());
+    let response = client(&trusted).get(&url).send().await.unwrap();
+    assert_eq!(response.text().await.unwrap(), "served");
+    stopping.cancel();
+}
+
+/// What clients may have sent: nothing, half a head, half a body, a request that is answered.
+const LEFT: [&str; 4] = [
+    "",
+    "GET / HTTP/1.1\r\nHost: h",
+    "GET / HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\nhalf",
+    "GET / HTTP/1.1\r\nHost: h\r\n\r\n",
+];
+
+#[tokio::test]
+async fn a_port_closes_soon_whatever_clients_have_left_half_sent() {
+    const STOP_LIMIT: Duration = Duration::from_secs(1);
+    let port = open(None).await;
+    let address = port.listener.local_addr().unwrap();
+    let router = Router::new().route("/", get(|| async { "ok" }));
+    let stop = CancellationToken::new();
+    let stopping = stop.clone();
+    let serving =
+        tokio::spawn(async move { port.serve_and_close(router, &stopping, STOP_LIMIT).await });
+    let mut clients = Vec::new();
+    for sent in LEFT {
+        let mut client = TcpStream::connect(address).await.unwrap();
+        client.write_all(sent.as_bytes()).await.unwrap();
+        clients.push(client);
+    }
+    // The last one has its response, so the others have been accepted.
+    let mut response = [0; 15];
+    let last = clients.last_mut().unwrap();
+    last.read_exact(&mut response).await.unwrap();
+    assert_eq!(&response, b"HTTP/1.1 200 OK");
+    stop.cancel();
+    let ended = tokio::time::timeout(STOP_LIMIT * 5, serving).await;
+    ended.expect("it waits for a client").unwrap();
+}
