@@ -23,7 +23,7 @@ use x509_parser::prelude::FromDer as _;
 
 pub use authority::{Authority, InvalidAuthority, NoPossession};
 pub use key::PublicKey;
-pub use revocation::{InvalidList, NextUpdate, PortAuthorities, Untrusted};
+pub use revocation::{InvalidList, NextUpdate, PortAuthorities, TrustError};
 
 /// Bytes of a registered certificate in PEM form.
 pub const PEM_BYTES_MAX: usize = 8_192;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tessera_http_server::{FileError, WatchedFiles};
 use tessera_login_methods::certificate::{
-    self as proofs, NextUpdate, PortAuthorities, PublicKey, Untrusted,
+    self as proofs, NextUpdate, PortAuthorities, PublicKey, TrustError,
 };
 use tokio_rustls::rustls::client::danger::HandshakeSignatureValid;
 use tokio_rustls::rustls::crypto::{
@@ -131,7 +131,7 @@ impl Clients {
         match (PublicKey::of_certificate(certificate), self.required()) {
             (Some(key), _) => verify(key),
             (None, None) => Ok(HandshakeSignatureValid::assertion()),
-            (None, Some(_)) => Err(refusal(Untrusted::Certificate(
+            (None, Some(_)) => Err(refusal(TrustError::Certificate(
                 proofs::CertificateError::Invalid(
                     "its key is too weak, or of an unsupported kind".into(),
                 ),
@@ -206,16 +206,16 @@ impl ClientCertVerifier for Clients {
 }
 
 /// The error that makes rustls send the alert that says most.
-fn refusal(untrusted: Untrusted) -> Error {
+fn refusal(error: TrustError) -> Error {
     use proofs::CertificateError::{Expired, Issuer, NotYetValid, Usage};
-    Error::InvalidCertificate(match untrusted {
-        Untrusted::Revoked => Alert::Revoked,
-        Untrusted::Certificate(Expired { .. }) => Alert::Expired,
-        Untrusted::Certificate(NotYetValid { .. }) => Alert::NotValidYet,
-        Untrusted::Certificate(Issuer) => Alert::UnknownIssuer,
-        Untrusted::Certificate(Usage) => Alert::InvalidPurpose,
-        Untrusted::Certificate(_) | Untrusted::UnverifiedList => {
-            Alert::Other(OtherError(Arc::new(untrusted)))
+    Error::InvalidCertificate(match error {
+        TrustError::Revoked => Alert::Revoked,
+        TrustError::Certificate(Expired { .. }) => Alert::Expired,
+        TrustError::Certificate(NotYetValid { .. }) => Alert::NotValidYet,
+        TrustError::Certificate(Issuer) => Alert::UnknownIssuer,
+        TrustError::Certificate(Usage) => Alert::InvalidPurpose,
+        TrustError::Certificate(_) | TrustError::UnverifiedList => {
+            Alert::Other(OtherError(Arc::new(error)))
         }
     })
 }

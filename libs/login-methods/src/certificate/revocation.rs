@@ -24,7 +24,7 @@ pub struct PortAuthorities {
 
 /// Why a port refuses a client's certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Untrusted {
+pub enum TrustError {
     /// A list names it, or a certificate between it and the authority.
     #[error("the certificate is revoked")]
     Revoked,
@@ -107,13 +107,13 @@ impl PortAuthorities {
         own: &[u8],
         between: &[CertificateDer<'_>],
         now_seconds: u64,
-    ) -> Result<(), Untrusted> {
+    ) -> Result<(), TrustError> {
         let accepts = |path: &VerifiedPath<'_>| self.check_path(path);
         match path::verify(own, between, &self.anchors, now_seconds, &accepts) {
             Ok(()) => Ok(()),
-            Err(Error::CertRevoked) => Err(Untrusted::Revoked),
-            Err(Error::InvalidCrlSignatureForPublicKey) => Err(Untrusted::UnverifiedList),
-            Err(error) => Err(Untrusted::Certificate(path::explain(error))),
+            Err(Error::CertRevoked) => Err(TrustError::Revoked),
+            Err(Error::InvalidCrlSignatureForPublicKey) => Err(TrustError::UnverifiedList),
+            Err(error) => Err(TrustError::Certificate(path::explain(error))),
         }
     }
 

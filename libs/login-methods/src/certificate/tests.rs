@@ -201,7 +201,7 @@ fn a_revocation_list_counts_for_the_key_that_signed_it() {
         let device = issue(issuer, &numbered(params("sensor"), 7));
         port.verify(&device, &[between.der().clone()], NOW)
     };
-    let (revoked, stranger) = (Err(Untrusted::Revoked), authority("Acme devices"));
+    let (revoked, stranger) = (Err(TrustError::Revoked), authority("Acme devices"));
     assert_eq!(verify(&[(&root, 1), (&root, 7)], &root), revoked);
     assert_eq!(verify(&[(&twin, 1), (&root, 7)], &root), revoked);
     assert_eq!(verify(&[(&twin, 7)], &root), Ok(()));
@@ -210,7 +210,7 @@ fn a_revocation_list_counts_for_the_key_that_signed_it() {
     assert_eq!(verify(&[(&root, 1), (&root, 5)], &between), revoked);
     assert_eq!(
         verify(&[(&stranger, 1)], &between),
-        Err(Untrusted::UnverifiedList)
+        Err(TrustError::UnverifiedList)
     );
 
     let mut port = PortAuthorities::new(&[root.der().clone()]).unwrap();
