@@ -2,10 +2,8 @@
 
 use std::fs;
 use std::future::Future;
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
@@ -205,18 +203,9 @@ pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut holds: impl 
     }
 }
 
-/// Returns a free port that no other test uses. It is below the range from which the kernel chooses ports.
-///
-/// No test gets the port after it: `dev` takes that one if it finds this one in use.
+/// Returns a free port that no other test and no `dev` chooses, in this process or another.
 pub(crate) fn free_port() -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let start = u16::try_from(std::process::id() % 1_000).unwrap() * 16;
-    loop {
-        let port = 10_000 + (start + NEXT.fetch_add(2, Ordering::Relaxed)) % 20_000;
-        if TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
-            return port;
-        }
-    }
+    tessera_ports::reserve_for_test().unwrap()
 }
 
 pub(crate) fn text(bytes: &[u8]) -> String {
