@@ -14,13 +14,13 @@ use tokio::time::timeout;
 
 use crate::clients::{Login, v311};
 use crate::cluster::publish;
-use crate::dev::{Dev, Place, TESSERA, TIMEOUT, free_port, kill, text, until};
+use crate::dev::{Dev, Sandbox, TESSERA, TIMEOUT, free_port, kill, text, until};
 
 const PAGE: &str = include_str!("../../docs/cluster.md");
 
 /// Somebody who follows the page. `dev` provides the control plane.
 struct Operator {
-    place: Place,
+    sandbox: Sandbox,
     dev: Dev,
     /// Machine N has the address 127.0.0.N, with the same port on all.
     cluster_port: u16,
@@ -37,10 +37,10 @@ fn commands() -> impl Iterator<Item = &'static str> {
 
 impl Operator {
     async fn new() -> Self {
-        let place = Place::new();
+        let sandbox = Sandbox::new();
         Self {
-            dev: place.start().await,
-            place,
+            dev: sandbox.start().await,
+            sandbox,
             cluster_port: free_port(),
             running: BTreeMap::new(),
             settings: "",
@@ -69,8 +69,8 @@ impl Operator {
         let mut shell = Command::new("sh");
         shell.arg("-c").arg(words.collect::<Vec<_>>().join(" "));
         shell
-            .current_dir(self.place.path("."))
-            .env("TESSERA_CONTEXT", self.place.data().join("dev.json"));
+            .current_dir(self.sandbox.path("."))
+            .env("TESSERA_CONTEXT", self.sandbox.data().join("dev.json"));
         shell.stdin(Stdio::null()).kill_on_drop(true);
         shell
     }
@@ -93,7 +93,7 @@ impl Operator {
     }
 
     fn log(&self, machine: u8) -> PathBuf {
-        self.place.path(&format!("node-{machine}.log"))
+        self.sandbox.path(&format!("node-{machine}.log"))
     }
 
     fn configure(&self, machine: u8) -> Login {
@@ -104,7 +104,7 @@ impl Operator {
              mqtt-listen = '127.0.0.1:{port}'\nadmin-listen = '127.0.0.1:{admin}'\n{}",
             self.settings
         );
-        fs::write(self.place.path(&format!("node-{machine}.toml")), file).unwrap();
+        fs::write(self.sandbox.path(&format!("node-{machine}.toml")), file).unwrap();
         Login {
             port,
             ..Login::of(&self.dev.ready, 0)
@@ -155,7 +155,7 @@ impl Operator {
     }
 
     async fn cluster(&self) -> Cluster {
-        let status = self.place.tessera("cluster status -o json").await;
+        let status = self.sandbox.tessera("cluster status -o json").await;
         assert!(status.status.success(), "{}", text(&status.stderr));
         serde_json::from_slice(&status.stdout).unwrap()
     }

@@ -25,9 +25,6 @@ pub(crate) struct Sandbox {
     pub(crate) api_port: u16,
 }
 
-/// The name that `cluster_page` uses.
-pub(crate) type Place = Sandbox;
-
 /// A running `dev`. It is killed when this value is dropped, and then its child processes end too.
 pub(crate) struct Dev {
     child: Child,
