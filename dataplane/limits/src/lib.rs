@@ -28,8 +28,8 @@
 //!   have to take over what the old one had counted, while checks still run. So only the rate is replaced. What
 //!   was used is kept beside it, as the moment at which a whole burst is available again: in time rather than in
 //!   messages, so that it means the same under every rate. Only debts for work that was done already are forgotten.
-//! - **A permit is a slot that can be shared.** Taking over a live session must always pass, also
-//!   at the limit. With [`ConnectionPermit::take_over`] the new connection shares the slot of the old one, so
+//! - **Two connections can share a permit.** Taking over a live session must always pass, also
+//!   at the limit. With [`ConnectionPermit::take_over`] the new connection shares the permit of the old one, so
 //!   that the two count as one until the old one is closed.
 
 #![warn(missing_docs)]

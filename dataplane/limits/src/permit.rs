@@ -9,11 +9,12 @@ use crate::tenant::TenantLimits;
 #[derive(Debug)]
 #[must_use = "the connection counts only while its permit lives"]
 pub struct ConnectionPermit {
-    slot: Arc<Slot>,
+    counted: Arc<CountedConnection>,
 }
 
+/// One connection in the tenant's count. Dropping it lowers the count.
 #[derive(Debug)]
-struct Slot {
+struct CountedConnection {
     tenant: Arc<TenantLimits>,
 }
 
@@ -23,46 +24,46 @@ impl TenantLimits {
         self.count_connection()?;
         let tenant = Arc::clone(self);
         Ok(ConnectionPermit {
-            slot: Arc::new(Slot { tenant }),
+            counted: Arc::new(CountedConnection { tenant }),
         })
     }
 }
 
 /// Finds the permit of a connection, as long as that has one. By itself it does not count.
 #[derive(Debug, Clone)]
-pub struct PermitRef(Weak<Slot>);
+pub struct PermitRef(Weak<CountedConnection>);
 
 impl PermitRef {
     /// The permit, if the connection still has it.
     pub fn find(&self) -> Option<ConnectionPermit> {
-        let slot = self.0.upgrade()?;
-        Some(ConnectionPermit { slot })
+        let counted = self.0.upgrade()?;
+        Some(ConnectionPermit { counted })
     }
 }
 
 impl ConnectionPermit {
-    /// For those who look for this permit, but must not keep it.
+    /// A reference that finds this permit without keeping it alive.
     pub fn reference(&self) -> PermitRef {
-        PermitRef(Arc::downgrade(&self.slot))
+        PermitRef(Arc::downgrade(&self.counted))
     }
 
-    /// A permit for the connection that takes this one's session over. The two share one slot, so
-    /// it passes at the limit and above it; the slot is free when both are dropped. Refused only if
-    /// the tenant is suspended or removed.
+    /// A permit for the connection that takes this one's session over. The two count as one
+    /// connection until both are dropped, so this succeeds at the limit and above it. Refused only
+    /// if the tenant is suspended or removed.
     pub fn take_over(&self) -> Result<Self, Refusal> {
-        self.slot.tenant.take_over()?;
+        self.counted.tenant.take_over()?;
         Ok(Self {
-            slot: Arc::clone(&self.slot),
+            counted: Arc::clone(&self.counted),
         })
     }
 
     /// The limits that it is counted under.
     pub fn limits(&self) -> &Arc<TenantLimits> {
-        &self.slot.tenant
+        &self.counted.tenant
     }
 }
 
-impl Drop for Slot {
+impl Drop for CountedConnection {
     fn drop(&mut self) {
         self.tenant.counted().give_back();
     }

@@ -1,16 +1,16 @@
 //! Handles the packets of a client, and writes all answers that are not messages.
 //!
-//! Each topic has a file: `connect` and `close`, `authenticate`, `publish` (QoS 0 to 2, with
-//! `order`, `receipt` and `alias`), `subscribe`, `disconnect`. The events for the caller are in
+//! Each subject has a file: `connect` and `close`, `authenticate`, `publish` (QoS 0 to 2, with
+//! `ack_queue`, `receipt` and `alias`), `subscribe`, `disconnect`. The events for the caller are in
 //! `event`.
 
+mod ack_queue;
 mod alias;
 mod authenticate;
 mod close;
 mod connect;
 mod disconnect;
 mod event;
-mod order;
 mod publish;
 mod receipt;
 mod subscribe;
@@ -27,10 +27,10 @@ use crate::limits::ServerLimits;
 use crate::outbound::{Numbering, OutboundBounds, OutboundConfig};
 use crate::refusal::Violation;
 use crate::wire;
+use ack_queue::AckQueue;
 use alias::Aliases;
 use authenticate::Auth;
 use connect::Client;
-use order::Order;
 use receipt::Receipts;
 
 pub use connect::{assign_client_id, is_dot_segment};
@@ -79,7 +79,7 @@ pub struct Inbound {
     will: Option<Box<Will>>,
     refused_will: Option<ReasonCode>,
     aliases: Aliases,
-    order: Order,
+    ack_queue: AckQueue,
     receipts: Receipts,
 }
 
@@ -95,7 +95,7 @@ impl Inbound {
             will: None,
             refused_will: None,
             aliases: Aliases::default(),
-            order: Order::default(),
+            ack_queue: AckQueue::default(),
             receipts: Receipts::default(),
         }
     }
@@ -141,7 +141,8 @@ impl Inbound {
             State::Deciding | State::Closed => false,
             State::Online => {
                 let is_waited_for = self.receipts.is_full() && self.receipts.are_releasing();
-                self.order.len() < usize::from(self.limits.receive_maximum.max(1)) && !is_waited_for
+                self.ack_queue.len() < usize::from(self.limits.receive_maximum.max(1))
+                    && !is_waited_for
             }
         }
     }

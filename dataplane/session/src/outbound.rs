@@ -174,13 +174,13 @@ impl Outbound {
         loans
     }
 
-    /// As [`deliver`](Self::deliver), for a message that an inbox keeps under the number `place`,
-    /// although this machine numbers the deliveries. Places must increase. The message does not
-    /// wait here: if there is no room, deliver it again later, before any message with a higher
-    /// place.
+    /// Like [`deliver`](Self::deliver), for a message that an inbox keeps under `inbox_sequence`,
+    /// although this machine numbers the deliveries. These numbers must increase. The message does
+    /// not wait here: if there is no room, deliver it again later, before any message with a higher
+    /// number.
     pub fn deliver_kept(
         &mut self,
-        place: u64,
+        inbox_sequence: u64,
         message: &Message,
         grant: &Grant<'_>,
         now: Duration,
@@ -192,12 +192,13 @@ impl Outbound {
         let sequence = self.window.next();
         let delivery = self.deliver(message, grant, now, out);
         if delivery == Delivery::Written {
-            self.kept.written(sequence, place, &self.window);
+            self.kept.written(sequence, inbox_sequence, &self.window);
         }
         delivery
     }
 
-    /// The place of the first kept message that is not acknowledged; `next` if all of them are.
+    /// The inbox's number of the first kept message that is not acknowledged; `next` if all of them
+    /// are.
     pub fn kept_below(&self, next: u64) -> u64 {
         self.kept.first_open(&self.window).unwrap_or(next)
     }
@@ -299,7 +300,8 @@ impl Outbound {
 
     /// Call it after [`Delivery::WouldOverflow`] to let the message wait behind the full queue. Its
     /// publisher should wait until [`accepted_below`](Self::accepted_below) is above the returned
-    /// place. Returns `None` if no more messages may wait there; the message was not accepted then.
+    /// position. Returns `None` if no more messages may wait there; the message was not accepted
+    /// then.
     pub fn hold(
         &mut self,
         message: &Message,
@@ -310,7 +312,7 @@ impl Outbound {
         may_hold.then(|| self.queue.push(queued_of(message, grant, terms)))
     }
 
-    /// Publishers of messages below this place do not have to wait any more.
+    /// Publishers of messages below this position do not have to wait any more.
     pub fn accepted_below(&self) -> QueuePosition {
         self.queue.accepted_below()
     }

@@ -3,7 +3,7 @@ use super::*;
 use tessera_limits::{ConnectionPermit, RefusalCause, TenantStanding};
 
 #[test]
-fn the_last_free_slot_is_granted_and_the_next_refused_with_its_reason() {
+fn the_last_permit_is_granted_and_the_next_refused_with_its_reason() {
     let bench = Bench::new(Some(2), None);
     let _held = [(); 2].map(|()| bench.limits.try_connect().unwrap());
     let refusal = bench.limits.try_connect().unwrap_err();
@@ -15,7 +15,7 @@ fn the_last_free_slot_is_granted_and_the_next_refused_with_its_reason() {
 }
 
 #[test]
-fn a_dropped_permit_gives_its_slot_back() {
+fn a_dropped_permit_makes_room_for_another() {
     let bench = Bench::new(Some(1), None);
     for _ in 0..3 {
         let permit = bench.limits.try_connect().unwrap();

@@ -27,14 +27,14 @@ enum Meaning {
 
 /// Why the topic of a PUBLISH is unknown.
 #[derive(Debug)]
-pub(super) enum Unresolved {
+pub(super) enum AliasError {
     /// The connection must end.
     Violated(Violation),
     /// The alias stands for a topic that is refused.
     Refused,
 }
 
-impl From<Violation> for Unresolved {
+impl From<Violation> for AliasError {
     fn from(violation: Violation) -> Self {
         Self::Violated(violation)
     }
@@ -47,7 +47,7 @@ impl Aliases {
         &mut self,
         topic: PublishTopic,
         maximum: u16,
-    ) -> Result<TopicName, Unresolved> {
+    ) -> Result<TopicName, AliasError> {
         match topic {
             PublishTopic::Name(name) => Ok(name),
             PublishTopic::Define { name, alias } => {
@@ -56,7 +56,7 @@ impl Aliases {
             }
             PublishTopic::Alias(alias) => match self.find(index(alias, maximum)?) {
                 Some(Meaning::Topic(name)) => Ok(name.clone()),
-                Some(Meaning::Refused) => Err(Unresolved::Refused),
+                Some(Meaning::Refused) => Err(AliasError::Refused),
                 Some(Meaning::Undefined) | None => {
                     Err(Violation::protocol("the topic alias is not defined").into())
                 }
@@ -76,8 +76,8 @@ impl Aliases {
                 Ok(())
             }
             RefusedAlias::Topic(topic) => match self.resolve(topic, maximum) {
-                Err(Unresolved::Violated(violation)) => Err(violation),
-                Ok(_) | Err(Unresolved::Refused) => Ok(()),
+                Err(AliasError::Violated(violation)) => Err(violation),
+                Ok(_) | Err(AliasError::Refused) => Ok(()),
             },
         }
     }

@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use bytes::BytesMut;
 use tessera_mqtt::{Message, PacketId, Publish, Qos, ReasonCode, RefusedPublish, TopicName};
 
-use super::alias::Unresolved;
+use super::ack_queue::{OwedAck, ReadyAck};
+use super::alias::AliasError;
 use super::event::{Event, InboundPublish, Ticket};
-use super::order::{Answers, Ready};
 use super::receipt::Stage;
 use super::{Inbound, State};
 use crate::client_ack::AckKind;
@@ -68,11 +68,11 @@ impl Inbound {
     ) -> Result<(), Violation> {
         let said = wire::puback_reason(reason);
         if said.is_failure() && !self.client.version.is_v5() {
-            if is_dropped_in_v3(reason, self.order.is_dup(ticket)) {
-                self.order.complete(ticket, ReasonCode::Success, None);
+            if is_dropped_in_v3(reason, self.ack_queue.is_dup(ticket)) {
+                self.ack_queue.complete(ticket, ReasonCode::Success, None);
                 return Ok(());
             }
-            self.order.cut(ticket);
+            self.ack_queue.cut(ticket);
             let text = detail.and_then(|detail| detail.text);
             return Err(Violation::new(
                 reason,
@@ -80,26 +80,26 @@ impl Inbound {
             ));
         }
         let detail = detail.filter(|_| self.client.problem_information);
-        self.order.complete(ticket, said, detail);
+        self.ack_queue.complete(ticket, said, detail);
         Ok(())
     }
 
     /// Neither the message with this ticket nor any later one will be acknowledged: the connection
     /// must end.
     pub fn abandon_publish(&mut self, ticket: Ticket) {
-        self.order.cut(ticket);
+        self.ack_queue.cut(ticket);
     }
 
     /// Whether a PUBACK, PUBREC or PUBCOMP is still missing for an accepted message.
     pub fn owes_acknowledgements(&self) -> bool {
-        self.state == State::Online && (self.order.len() > 0 || self.receipts.are_releasing())
+        self.state == State::Online && (self.ack_queue.len() > 0 || self.receipts.are_releasing())
     }
 
     /// Writes each PUBACK and PUBREC whose turn has come, in the order of the PUBLISH packets.
     /// Returns how many.
     pub fn write_acknowledgements(&mut self, out: &mut BytesMut) -> usize {
         let mut written = 0;
-        while let Some(ready) = self.order.pop_ready() {
+        while let Some(ready) = self.ack_queue.pop_ready() {
             written += usize::from(self.write_acknowledgement(ready, out));
         }
         written
@@ -126,8 +126,8 @@ impl Inbound {
         let aliases = &mut self.aliases;
         let mut message = match publish.into_message(|topic| aliases.resolve(topic, maximum)) {
             Ok(message) => message,
-            Err(Unresolved::Violated(violation)) => return Err(violation),
-            Err(Unresolved::Refused) => {
+            Err(AliasError::Violated(violation)) => return Err(violation),
+            Err(AliasError::Refused) => {
                 let text = "the topic alias stands for a topic that is refused";
                 return self.refuse(sent, &Violation::fixed(ReasonCode::TopicNameInvalid, text));
             }
@@ -202,7 +202,7 @@ impl Inbound {
         Ok(Event::Refused(reason))
     }
 
-    /// Adds a PUBLISH to the order of acknowledgements, if its QoS needs one.
+    /// Adds a PUBLISH to the queue of acknowledgements, if its QoS needs one.
     #[inline]
     fn receive(&mut self, sent: Sent) -> Result<Received, Violation> {
         match (sent.qos, sent.packet_id) {
@@ -219,9 +219,9 @@ impl Inbound {
     /// There is no code to tell it, and otherwise it would send the same message for ever.
     fn receive_qos1(&mut self, packet_id: PacketId, dup: bool) -> Result<Received, Violation> {
         if self.client.version.is_v5() && self.receipts.stage(packet_id).is_some() {
-            return self.refuse_identifier(Answers::PubAck, packet_id);
+            return self.refuse_identifier(OwedAck::PubAck, packet_id);
         }
-        self.enter(Answers::PubAck, packet_id, dup)
+        self.enter(OwedAck::PubAck, packet_id, dup)
             .map(|ticket| Received::New(Some(ticket)))
     }
 
@@ -232,14 +232,14 @@ impl Inbound {
             Some(Stage::Routing | Stage::Held { repeat: true }) => return Ok(Received::Known),
             Some(Stage::Held { repeat: false }) => return self.receive_again(packet_id),
             Some(Stage::Releasing) => {
-                return self.refuse_identifier(Answers::PubRecRefused, packet_id);
+                return self.refuse_identifier(OwedAck::PubRecRefused, packet_id);
             }
         }
         if self.receipts.is_full() {
             let text = format!("{UNRELEASED_IDENTIFIERS_MAX} messages wait for their PUBREL");
             return Err(Violation::new(ReasonCode::ReceiveMaximumExceeded, text));
         }
-        let ticket = self.enter(Answers::PubRec, packet_id, dup)?;
+        let ticket = self.enter(OwedAck::PubRec, packet_id, dup)?;
         self.receipts.insert(packet_id);
         Ok(Received::New(Some(ticket)))
     }
@@ -247,19 +247,19 @@ impl Inbound {
     /// A QoS 2 message that is known already. It is acknowledged, but not routed again
     /// (MQTT-4.3.3-10).
     fn receive_again(&mut self, packet_id: PacketId) -> Result<Received, Violation> {
-        let ticket = self.enter(Answers::Repeat, packet_id, true)?;
+        let ticket = self.enter(OwedAck::Repeat, packet_id, true)?;
         self.receipts.set(packet_id, Stage::Held { repeat: true });
-        self.order.complete(ticket, ReasonCode::Success, None);
+        self.ack_queue.complete(ticket, ReasonCode::Success, None);
         Ok(Received::Known)
     }
 
     /// The identifier is used by another message.
     fn refuse_identifier(
         &mut self,
-        answers: Answers,
+        owed: OwedAck,
         packet_id: PacketId,
     ) -> Result<Received, Violation> {
-        let ticket = self.enter(answers, packet_id, false)?;
+        let ticket = self.enter(owed, packet_id, false)?;
         self.complete_publish(ticket, ReasonCode::PacketIdentifierInUse, None)?;
         Ok(Received::IdentifierInUse)
     }
@@ -267,15 +267,15 @@ impl Inbound {
     /// Adds a message that has to be answered.
     fn enter(
         &mut self,
-        answers: Answers,
+        owed: OwedAck,
         packet_id: PacketId,
         dup: bool,
     ) -> Result<Ticket, Violation> {
-        if self.order.len() >= UNANSWERED_MAX {
+        if self.ack_queue.len() >= UNANSWERED_MAX {
             let text = format!("more than {UNANSWERED_MAX} messages unanswered");
             return Err(Violation::new(ReasonCode::ReceiveMaximumExceeded, text));
         }
-        Ok(self.order.enter(answers, packet_id, dup))
+        Ok(self.ack_queue.enter(owed, packet_id, dup))
     }
 
     /// Checks what CONNACK has forbidden. A version 3 client does not know it, so only the message
@@ -335,20 +335,20 @@ impl Inbound {
 
     /// Returns whether something was written. If PUBREL came before the PUBREC of a repeated
     /// message, nothing is needed.
-    fn write_acknowledgement(&mut self, ready: Ready, out: &mut BytesMut) -> bool {
+    fn write_acknowledgement(&mut self, ready: ReadyAck, out: &mut BytesMut) -> bool {
         let packet_id = ready.packet_id;
-        let kind = match ready.answers {
-            Answers::PubAck => AckKind::PubAck,
-            Answers::PubRecRefused => AckKind::PubRec,
-            Answers::PubRec if ready.reason.is_failure() => {
+        let kind = match ready.owed {
+            OwedAck::PubAck => AckKind::PubAck,
+            OwedAck::PubRecRefused => AckKind::PubRec,
+            OwedAck::PubRec if ready.reason.is_failure() => {
                 self.receipts.remove(packet_id);
                 AckKind::PubRec
             }
-            Answers::PubRec => {
+            OwedAck::PubRec => {
                 self.receipts.set(packet_id, Stage::Held { repeat: false });
                 AckKind::PubRec
             }
-            Answers::Repeat => {
+            OwedAck::Repeat => {
                 if self.receipts.stage(packet_id) != Some(Stage::Held { repeat: true }) {
                     return false;
                 }

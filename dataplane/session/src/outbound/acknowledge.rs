@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use tessera_mqtt::{Ack, Packet, PacketId, ReasonCode};
 
-use super::window::Slot;
+use super::window::DeliveryState;
 use super::{Numbering, Outbound, Sequence};
 use crate::client_ack::{AckKind, ClientAck};
 use crate::refusal::Violation;
@@ -60,20 +60,20 @@ impl Outbound {
     /// The PUBREC of this delivery is durable: writes PUBREL. The message is never sent again
     /// (MQTT-4.3.3-6).
     pub fn release(&mut self, sequence: Sequence, out: &mut BytesMut) {
-        if self.window.slot(sequence) == Some(Slot::Received) {
+        if self.window.state(sequence) == Some(DeliveryState::Received) {
             self.window.set_released(sequence);
             self.write_pubrel(sequence.packet_id(), ReasonCode::Success, out);
         }
     }
 
     fn handle_puback(&mut self, packet_id: PacketId) -> Result<Option<Sequence>, Violation> {
-        let Some((sequence, slot)) = self.window.find(packet_id) else {
+        let Some((sequence, state)) = self.window.find(packet_id) else {
             return Ok(None);
         };
-        match slot {
-            Slot::PubAckDue => self.window.set_done(sequence),
-            Slot::Unsent | Slot::Done => {}
-            Slot::PubRecDue | Slot::Received | Slot::PubCompDue => {
+        match state {
+            DeliveryState::PubAckDue => self.window.set_done(sequence),
+            DeliveryState::Unsent | DeliveryState::Done => {}
+            DeliveryState::PubRecDue | DeliveryState::Received | DeliveryState::PubCompDue => {
                 return Err(Violation::protocol("PUBACK for a QoS 2 message"));
             }
         }
@@ -87,22 +87,24 @@ impl Outbound {
     ) -> Result<Option<Sequence>, Violation> {
         let found = self.window.find(ack.packet_id);
         match found {
-            Some((sequence, Slot::PubRecDue)) if ack.reason.is_failure() => {
+            Some((sequence, DeliveryState::PubRecDue)) if ack.reason.is_failure() => {
                 self.window.set_done(sequence);
                 Ok(None)
             }
-            Some((sequence, Slot::PubRecDue)) => {
+            Some((sequence, DeliveryState::PubRecDue)) => {
                 self.window.set_received(sequence);
                 Ok(self.receive(sequence, out))
             }
-            Some((_, Slot::PubAckDue)) => Err(Violation::protocol("PUBREC for a QoS 1 message")),
+            Some((_, DeliveryState::PubAckDue)) => {
+                Err(Violation::protocol("PUBREC for a QoS 1 message"))
+            }
             // It is already being made durable.
-            Some((_, Slot::Received)) => Ok(None),
-            Some((_, Slot::PubCompDue)) => {
+            Some((_, DeliveryState::Received)) => Ok(None),
+            Some((_, DeliveryState::PubCompDue)) => {
                 self.write_pubrel(ack.packet_id, ReasonCode::Success, out);
                 Ok(None)
             }
-            Some((_, Slot::Unsent | Slot::Done)) | None => {
+            Some((_, DeliveryState::Unsent | DeliveryState::Done)) | None => {
                 if !ack.reason.is_failure() {
                     let reason = ReasonCode::PacketIdentifierNotFound;
                     self.write_pubrel(ack.packet_id, reason, out);
@@ -113,16 +115,16 @@ impl Outbound {
     }
 
     fn handle_pubcomp(&mut self, packet_id: PacketId) -> Result<Option<Sequence>, Violation> {
-        let Some((sequence, slot)) = self.window.find(packet_id) else {
+        let Some((sequence, state)) = self.window.find(packet_id) else {
             return Ok(None);
         };
-        match slot {
-            Slot::PubCompDue => self.window.set_done(sequence),
-            Slot::Unsent | Slot::Done => {}
-            Slot::PubAckDue => {
+        match state {
+            DeliveryState::PubCompDue => self.window.set_done(sequence),
+            DeliveryState::Unsent | DeliveryState::Done => {}
+            DeliveryState::PubAckDue => {
                 return Err(Violation::protocol("PUBCOMP for a QoS 1 message"));
             }
-            Slot::PubRecDue | Slot::Received => {
+            DeliveryState::PubRecDue | DeliveryState::Received => {
                 return Err(Violation::protocol("PUBCOMP before PUBREL"));
             }
         }

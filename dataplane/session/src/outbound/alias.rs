@@ -73,8 +73,8 @@ impl Aliases {
             used: true,
         };
         let hash = hash(topic.as_bytes());
-        if let Some(slot) = known.entries.get_mut(index) {
-            *slot = entry;
+        if let Some(existing) = known.entries.get_mut(index) {
+            *existing = entry;
             known.hashes[index] = hash;
         } else {
             known.entries.push(entry);

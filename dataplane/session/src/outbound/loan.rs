@@ -9,7 +9,7 @@ use std::time::Duration;
 use tessera_mqtt::{FilterSpec, Message, Qos};
 use tessera_tenancy::PrincipalId;
 
-use super::window::{Sequence, Slot, Window};
+use super::window::{DeliveryState, Sequence, Window};
 
 /// The subscription and the publisher of such a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,7 +56,8 @@ impl Loans {
     /// Takes the messages that are not acknowledged.
     pub(super) fn take_open(&mut self, window: &Window) -> Vec<Loan> {
         let loans = self.0.take().into_iter().flat_map(|lent| lent.0);
-        let is_open = |sequence: &Sequence| window.slot(*sequence) == Some(Slot::PubAckDue);
+        let is_open =
+            |sequence: &Sequence| window.state(*sequence) == Some(DeliveryState::PubAckDue);
         let open = loans.filter(|(sequence, _)| is_open(sequence));
         open.map(|(_, loan)| loan).collect()
     }

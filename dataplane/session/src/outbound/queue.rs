@@ -104,11 +104,11 @@ impl Queue {
         if line.waiting.len() >= SHARING_MAX {
             queued.message = queued.message.detached();
         }
-        let place = QueuePosition(line.left + line.waiting.len() as u64);
+        let position = QueuePosition(line.left + line.waiting.len() as u64);
         line.held_bytes += queued.bytes();
         line.waiting.push_back(queued);
         line.accept(self.bounds);
-        place
+        position
     }
 
     pub(super) fn front(&self) -> Option<&Queued> {
@@ -126,10 +126,10 @@ impl Queue {
         Some(queued)
     }
 
-    /// Publishers of messages below this place do not have to wait any more.
+    /// Publishers of messages below this position do not have to wait any more.
     pub(super) fn accepted_below(&self) -> QueuePosition {
-        let place = |line: &Line| QueuePosition(line.left + line.accepted as u64);
-        self.line.as_deref().map(place).unwrap_or_default()
+        let position = |line: &Line| QueuePosition(line.left + line.accepted as u64);
+        self.line.as_deref().map(position).unwrap_or_default()
     }
 
     /// Drops the held messages. Returns how many.
@@ -229,7 +229,7 @@ impl Queue {
 #[derive(Debug, Default)]
 struct Line {
     waiting: VecDeque<Queued>,
-    /// How many messages have left the queue. This is also the place of the first one.
+    /// How many messages have left the queue. This is also the position of the first one.
     left: u64,
     /// Number and bytes of the messages at the front that are within the limits.
     accepted: usize,
@@ -345,8 +345,8 @@ mod tests {
     #[test]
     fn what_is_held_is_bounded_and_accepted_in_order() {
         let mut queue = queue(2, usize::MAX);
-        let places: Vec<QueuePosition> = (0..4).map(|_| queue.push(queued(1))).collect();
-        assert_eq!(places, [0, 1, 2, 3].map(QueuePosition));
+        let positions: Vec<QueuePosition> = (0..4).map(|_| queue.push(queued(1))).collect();
+        assert_eq!(positions, [0, 1, 2, 3].map(QueuePosition));
         assert!(!queue.may_hold(&queued(1).message), "two are held");
         assert_eq!(queue.accepted_below(), QueuePosition(2));
         queue.pop();

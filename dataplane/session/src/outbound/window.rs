@@ -49,7 +49,7 @@ const FIRST_IDENTIFIER: PacketId = match PacketId::new(1) {
 /// A resumed session may have released or skipped deliveries after unsent ones. Those start as
 /// `PubCompDue` or `Done`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Slot {
+pub(super) enum DeliveryState {
     Unsent,
     PubAckDue,
     PubRecDue,
@@ -58,7 +58,7 @@ pub(super) enum Slot {
     Done,
 }
 
-impl Slot {
+impl DeliveryState {
     /// Whether the delivery counts against the client's receive maximum.
     const fn is_open(self) -> bool {
         match self {
@@ -90,13 +90,13 @@ pub(super) enum Admission {
 
 /// All deliveries from the first unacknowledged one on.
 ///
-/// Invariants: `slots[0]` is neither done nor missing, unless it is unsent. `next` is the first
-/// delivery that was not written on this connection. `open` is the number of open slots.
+/// Invariants: `states[0]` is neither done nor missing, unless it is unsent. `next` is the first
+/// delivery that was not written on this connection. `open` is the number of open deliveries.
 #[derive(Debug)]
 pub(super) struct Window {
     base: u64,
     next: u64,
-    slots: VecDeque<Slot>,
+    states: VecDeque<DeliveryState>,
     open: u32,
     /// The smaller of the client's limit and the server's.
     open_max: u16,
@@ -108,7 +108,7 @@ impl Window {
         Self {
             base: 0,
             next: 0,
-            slots: VecDeque::new(),
+            states: VecDeque::new(),
             open: 0,
             open_max: receive_maximum.min(window_max),
             receive_maximum,
@@ -119,11 +119,11 @@ impl Window {
     pub(super) fn resume(&mut self, cursor: Sequence, released: &[Sequence]) {
         self.base = cursor.0;
         self.next = cursor.0;
-        self.slots.clear();
+        self.states.clear();
         self.open = 0;
         for sequence in released {
             self.extend_to(*sequence);
-            self.set(*sequence, Slot::PubCompDue);
+            self.set(*sequence, DeliveryState::PubCompDue);
         }
     }
 
@@ -147,10 +147,10 @@ impl Window {
 
     /// If `wide` is more than the server's limit, it holds instead. The client's limit always holds.
     pub(super) fn admit(&self, sequence: Sequence, wide: usize) -> Admission {
-        // If a slot from `next` on is not unsent, it was skipped, or released on an earlier
+        // If a delivery from `next` on is not unsent, it was skipped, or released on an earlier
         // connection.
-        let ahead = self.slot(sequence);
-        if sequence.0 < self.next || ahead.is_some_and(|slot| slot != Slot::Unsent) {
+        let ahead = self.state(sequence);
+        if sequence.0 < self.next || ahead.is_some_and(|state| state != DeliveryState::Unsent) {
             return Admission::Known;
         }
         // If nothing is open, the window moves to this delivery, however far it is.
@@ -166,16 +166,16 @@ impl Window {
 
     /// The delivery was written. Lower numbers that were not written count as done.
     pub(super) fn written(&mut self, sequence: Sequence, qos: Qos) {
-        let is_next = sequence.0 == self.next && self.next == self.base + self.slots.len() as u64;
+        let is_next = sequence.0 == self.next && self.next == self.base + self.states.len() as u64;
         if is_next && qos != Qos::AtMostOnce {
             // The usual case, with the same result as below.
-            self.slots.push_back(Slot::written(qos));
+            self.states.push_back(DeliveryState::written(qos));
             (self.open, self.next) = (self.open + 1, self.next + 1);
             return;
         }
         self.pass_to(sequence);
         self.extend_to(sequence);
-        self.set(sequence, Slot::written(qos));
+        self.set(sequence, DeliveryState::written(qos));
         self.next = sequence.0 + 1;
         self.advance();
     }
@@ -187,7 +187,11 @@ impl Window {
 
     /// This delivery will not be written. Returns `false` if its number is too far ahead.
     pub(super) fn skip(&mut self, sequence: Sequence) -> bool {
-        if sequence.0 < self.next || self.slot(sequence).is_some_and(|slot| slot != Slot::Unsent) {
+        if sequence.0 < self.next
+            || self
+                .state(sequence)
+                .is_some_and(|state| state != DeliveryState::Unsent)
+        {
             return true;
         }
         if !self.is_within_span(sequence) {
@@ -198,29 +202,29 @@ impl Window {
         true
     }
 
-    pub(super) fn slot(&self, sequence: Sequence) -> Option<Slot> {
+    pub(super) fn state(&self, sequence: Sequence) -> Option<DeliveryState> {
         let index = usize::try_from(sequence.0.checked_sub(self.base)?).ok()?;
-        self.slots.get(index).copied()
+        self.states.get(index).copied()
     }
 
     /// The delivery that has this packet identifier now, if there is one.
-    pub(super) fn find(&self, packet_id: PacketId) -> Option<(Sequence, Slot)> {
+    pub(super) fn find(&self, packet_id: PacketId) -> Option<(Sequence, DeliveryState)> {
         let wanted = u64::from(packet_id.get()) - 1;
         let offset = (wanted + IDENTIFIERS - self.base % IDENTIFIERS) % IDENTIFIERS;
         let sequence = Sequence(self.base + offset);
-        self.slot(sequence).map(|slot| (sequence, slot))
+        self.state(sequence).map(|state| (sequence, state))
     }
 
     pub(super) fn set_received(&mut self, sequence: Sequence) {
-        self.set(sequence, Slot::Received);
+        self.set(sequence, DeliveryState::Received);
     }
 
     pub(super) fn set_released(&mut self, sequence: Sequence) {
-        self.set(sequence, Slot::PubCompDue);
+        self.set(sequence, DeliveryState::PubCompDue);
     }
 
     pub(super) fn set_done(&mut self, sequence: Sequence) {
-        self.set(sequence, Slot::Done);
+        self.set(sequence, DeliveryState::Done);
         self.advance();
     }
 
@@ -228,17 +232,17 @@ impl Window {
     fn pass_to(&mut self, sequence: Sequence) {
         let passed = usize::try_from(self.next.saturating_sub(self.base)).unwrap_or(usize::MAX);
         let until = usize::try_from(sequence.0.saturating_sub(self.base)).unwrap_or(usize::MAX);
-        for slot in self.slots.iter_mut().take(until).skip(passed) {
-            if *slot == Slot::Unsent {
-                *slot = Slot::Done;
+        for state in self.states.iter_mut().take(until).skip(passed) {
+            if *state == DeliveryState::Unsent {
+                *state = DeliveryState::Done;
             }
         }
         self.advance();
-        if self.slots.is_empty() {
+        if self.states.is_empty() {
             self.base = self.base.max(sequence.0);
         } else {
-            while self.base + self.slots.len() as u64 <= sequence.0.saturating_sub(1) {
-                self.slots.push_back(Slot::Done);
+            while self.base + self.states.len() as u64 <= sequence.0.saturating_sub(1) {
+                self.states.push_back(DeliveryState::Done);
             }
         }
     }
@@ -248,25 +252,25 @@ impl Window {
     }
 
     fn extend_to(&mut self, sequence: Sequence) {
-        while self.base + self.slots.len() as u64 <= sequence.0 {
-            self.slots.push_back(Slot::Unsent);
+        while self.base + self.states.len() as u64 <= sequence.0 {
+            self.states.push_back(DeliveryState::Unsent);
         }
     }
 
-    fn set(&mut self, sequence: Sequence, to: Slot) {
+    fn set(&mut self, sequence: Sequence, to: DeliveryState) {
         let index = sequence.0.checked_sub(self.base);
         let index = index.and_then(|index| usize::try_from(index).ok());
-        let Some(slot) = index.and_then(|index| self.slots.get_mut(index)) else {
+        let Some(state) = index.and_then(|index| self.states.get_mut(index)) else {
             return;
         };
-        self.open -= u32::from(slot.is_open());
+        self.open -= u32::from(state.is_open());
         self.open += u32::from(to.is_open());
-        *slot = to;
+        *state = to;
     }
 
     fn advance(&mut self) {
-        while self.slots.front() == Some(&Slot::Done) {
-            self.slots.pop_front();
+        while self.states.front() == Some(&DeliveryState::Done) {
+            self.states.pop_front();
             self.base += 1;
         }
         self.next = self.next.max(self.base);

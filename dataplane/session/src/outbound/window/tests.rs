@@ -39,7 +39,7 @@ fn step() -> impl Strategy<Value = Step> {
 /// The open deliveries by number, and the first number that was not passed yet.
 #[derive(Debug)]
 struct Model {
-    open: BTreeMap<u64, Slot>,
+    open: BTreeMap<u64, DeliveryState>,
     skipped: BTreeSet<u64>,
     next: u64,
 }
@@ -51,8 +51,8 @@ impl Model {
         open.or(unsent).unwrap()
     }
 
-    fn pick(&self, choice: usize, slot: Slot) -> Option<Sequence> {
-        let mut fits = self.open.iter().filter(|(_, state)| **state == slot);
+    fn pick(&self, choice: usize, state: DeliveryState) -> Option<Sequence> {
+        let mut fits = self.open.iter().filter(|(_, found)| **found == state);
         let count = fits.clone().count();
         let (sequence, _) = fits.nth(choice.checked_rem(count)?)?;
         Some(Sequence(*sequence))
@@ -70,19 +70,19 @@ impl Model {
                 }
             }
             Step::Receive(choice) => {
-                if let Some(sequence) = self.pick(choice, Slot::PubRecDue) {
+                if let Some(sequence) = self.pick(choice, DeliveryState::PubRecDue) {
                     window.set_received(sequence);
-                    self.open.insert(sequence.0, Slot::Received);
+                    self.open.insert(sequence.0, DeliveryState::Received);
                 }
             }
             Step::Release(choice) => {
-                if let Some(sequence) = self.pick(choice, Slot::Received) {
+                if let Some(sequence) = self.pick(choice, DeliveryState::Received) {
                     window.set_released(sequence);
-                    self.open.insert(sequence.0, Slot::PubCompDue);
+                    self.open.insert(sequence.0, DeliveryState::PubCompDue);
                 }
             }
             Step::Finish(choice) => {
-                let ends = [Slot::PubAckDue, Slot::PubCompDue][choice % 2];
+                let ends = [DeliveryState::PubAckDue, DeliveryState::PubCompDue][choice % 2];
                 if let Some(sequence) = self.pick(choice / 2, ends) {
                     window.set_done(sequence);
                     self.open.remove(&sequence.0);
@@ -103,7 +103,7 @@ impl Model {
         assert_eq!(window.admit(sequence, 0), expected);
         if expected == Admission::Open {
             window.written(sequence, qos);
-            self.open.insert(sequence.0, Slot::written(qos));
+            self.open.insert(sequence.0, DeliveryState::written(qos));
             self.next = sequence.0 + 1;
         }
     }
@@ -117,9 +117,9 @@ impl Model {
             window.room(),
             open_room.min(usize::try_from(span_room).unwrap())
         );
-        for (sequence, slot) in &self.open {
+        for (sequence, state) in &self.open {
             let sequence = Sequence(*sequence);
-            assert_eq!(window.find(sequence.packet_id()), Some((sequence, *slot)));
+            assert_eq!(window.find(sequence.packet_id()), Some((sequence, *state)));
         }
     }
 }
@@ -166,7 +166,7 @@ proptest! {
         }
         for sequence in &released {
             let found = window.find(sequence.packet_id());
-            prop_assert_eq!(found, Some((*sequence, Slot::PubCompDue)));
+            prop_assert_eq!(found, Some((*sequence, DeliveryState::PubCompDue)));
             window.set_done(*sequence);
             prop_assert_eq!(window.admit(*sequence, 0), Admission::Known, "complete is not unsent");
         }
@@ -188,7 +188,7 @@ fn what_a_resumed_session_has_released_is_not_skipped() {
     let mut window = Window::new(10, 10);
     window.resume(Sequence(5), &[Sequence(6)]);
     assert!(window.skip(Sequence(6)));
-    assert_eq!(window.slot(Sequence(6)), Some(Slot::PubCompDue));
+    assert_eq!(window.state(Sequence(6)), Some(DeliveryState::PubCompDue));
     assert!(window.skip(Sequence(5)));
     assert_eq!(window.acknowledged_below(), Sequence(6));
 }

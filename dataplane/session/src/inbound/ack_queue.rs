@@ -8,9 +8,9 @@ use tessera_mqtt::{PacketId, ReasonCode};
 use super::event::Ticket;
 use crate::refusal::Detail;
 
-/// The answer to a PUBLISH.
+/// The acknowledgement that the server owes for a PUBLISH.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Answers {
+pub(super) enum OwedAck {
     /// QoS 1, by PUBACK.
     PubAck,
     /// QoS 2, by PUBREC.
@@ -21,42 +21,42 @@ pub(super) enum Answers {
     PubRecRefused,
 }
 
-/// The next answer in the order, when it is complete.
+/// An acknowledgement that may be written now.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Ready {
-    pub(super) answers: Answers,
+pub(super) struct ReadyAck {
+    pub(super) owed: OwedAck,
     pub(super) packet_id: PacketId,
     pub(super) reason: ReasonCode,
     pub(super) detail: Option<Box<Detail>>,
 }
 
 #[derive(Debug)]
-struct Place {
-    answers: Answers,
+struct Entry {
+    owed: OwedAck,
     packet_id: PacketId,
     /// The PUBLISH was marked as sent again (DUP).
     dup: bool,
     outcome: Option<(ReasonCode, Option<Box<Detail>>)>,
 }
 
-/// The unanswered PUBLISH packets of QoS 1 and 2. Without memory until there is one: many clients
-/// only receive.
+/// The acknowledgements that are owed for PUBLISH packets of QoS 1 and 2, in the order of these
+/// packets. It allocates nothing until there is one: many clients only receive.
 #[derive(Debug, Default)]
-pub(super) struct Order(Option<Box<Places>>);
+pub(super) struct AckQueue(Option<Box<Entries>>);
 
-/// One entry for each of them. Limited by the receive maximum, because the caller then stops
-/// reading.
+/// One entry for each unacknowledged PUBLISH. Their number is bounded by the receive maximum,
+/// because the caller then stops reading.
 #[derive(Debug, Default)]
-struct Places {
-    ring: VecDeque<Place>,
+struct Entries {
+    ring: VecDeque<Entry>,
     /// The ticket of `ring[0]`.
     first: u64,
 }
 
-impl Order {
-    pub(super) fn enter(&mut self, answers: Answers, packet_id: PacketId, dup: bool) -> Ticket {
-        let places = self.0.get_or_insert_default();
-        places.enter(answers, packet_id, dup)
+impl AckQueue {
+    pub(super) fn enter(&mut self, owed: OwedAck, packet_id: PacketId, dup: bool) -> Ticket {
+        let entries = self.0.get_or_insert_default();
+        entries.enter(owed, packet_id, dup)
     }
 
     /// Completes an entry. Does nothing if the ticket is completed already or belongs to another
@@ -68,48 +68,48 @@ impl Order {
         reason: ReasonCode,
         detail: Option<Box<Detail>>,
     ) {
-        if let Some(places) = &mut self.0
-            && let Some(at) = places.index(ticket)
-            && let Some(place) = places.ring.get_mut(at)
-            && place.outcome.is_none()
+        if let Some(entries) = &mut self.0
+            && let Some(at) = entries.index(ticket)
+            && let Some(entry) = entries.ring.get_mut(at)
+            && entry.outcome.is_none()
         {
-            place.outcome = Some((reason, detail));
+            entry.outcome = Some((reason, detail));
         }
     }
 
     /// Whether the PUBLISH with this ticket was marked as sent again (DUP).
     pub(super) fn is_dup(&self, ticket: Ticket) -> bool {
-        let places = self.0.as_ref();
-        let place = places.and_then(|places| places.ring.get(places.index(ticket)?));
-        place.is_some_and(|place| place.dup)
+        let entries = self.0.as_ref();
+        let entry = entries.and_then(|entries| entries.ring.get(entries.index(ticket)?));
+        entry.is_some_and(|entry| entry.dup)
     }
 
-    /// Neither the PUBLISH with this ticket nor any later one will be answered.
+    /// Neither the PUBLISH with this ticket nor any later one will be acknowledged.
     pub(super) fn cut(&mut self, ticket: Ticket) {
-        if let Some(places) = &mut self.0
-            && let Some(at) = places.index(ticket)
+        if let Some(entries) = &mut self.0
+            && let Some(at) = entries.index(ticket)
         {
-            places.ring.truncate(at);
+            entries.ring.truncate(at);
         }
     }
 
-    /// Takes the next answer, if the oldest PUBLISH has one.
-    pub(super) fn pop_ready(&mut self) -> Option<Ready> {
+    /// Takes the acknowledgement of the oldest PUBLISH, if that is complete.
+    pub(super) fn pop_ready(&mut self) -> Option<ReadyAck> {
         self.0.as_mut()?.pop_ready()
     }
 
-    /// The number of unanswered messages.
+    /// The number of unacknowledged messages.
     #[inline]
     pub(super) fn len(&self) -> usize {
-        self.0.as_ref().map_or(0, |places| places.ring.len())
+        self.0.as_ref().map_or(0, |entries| entries.ring.len())
     }
 }
 
-impl Places {
-    fn enter(&mut self, answers: Answers, packet_id: PacketId, dup: bool) -> Ticket {
+impl Entries {
+    fn enter(&mut self, owed: OwedAck, packet_id: PacketId, dup: bool) -> Ticket {
         let ticket = Ticket(self.first + self.ring.len() as u64);
-        self.ring.push_back(Place {
-            answers,
+        self.ring.push_back(Entry {
+            owed,
             packet_id,
             dup,
             outcome: None,
@@ -122,13 +122,13 @@ impl Places {
         usize::try_from(index).ok()
     }
 
-    fn pop_ready(&mut self) -> Option<Ready> {
+    fn pop_ready(&mut self) -> Option<ReadyAck> {
         let (reason, detail) = self.ring.front_mut()?.outcome.take()?;
-        let place = self.ring.pop_front()?;
+        let entry = self.ring.pop_front()?;
         self.first += 1;
-        Some(Ready {
-            answers: place.answers,
-            packet_id: place.packet_id,
+        Some(ReadyAck {
+            owed: entry.owed,
+            packet_id: entry.packet_id,
             reason,
             detail,
         })
@@ -147,30 +147,30 @@ mod tests {
 
     #[test]
     fn a_ticket_settles_once() {
-        let mut order = Order::default();
-        let ticket = order.enter(Answers::PubAck, packet_id(0), false);
-        order.complete(ticket, ReasonCode::Success, None);
-        order.complete(ticket, ReasonCode::QuotaExceeded, None);
-        assert_eq!(order.pop_ready().unwrap().reason, ReasonCode::Success);
-        order.complete(ticket, ReasonCode::Success, None);
-        assert_eq!(order.pop_ready(), None);
+        let mut queue = AckQueue::default();
+        let ticket = queue.enter(OwedAck::PubAck, packet_id(0), false);
+        queue.complete(ticket, ReasonCode::Success, None);
+        queue.complete(ticket, ReasonCode::QuotaExceeded, None);
+        assert_eq!(queue.pop_ready().unwrap().reason, ReasonCode::Success);
+        queue.complete(ticket, ReasonCode::Success, None);
+        assert_eq!(queue.pop_ready(), None);
     }
 
     proptest! {
         #[test]
-        fn answers_leave_in_publish_order_and_never_early(
+        fn acknowledgements_leave_in_publish_order_and_never_early(
             completions in Just((0_u64..40).collect::<Vec<_>>()).prop_shuffle(),
         ) {
-            let mut order = Order::default();
+            let mut queue = AckQueue::default();
             let tickets: Vec<Ticket> = (0..40)
-                .map(|n| order.enter(Answers::PubAck, packet_id(n), false))
+                .map(|n| queue.enter(OwedAck::PubAck, packet_id(n), false))
                 .collect();
             let mut completed = std::collections::BTreeSet::new();
             let mut left = 0;
             for n in completions {
-                order.complete(tickets[usize::try_from(n).unwrap()], ReasonCode::Success, None);
+                queue.complete(tickets[usize::try_from(n).unwrap()], ReasonCode::Success, None);
                 completed.insert(n);
-                while let Some(ready) = order.pop_ready() {
+                while let Some(ready) = queue.pop_ready() {
                     prop_assert_eq!(ready.packet_id, packet_id(left));
                     prop_assert!(completed.contains(&left));
                     left += 1;
@@ -178,7 +178,7 @@ mod tests {
                 prop_assert!(!completed.contains(&left), "held back though ready");
             }
             prop_assert_eq!(left, 40);
-            prop_assert_eq!(order.len(), 0);
+            prop_assert_eq!(queue.len(), 0);
         }
     }
 }
