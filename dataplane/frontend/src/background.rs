@@ -1,5 +1,7 @@
 //! The work of a node that no client waits for: it removes what has expired or ended, and frees memory that is
 //! not used. All of it runs in bounded steps.
+//!
+//! `remove_ended` removes the routes and rows of ended sessions. `ended` builds the event that reports such an end.
 
 pub(crate) mod ended;
 mod remove_ended;
@@ -19,7 +21,7 @@ use crate::clock::Environment;
 /// Pause between rounds.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// Runs the periodic work of a node: it expires sessions and retained messages, and removes what ended sessions left.
 #[derive(Debug, Clone)]
 pub struct Background {
     /// Routes of ended sessions are removed here.

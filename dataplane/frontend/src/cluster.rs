@@ -1,6 +1,11 @@
 //! What the front ends of a cluster do for each other: they hand over messages, announce and show routes, renew their
 //! node sessions, and close connections that another node has taken over (PROTOCOLS.md, Node sessions). A front
 //! end that is alone needs none of this.
+//!
+//! - `lease` opens and renews this node's sessions.
+//! - `announce` stores the routes that lead to this node, and `catch_up` waits until every node shows them.
+//! - `receive` delivers the messages that other nodes send.
+//! - `rates` exchanges how much of each rate the nodes use.
 
 mod announce;
 mod catch_up;
@@ -23,10 +28,10 @@ pub(crate) use catch_up::RoutesNotShown;
 pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, renew};
 pub(crate) use rates::share_rates;
 
-/// Answers another front end.
-pub(crate) async fn handle(shared: &Arc<FrontendState>, request: &[u8]) -> Bytes {
+/// Handles an encoded request of another front end, and returns the encoded response.
+pub(crate) async fn handle(state: &Arc<FrontendState>, request: &[u8]) -> Bytes {
     let response = match postcard::from_bytes(request) {
-        Ok(request) => answer(shared, request).await,
+        Ok(request) => respond(state, request).await,
         Err(error) => {
             tracing::warn!(%error, "a request of another front end cannot be decoded");
             Response::Unavailable
@@ -36,7 +41,7 @@ pub(crate) async fn handle(shared: &Arc<FrontendState>, request: &[u8]) -> Bytes
     postcard::to_stdvec(&response).unwrap_or_default().into()
 }
 
-async fn answer(shared: &Arc<FrontendState>, request: Request) -> Response {
+async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
     match request {
         Request::Renew { node, sessions } => {
             let node = NodeId(node);
@@ -45,11 +50,11 @@ async fn answer(shared: &Arc<FrontendState>, request: Request) -> Response {
                 session: NodeSession { node, number },
             });
             let renewals: Vec<_> = renewals.collect();
-            let outcomes = shared.dist.grant_renewals(&renewals).await;
+            let outcomes = state.dist.grant_renewals(&renewals).await;
             Response::Renewed(outcomes.into_iter().map(Into::into).collect())
         }
-        Request::CatchUp { tenant } if shared.dist.has_given_up(tenant.into()) => Response::Done,
-        Request::CatchUp { tenant } => match shared.dist.catch_up(tenant.into()).await {
+        Request::CatchUp { tenant } if state.dist.has_given_up(tenant.into()) => Response::Done,
+        Request::CatchUp { tenant } => match state.dist.catch_up(tenant.into()).await {
             Ok(()) => Response::Done,
             Err(error) => {
                 tracing::debug!(%error, "this node does not show all routes yet");
@@ -65,18 +70,18 @@ async fn answer(shared: &Arc<FrontendState>, request: Request) -> Response {
                 return Response::Unavailable;
             };
             let registration = Registration(registration);
-            shared
+            state
                 .inbox
                 .close_connection(tenant.into(), &client, registration);
             Response::Done
         }
-        Request::Deliver(batch) => receive::deliver_batch(shared, batch).await,
+        Request::Deliver(batch) => receive::deliver_batch(state, batch).await,
         Request::Spent {
             node,
             round,
             tenants,
         } => {
-            rates::hear(shared, NodeId(node), round, &tenants);
+            rates::hear(state, NodeId(node), round, &tenants);
             Response::Done
         }
     }

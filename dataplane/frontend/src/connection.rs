@@ -16,11 +16,11 @@ mod completions;
 mod connect;
 mod events;
 mod fairness;
+mod forward;
 mod inbox_delivery;
 mod inbox_session;
 mod large_packets;
-mod orders;
-mod pass_on;
+mod mailbox;
 mod publish;
 mod rate;
 mod read;
@@ -55,11 +55,11 @@ use tessera_session::{ClientDisconnect, Inbound, Refusal, Violation};
 use tokio::io::{AsyncReadExt as _, Interest};
 
 use self::completions::Completion;
-use self::pass_on::Served;
+use self::forward::Served;
 use self::session::Session;
 use self::steps::Step;
 use self::turn::Turn;
-use crate::fairness::turns::Place;
+use crate::fairness::turns::TurnPermit;
 use crate::outbox::buffers;
 use crate::outbox::{EndReason, Woken};
 use crate::state::FrontendState;
@@ -68,7 +68,7 @@ use crate::stream::DeviceStream;
 /// Bytes that may wait to be written to the client. Above this, nothing more is read from it.
 const UNWRITTEN_BYTES_MAX: usize = 256 * 1024;
 /// QoS 0 messages of the client that may wait to be stored. Above this, nothing more is read from it.
-const UNSTORED_QOS0_MAX: u32 = 4_096;
+const PENDING_QOS0_MAX: u32 = 4_096;
 /// A connection is closed if the client takes no bytes for this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -125,7 +125,7 @@ impl From<io::Error> for End {
 
 /// Why a waiting connection goes on.
 #[derive(Debug)]
-enum Wake {
+enum WakeCause {
     /// There is something to take from the outbox, or the network takes bytes again.
     Signal,
     /// Work that the connection waited for is done.
@@ -150,20 +150,20 @@ enum WritePosition {
 /// One connection and the state of its task.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    shared: Arc<FrontendState>,
+    state: Arc<FrontendState>,
     /// Not a type parameter: that would compile all of this once for each protocol, and outside of this crate.
     stream: Box<dyn DeviceStream>,
     peer: Peer,
     decoder: Decoder,
     inbound: Inbound,
-    /// Bytes that were read and not handled yet. Without memory while it is empty.
+    /// Bytes that were read and not handled yet. It allocates nothing while it is empty.
     unread: BytesMut,
-    /// Bytes that are to be written. Without memory while it is empty.
+    /// Bytes that are to be written. It allocates nothing while it is empty.
     unwritten: BytesMut,
     write_position: WritePosition,
     turn: Turn,
     /// Held by a busy connection during its turn.
-    place: Option<Place>,
+    turn_permit: Option<TurnPermit>,
     /// The time for all packets that are handled without a pause: reading the clock for each would cost a tenth of what
     /// a message costs.
     now: Duration,
@@ -172,24 +172,24 @@ pub(crate) struct Connection {
 
 impl Connection {
     pub(crate) fn new(
-        shared: Arc<FrontendState>,
+        state: Arc<FrontendState>,
         stream: Box<dyn DeviceStream>,
         peer: Peer,
     ) -> Self {
         Self {
-            decoder: Decoder::server(shared.decode_limits),
+            decoder: Decoder::server(state.decode_limits),
             inbound: Inbound::new(
-                Arc::clone(&shared.session_limits),
-                Arc::clone(&shared.methods),
+                Arc::clone(&state.session_limits),
+                Arc::clone(&state.methods),
             ),
-            shared,
+            state,
             stream,
             peer,
             unread: BytesMut::new(),
             unwritten: BytesMut::new(),
             write_position: WritePosition::BeforeConnack,
             turn: Turn::default(),
-            place: None,
+            turn_permit: None,
             now: Duration::ZERO,
             session: None,
         }
@@ -204,7 +204,7 @@ impl Connection {
         async move {
             let Err(end) = self.serve().await else { return };
             // Closing can take seconds.
-            self.place = None;
+            self.turn_permit = None;
             Box::pin(self.close(end)).await;
         }
     }
@@ -224,7 +224,7 @@ impl Connection {
                 Box::pin(self.run_steps(step)).await?;
             }
             self.exchange()?;
-            self.place = None;
+            self.turn_permit = None;
             // A connection that has only written does not rest: its publishers do.
             let has_read = std::mem::take(&mut may_have_packets);
             if self.count_cost() && has_read {
@@ -236,8 +236,8 @@ impl Connection {
                 Box::pin(self.store_shared_subscriptions()).await?;
                 continue;
             }
-            if self.has_orders() {
-                Box::pin(self.follow_orders()).await?;
+            if self.has_mailbox_requests() {
+                Box::pin(self.handle_mailbox_requests()).await?;
                 continue;
             }
             let wake = match self.turn.end() {
@@ -249,12 +249,12 @@ impl Connection {
     }
 
     /// Does what the connection was woken for. `true`: packets may have to be handled.
-    fn take_up(&mut self, wake: Wake) -> Result<bool, End> {
+    fn take_up(&mut self, wake: WakeCause) -> Result<bool, End> {
         match wake {
-            Wake::Signal => return Ok(false),
+            WakeCause::Signal => return Ok(false),
             // Packets may have been left unread because too many were not acknowledged.
-            Wake::Completed(completion) => self.complete(completion)?,
-            Wake::Readable => self.read()?,
+            WakeCause::Completed(completion) => self.complete(completion)?,
+            WakeCause::Readable => self.read()?,
         }
         Ok(true)
     }
@@ -274,13 +274,13 @@ impl Connection {
     /// Handles packets, then gives their messages to the stores.
     fn handle_and_submit(&mut self) -> Result<Option<Box<Step>>, End> {
         let step = self.handle_packets();
-        self.submit_unsent();
+        self.submit_batches();
         let goes_on = matches!(&step, Ok(Some(step)) if step.is_next_turn());
         if !goes_on
             && self.turn.take_burst()
             && let Some(session) = &self.session
         {
-            session.tenant.unwoken.end_burst();
+            session.tenant.deferred_wakeups.end_burst();
         }
         step
     }
@@ -305,7 +305,7 @@ impl Connection {
         };
         loop {
             let end = if self.unwritten.len() < UNWRITTEN_BYTES_MAX {
-                session.take(&self.shared, &mut self.unwritten)
+                session.take(&self.state, &mut self.unwritten)
             } else {
                 session.outbox.end_reason()
             };
@@ -313,7 +313,7 @@ impl Connection {
                 return Err(End::Server(reason));
             }
             // What `fill_outbox` adds is taken in the next round.
-            if self.unwritten.len() >= UNWRITTEN_BYTES_MAX || !session.fill_outbox(&self.shared) {
+            if self.unwritten.len() >= UNWRITTEN_BYTES_MAX || !session.fill_outbox(&self.state) {
                 return Ok(());
             }
         }
@@ -322,35 +322,35 @@ impl Connection {
     /// Nothing is read for now, so the client's keep alive time must not run.
     fn pause_keep_alive(&self) {
         if let Some(session) = &self.session {
-            session.run_keep_alive(&self.shared, false);
+            session.run_keep_alive(&self.state, false);
         }
     }
 
     /// Whether this node holds its lease. Without it, another node may have the session.
     fn holds_lease(&self) -> bool {
         let session = self.session.as_deref();
-        session.is_none_or(|session| session.write_permit().holds_lease(&self.shared))
+        session.is_none_or(|session| session.write_permit().holds_lease(&self.state))
     }
 
     /// Waits for something to do.
-    async fn wait(&mut self) -> Result<Wake, End> {
+    async fn wait(&mut self) -> Result<WakeCause, End> {
         let (holds_lease, is_blocked) = (self.holds_lease(), self.is_blocked());
         let Some(session) = &mut self.session else {
-            return Ok(Wake::Signal);
+            return Ok(WakeCause::Signal);
         };
         if !is_blocked && session.can_send_retained() {
-            session.run_keep_alive(&self.shared, false);
+            session.run_keep_alive(&self.state, false);
             tokio::task::yield_now().await;
-            return Ok(Wake::Signal);
+            return Ok(WakeCause::Signal);
         }
         let may_read = self.inbound.wants_packets()
             && !session.has_too_much_waiting()
             && self.unwritten.len() < UNWRITTEN_BYTES_MAX
-            && session.unstored_qos0 < UNSTORED_QOS0_MAX;
+            && session.pending_qos0 < PENDING_QOS0_MAX;
         let needs_lease = is_blocked && !holds_lease;
-        session.run_keep_alive(&self.shared, may_read && !needs_lease);
+        session.run_keep_alive(&self.state, may_read && !needs_lease);
         if needs_lease {
-            return Box::pin(wait_for_lease(&self.shared, session)).await;
+            return Box::pin(wait_for_lease(&self.state, session)).await;
         }
         if is_blocked {
             return Box::pin(self.wait_until_unblocked(may_read)).await;
@@ -360,9 +360,9 @@ impl Connection {
     }
 
     /// Waits while the network takes no more bytes. To be boxed: it has a timer.
-    async fn wait_until_unblocked(&mut self, may_read: bool) -> Result<Wake, End> {
+    async fn wait_until_unblocked(&mut self, may_read: bool) -> Result<WakeCause, End> {
         let Some(session) = &mut self.session else {
-            return Ok(Wake::Signal);
+            return Ok(WakeCause::Signal);
         };
         let interest = if may_read {
             Interest::READABLE | Interest::WRITABLE
@@ -371,38 +371,38 @@ impl Connection {
         };
         let wake = tokio::select! {
             biased;
-            () = session.outbox.woken() => Wake::Signal,
-            completion = session.completions.next() => Wake::Completed(completion),
+            () = session.outbox.woken() => WakeCause::Signal,
+            completion = session.completions.next() => WakeCause::Completed(completion),
             ready = self.stream.ready(interest) => {
-                if ready?.is_readable() { Wake::Readable } else { Wake::Signal }
+                if ready?.is_readable() { WakeCause::Readable } else { WakeCause::Signal }
             }
             () = tokio::time::sleep(WRITE_TIMEOUT) => return Err(End::WriteTimeout),
         };
-        if matches!(wake, Wake::Signal) && self.is_large_packet_due() {
-            self.take_place().await;
+        if matches!(wake, WakeCause::Signal) && self.is_large_packet_due() {
+            self.acquire_turn_permit().await;
         }
         Ok(wake)
     }
 
     /// Ready when there is something to do. `may_read`: more of the client's packets may be handled.
-    fn poll_wake(&mut self, cx: &mut Context<'_>, may_read: bool) -> Poll<Result<Wake, End>> {
+    fn poll_wake(&mut self, cx: &mut Context<'_>, may_read: bool) -> Poll<Result<WakeCause, End>> {
         let Some(session) = &mut self.session else {
-            return Poll::Ready(Ok(Wake::Signal));
+            return Poll::Ready(Ok(WakeCause::Signal));
         };
         match session.outbox.poll_woken(cx) {
             Woken::No => {}
             // Packets must wait too: the signal may say that the client's policy has changed.
             Woken::Soon => return Poll::Pending,
-            Woken::Now => return Poll::Ready(Ok(Wake::Signal)),
+            Woken::Now => return Poll::Ready(Ok(WakeCause::Signal)),
         }
         if let Poll::Ready(completion) = session.completions.poll_next(cx) {
-            return Poll::Ready(Ok(Wake::Completed(completion)));
+            return Poll::Ready(Ok(WakeCause::Completed(completion)));
         }
         if !may_read {
             return Poll::Pending;
         }
         let ready = self.stream.poll_ready(cx, Interest::READABLE);
-        ready.map(|ready| ready.map(|_| Wake::Readable).map_err(End::from))
+        ready.map(|ready| ready.map(|_| WakeCause::Readable).map_err(End::from))
     }
 
     /// Reads once, without waiting.
@@ -421,7 +421,7 @@ impl Connection {
         }
         self.turn.note_read(read);
         if let Some(session) = &self.session {
-            session.note_read(&self.shared, read);
+            session.note_read(&self.state, read);
         }
         Ok(())
     }
@@ -440,12 +440,12 @@ impl Connection {
 }
 
 /// Waits until this node holds its lease again, or its connections are ended.
-async fn wait_for_lease(shared: &FrontendState, session: &mut Session) -> Result<Wake, End> {
+async fn wait_for_lease(state: &FrontendState, session: &mut Session) -> Result<WakeCause, End> {
     tokio::select! {
         biased;
-        () = session.outbox.woken() => Ok(Wake::Signal),
-        completion = session.completions.next() => Ok(Wake::Completed(completion)),
-        () = shared.dist.renewed() => Ok(Wake::Signal),
+        () = session.outbox.woken() => Ok(WakeCause::Signal),
+        completion = session.completions.next() => Ok(WakeCause::Completed(completion)),
+        () = state.dist.renewed() => Ok(WakeCause::Signal),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Keeps busy connections and tenants from delaying quiet ones (PROTOCOLS.md, Fairness).
 //!
-//! `turns` bounds how many busy connections run at once. `throttle` slows busy tenants while quiet ones have to wait.
+//! `turns` bounds how many busy connections run at once. `throttle` limits the work of busy tenants while quiet ones
+//! have to wait.
 
 pub(crate) mod throttle;
 pub(crate) mod turns;

@@ -25,7 +25,7 @@ use crate::connected::mailboxes::Mailboxes;
 use crate::connection::Connection;
 use crate::counts::{AllCounts, TenantCounts};
 use crate::fairness::throttle::Throttle;
-use crate::fairness::turns::Turns;
+use crate::fairness::turns::TurnScheduler;
 use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
 use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, inbox_bounds};
@@ -81,42 +81,34 @@ pub struct TenantLive {
 /// A running front end. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Frontend {
-    pub(crate) shared: Arc<FrontendState>,
+    pub(crate) state: Arc<FrontendState>,
 }
 
 impl Frontend {
     /// Starts on the current runtime. Devices are added with [`serve`](Self::serve). `environment`: what a simulation
     /// replaces.
     pub fn start(services: Services, environment: Environment) -> Self {
-        let shared = Arc::new(assemble(services, environment));
-        let listener = Arc::new(ConfigListener(Arc::downgrade(&shared)));
-        shared.config.subscribe(listener);
-        shared.tasks.spawn(turn_wheel(Arc::clone(&shared)));
-        shared.tasks.spawn(watch_delays(Arc::clone(&shared)));
-        shared.tasks.spawn(will::publish_due(Arc::clone(&shared)));
-        shared
+        let state = Arc::new(assemble(services, environment));
+        let listener = Arc::new(ConfigListener(Arc::downgrade(&state)));
+        state.config.subscribe(listener);
+        state.tasks.spawn(turn_wheel(Arc::clone(&state)));
+        state.tasks.spawn(watch_delays(Arc::clone(&state)));
+        state.tasks.spawn(will::publish_due(Arc::clone(&state)));
+        state
             .tasks
-            .spawn(system_topics::publish(Arc::clone(&shared)));
-        if !shared.events.is_off() {
-            shared
-                .tasks
-                .spawn(event_counts::report(Arc::clone(&shared)));
+            .spawn(system_topics::publish(Arc::clone(&state)));
+        if !state.events.is_off() {
+            state.tasks.spawn(event_counts::report(Arc::clone(&state)));
         }
-        if let Some(peers) = shared.peers.clone() {
-            shared
+        if let Some(peers) = state.peers.clone() {
+            state.tasks.spawn(cluster::enter_shards(Arc::clone(&state)));
+            state
                 .tasks
-                .spawn(cluster::enter_shards(Arc::clone(&shared)));
-            shared
-                .tasks
-                .spawn(cluster::share_rates(Arc::clone(&shared), peers.clone()));
-            shared
-                .tasks
-                .spawn(cluster::renew(Arc::clone(&shared), peers));
-            shared
-                .tasks
-                .spawn(cluster::end_overdue(Arc::clone(&shared)));
+                .spawn(cluster::share_rates(Arc::clone(&state), peers.clone()));
+            state.tasks.spawn(cluster::renew(Arc::clone(&state), peers));
+            state.tasks.spawn(cluster::end_overdue(Arc::clone(&state)));
         }
-        Self { shared }
+        Self { state }
     }
 
     /// Serves a device until it or the server ends the connection.
@@ -125,16 +117,16 @@ impl Frontend {
     }
 
     fn serve_boxed(&self, stream: Box<dyn DeviceStream>, peer: Peer) {
-        let connection = Connection::new(Arc::clone(&self.shared), stream, peer);
+        let connection = Connection::new(Arc::clone(&self.state), stream, peer);
         // Boxed, because a task takes memory in steps of 128 bytes.
-        let tracked = self.shared.tasks.track_future(connection.run());
+        let tracked = self.state.tasks.track_future(connection.run());
         tokio::spawn(Box::pin(tracked));
     }
 
     /// All nodes of the cluster can handle large messages. Until this call, a front end with other nodes beside it allows
     /// new connections no packet above 1 mebibyte, whatever the limit of their tenant is.
     pub fn allow_large_messages(&self) {
-        self.shared
+        self.state
             .allows_large_messages
             .store(true, Ordering::Relaxed);
     }
@@ -142,57 +134,57 @@ impl Frontend {
     /// Answers a request of another front end: one of its
     /// [`Transport::call_frontend`](tessera_shard::Transport::call_frontend).
     pub async fn handle_peer(&self, request: Bytes) -> Bytes {
-        cluster::handle(&self.shared, &request).await
+        cluster::handle(&self.state, &request).await
     }
 
-    /// From now on, connections of tenants that this node does not serve are passed on. Only the first call counts.
-    pub fn pass_on_to(&self, others: Arc<dyn Forwarder>) {
-        self.shared.other_servers.get_or_init(|| others);
+    /// From now on, connections of tenants that this node does not serve are forwarded. Only the first call counts.
+    pub fn forward_to(&self, forwarder: Arc<dyn Forwarder>) {
+        self.state.forwarder.get_or_init(|| forwarder);
     }
 
     /// Ends one of `parts` equal parts of a tenant's connections, so that its devices go to other nodes a few at a time.
     pub fn end_part_of_connections(&self, tenant: TenantId, part: u64, parts: u64) {
-        self.shared
-            .registry
+        self.state
+            .connections
             .end_part(tenant, part, parts, EndReason::ShuttingDown);
     }
 
     /// Says how many nodes serve devices. Each may always spend an equal part of a tenant's rates.
     pub fn share_limits(&self, nodes: NonZeroU32) {
-        self.shared.limits.share(nodes);
+        self.state.limits.share(nodes);
     }
 
     /// The work that no client waits for. Run it beside the front end.
     pub fn background(&self) -> Background {
-        let shared = &self.shared;
+        let state = &self.state;
         Background {
-            dist: shared.dist.clone(),
-            inbox: shared.inbox.clone(),
-            retain: shared.retain.clone(),
-            events: shared.events.clone(),
-            environment: shared.environment.clone(),
+            dist: state.dist.clone(),
+            inbox: state.inbox.clone(),
+            retain: state.retain.clone(),
+            events: state.events.clone(),
+            environment: state.environment.clone(),
         }
     }
 
     /// Measures what tenants use of their limits. A node needs one.
     pub fn usage_meter(&self) -> UsageMeter {
-        UsageMeter::new(Arc::clone(&self.shared))
+        UsageMeter::new(Arc::clone(&self.state))
     }
 
     /// The counters of this front end.
     pub fn metrics(&self) -> &Arc<Metrics> {
-        &self.shared.metrics
+        &self.state.metrics
     }
 
     /// What this front end counts for a tenant. `None`: there is no such tenant.
     pub fn tenant_live(&self, tenant: TenantId) -> Option<TenantLive> {
-        let limits = self.shared.limits.tenant(tenant)?;
-        let counts = self.shared.counts.get(tenant);
+        let limits = self.state.limits.tenant(tenant)?;
+        let counts = self.state.counts.get(tenant);
         let counts = counts.as_deref();
         let dropped = |reason| counts.map_or(0, |counts| counts.dropped(reason));
         Some(TenantLive {
             connections: limits.connections(),
-            subscriptions: self.shared.own_subscriptions(tenant),
+            subscriptions: self.state.own_subscriptions(tenant),
             memory_bytes: limits.memory(),
             received: counts.map_or(0, TenantCounts::received),
             delivered: counts.map_or(0, TenantCounts::delivered),
@@ -202,27 +194,27 @@ impl Frontend {
 
     /// The tenants that have connections here.
     pub fn connected_tenants(&self) -> Vec<TenantId> {
-        self.shared.tenants.ids()
+        self.state.tenants.ids()
     }
 
     /// Whether the tenant has connections here, also if they are still ending.
     pub fn has_connections(&self, tenant: TenantId) -> bool {
-        self.shared.tenants.known(tenant).is_some()
+        self.state.tenants.known(tenant).is_some()
     }
 
     /// Ends all connections with a DISCONNECT, and waits until their sessions are detached.
     pub async fn shutdown(&self) {
-        self.shared.shutdown.cancel();
-        self.shared.registry.end_all(EndReason::ShuttingDown);
-        self.shared.tasks.close();
-        if tokio::time::timeout(SHUTDOWN_MAX, self.shared.tasks.wait())
+        self.state.shutdown.cancel();
+        self.state.connections.end_all(EndReason::ShuttingDown);
+        self.state.tasks.close();
+        if tokio::time::timeout(SHUTDOWN_MAX, self.state.tasks.wait())
             .await
             .is_err()
         {
             tracing::warn!("some connections have not ended within {SHUTDOWN_MAX:?}");
         }
-        if self.shared.peers.is_some() {
-            cluster::end_own_sessions(&self.shared).await;
+        if self.state.peers.is_some() {
+            cluster::end_own_sessions(&self.state).await;
         }
     }
 }
@@ -246,7 +238,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
     });
     let clock = Clock::start();
     FrontendState {
-        writers: PublisherRights::new(services.config.clone()),
+        publisher_rights: PublisherRights::new(services.config.clone()),
         login: Arc::new(Login::new(
             services.config.clone(),
             services.server_key,
@@ -260,16 +252,16 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         allows_large_messages: transport.is_none().into(),
         received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
-        other_servers: OnceLock::new(),
+        forwarder: OnceLock::new(),
         session_limits: Arc::new(connection_limits::before_login()),
         decode_limits: DecodeLimits::default(),
         methods: Arc::default(),
         tenants: Tenants::default(),
-        registry: ConnectionIndex::default(),
-        orders: Mailboxes::default(),
+        connections: ConnectionIndex::default(),
+        mailboxes: Mailboxes::default(),
         expiring: Expiring::default(),
-        turns: Turns::new(),
-        slowdown: Throttle::default(),
+        turns: TurnScheduler::new(),
+        throttle: Throttle::default(),
         wheel: Wheel::new(),
         counts: AllCounts::new(Arc::clone(&metrics), services.events.clone(), clock),
         events: services.events,
@@ -283,22 +275,22 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
     }
 }
 
-async fn watch_delays(shared: Arc<FrontendState>) {
-    let watching = shared.slowdown.watch(&shared.metrics.tenants_slowed);
-    shared.shutdown.run_until_cancelled(watching).await;
+async fn watch_delays(state: Arc<FrontendState>) {
+    let watching = state.throttle.watch(&state.metrics.tenants_throttled);
+    state.shutdown.run_until_cancelled(watching).await;
 }
 
-async fn turn_wheel(shared: Arc<FrontendState>) {
+async fn turn_wheel(state: Arc<FrontendState>) {
     let mut ticks = tokio::time::interval(TICK);
     // If this task was late, connections could not be read either, so their time must not run faster now.
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
+            () = state.shutdown.cancelled() => return,
             _ = ticks.tick() => {
-                shared.wheel.turn();
-                shared.expiring.end_due(shared.environment.date_seconds());
+                state.wheel.turn();
+                state.expiring.end_due(state.environment.date_seconds());
             }
         }
     }
@@ -311,18 +303,18 @@ struct ConfigListener(Weak<FrontendState>);
 
 impl Listener for ConfigListener {
     fn applied(&self, change: ConfigChange<'_>) {
-        let Some(shared) = self.0.upgrade() else {
+        let Some(state) = self.0.upgrade() else {
             return;
         };
         let FrontendState {
             limits,
-            registry,
+            connections,
             counts,
             events,
             ..
-        } = &*shared;
+        } = &*state;
         events.forget_answers();
-        shared.writers.forget();
+        state.publisher_rights.forget();
         match change {
             ConfigChange::TenantSet { tenant, record } => {
                 let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);
@@ -330,29 +322,31 @@ impl Listener for ConfigListener {
                 limits.set(tenant, record);
                 if wide() != before {
                     // Each connection checks its subscriptions again.
-                    registry.objects_changed(tenant);
+                    connections.objects_changed(tenant);
                 }
                 match record.status {
                     TenantStatus::Active => {}
-                    TenantStatus::Suspended => registry.end_tenant(tenant, EndReason::TenantClosed),
+                    TenantStatus::Suspended => {
+                        connections.end_tenant(tenant, EndReason::TenantClosed);
+                    }
                 }
             }
             ConfigChange::TenantRemoved { tenant } | ConfigChange::TenantUnknown { tenant } => {
                 limits.remove(tenant);
                 counts.forget(tenant);
-                registry.end_tenant(tenant, EndReason::TenantClosed);
+                connections.end_tenant(tenant, EndReason::TenantClosed);
             }
             ConfigChange::CredentialSet { tenant, id, record } => {
-                registry.end_old_secrets(tenant, id, record);
-                registry.rights_changed(tenant, id.into());
-                for principal in shared.login.denied_with(tenant, record) {
-                    registry.rights_changed(tenant, principal);
+                connections.end_old_secrets(tenant, id, record);
+                connections.rights_changed(tenant, id.into());
+                for principal in state.login.denied_with(tenant, record) {
+                    connections.rights_changed(tenant, principal);
                 }
             }
             ConfigChange::CredentialRemoved { tenant, id } => {
-                registry.end_credential(tenant, id);
+                connections.end_credential(tenant, id);
             }
-            ConfigChange::ObjectsChanged { tenant } => registry.objects_changed(tenant),
+            ConfigChange::ObjectsChanged { tenant } => connections.objects_changed(tenant),
         }
     }
 }

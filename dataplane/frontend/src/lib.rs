@@ -1,24 +1,32 @@
 //! Device connections: authentication, the connection loop, and the delivery of messages.
 //!
 //! # Contents
-//! - [`Stores`]: how a node is put together. Start reading here.
-//! - [`Frontend`]: serves devices; [`Services`] is what it uses.
-//! - `connection`: one task per device. Start reading at `Connection::run`.
-//! - `targets`: who receives a message. `route`: hands it to them.
-//! - `retaining`: which retained messages are being stored. `once`: who already has a publish that may come again.
-//! - `outbox`: the messages that wait for one client. `bounds`: how many may wait.
-//! - `connection_limits`: what a connection is allowed when it begins. `totals`, `usage`: what tenants use of their limits.
-//! - `turns`, `slowdown`: how busy connections and tenants let others work.
-//! - `writers`: whether what a device left may still be delivered.
-//! - `local`, `tenants`, `registry`, `counts`: what this node knows of its own connections.
-//! - `answers`: answers questions about clients. `clients`: tells what is known of them; `client_sessions`: ends their
-//!   connections and sessions. `client_subscriptions`: changes subscriptions; `orders` has the connection's task do it.
-//! - `peers`: calls to the other front ends of a cluster. `cluster`: answers to theirs, and node sessions.
-//!   `passing`: connections of tenants that [`Forwarder`] have.
-//! - [`DeviceStream`]: the connection to a device, over TCP or another protocol. [`Environment`]: what a simulation replaces.
-//! - [`Background`]: the work that no client waits for.
-//! - `keep_alive`: one timing wheel for all connections. `expiring`: those with a token end with it. `will`: publishes wills. `system_topics`: `$SYS/#`.
-//! - `shared`: what all of these use together.
+//! Start reading at [`Stores::open`] and [`Frontend::start`], then at `Connection::run`.
+//!
+//! Setting up:
+//! - `stores` opens the three stores of a node ([`Stores`]).
+//! - `frontend` starts and stops the [`Frontend`], and applies changes of the configuration.
+//! - `state` holds what all connections and tasks use.
+//! - `clock` provides time and random numbers, which a simulation replaces ([`Environment`]).
+//!
+//! The path of a message:
+//! - `stream` defines the byte stream to a device, over TCP or another protocol ([`DeviceStream`]).
+//! - `connection` is the task that serves one device.
+//! - `publish` finds the receivers of a message and hands it to them. It also publishes wills and `$SYS` topics.
+//! - `outbox` holds the messages that wait for one client.
+//! - `tenant` holds what this node keeps in memory for each tenant.
+//! - `fairness` keeps busy connections and tenants from delaying quiet ones.
+//!
+//! Other nodes:
+//! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
+//! - `cluster` handles their calls, and renews this node's leases.
+//!
+//! Operating:
+//! - `connected` finds this node's connections from outside their tasks.
+//! - `management` carries out the control plane's requests about clients, sessions and subscriptions.
+//! - `counts` counts the messages and bytes of each tenant, and `metrics` those of all tenants ([`Metrics`]).
+//! - `usage` measures what tenants use of their limits ([`UsageMeter`]).
+//! - `background` removes what has expired or ended ([`Background`]).
 //!
 //! # Invariants
 //! - Everything that is kept for a tenant belongs to its own `Tenant`. No function can mix two tenants.
@@ -67,7 +75,7 @@ mod usage;
 pub use background::Background;
 pub use clock::Environment;
 pub use frontend::{Frontend, Services, TenantLive};
-pub use management::requests::AnswerError;
+pub use management::requests::RequestError;
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };

@@ -50,10 +50,10 @@ impl Gauge {
 pub struct Metrics {
     /// Connections with an accepted CONNECT.
     pub connections: Gauge,
-    /// Connections whose bytes this node passes on to another one.
-    pub connections_passed_on: Gauge,
-    /// Busy tenants that are slowed, so that quiet ones need not wait.
-    pub tenants_slowed: Gauge,
+    /// Connections that this node forwards to another one.
+    pub connections_forwarded: Gauge,
+    /// Busy tenants that are throttled, so that quiet ones need not wait.
+    pub tenants_throttled: Gauge,
     /// CONNECT packets that were accepted.
     pub connects_accepted: Counter,
     /// CONNECT packets that were refused, and connections that never sent a valid one.

@@ -4,7 +4,18 @@
 //! task. That task takes the whole buffer and writes it.
 //!
 //! Once the connection ends, the outbox accepts no more messages. Once another connection has taken the session over,
-//! nothing more is written to this client, not even what was taken from the outbox before: [`Outbox::pass`] refuses it.
+//! nothing more is written to this client, not even what was taken from the outbox before: [`Outbox::write_if_owner`]
+//! refuses it.
+//!
+//! - `take` and `own_task` are the calls of the connection's task, and `owner` those of the inbox. `end_reason` lists why
+//!   the server ends a connection.
+//! - `wake` wakes the task, and `burst` defers that while a publisher has more messages.
+//! - `bounds` says how much may wait, and `held` keeps the messages that do not fit. `memory` counts what waits for the
+//!   tenant's limit, and `pace` limits how fast it is sent.
+//! - `filter` withholds messages that the client's policy does not allow.
+//! - `replay` and `live_topics` keep a retained message from following a newer live one.
+//! - `large` sends large payloads in parts, and `buffers` lends buffers for reading and writing.
+//! - `keep_alive` ends connections whose clients are silent for too long.
 
 pub(crate) mod bounds;
 pub(crate) mod buffers;
@@ -182,8 +193,8 @@ impl State {
     }
 }
 
-/// See the module. Here is also what others than the connection's task need to know of the connection, so that it takes
-/// no further memory.
+/// The encoded and queued messages for one client, which publishers add and the connection's task takes. It also holds
+/// what other tasks need to know of the connection, which saves a second allocation.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     key: ConnectionKey,
@@ -427,7 +438,7 @@ impl Outbox {
 
     /// Runs `write`, which writes to the client without waiting. Refuses if another connection has, or may have, the
     /// session.
-    pub(crate) fn pass<R>(&self, write: impl FnOnce() -> R) -> Result<R, EndReason> {
+    pub(crate) fn write_if_owner<R>(&self, write: impl FnOnce() -> R) -> Result<R, EndReason> {
         let fence = self.fence.lock();
         match *fence {
             None => Ok(write()),
@@ -435,7 +446,7 @@ impl Outbox {
         }
     }
 
-    /// The reason if [`pass`](Self::pass) refuses.
+    /// Why [`write_if_owner`](Self::write_if_owner) refuses, or `None` if it does not.
     pub(crate) fn fenced(&self) -> Option<EndReason> {
         *self.fence.lock()
     }

@@ -1,14 +1,20 @@
 //! How this front end calls the others of the cluster, and sends them messages for their connections.
 //!
 //! A call may be lost, come twice, or arrive after a later one. So every request can be repeated, and messages
-//! travel in numbered batches. `cluster` answers the calls.
+//! travel in numbered batches. `cluster` handles the calls that arrive.
+//!
+//! - `wire` defines the requests and responses, and `golden` tests that their bytes do not change.
+//! - `peer_stream` sends one tenant's messages to one node, and `received` recognizes batches that arrive twice.
+//! - `parts` splits large payloads and reassembles them.
+//! - `nodes` lets the inbox check other nodes' leases and close their connections.
+//! - `forward` carries the bytes of a device whose tenant another node serves.
 
 pub(crate) mod forward;
 #[cfg(test)]
 mod golden;
-mod link;
 mod nodes;
 mod parts;
+mod peer_stream;
 mod received;
 mod wire;
 
@@ -18,8 +24,8 @@ use std::time::Duration;
 use tessera_shard::Transport;
 use tessera_tenancy::NodeId;
 
-pub(crate) use link::{LinkError, LinkSender, PeerStream};
 pub(crate) use nodes::cluster_nodes;
+pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};
 pub(crate) use received::{BatchState, ReceivedStreams};
 pub(crate) use wire::{
     Batch, Clocks, Copies, Item, Request, Response, TenantDemand, WireMessage, WireOrigin,
@@ -40,12 +46,12 @@ impl Peers {
         Self { transport }
     }
 
-    /// `None`: no answer came in time, or it could not be decoded.
+    /// Sends a request to another front end. Returns `None` if no response came in time, or it could not be decoded.
     pub(crate) async fn call(&self, to: NodeId, request: &Request) -> Option<Response> {
         let lane = request.lane();
         let request = postcard::to_stdvec(request).ok()?;
-        let answer = self.transport.call_frontend(to, lane, request.into());
-        let answer = tokio::time::timeout(CALL_TIMEOUT, answer).await;
-        postcard::from_bytes(&answer.ok()?.ok()?).ok()
+        let response = self.transport.call_frontend(to, lane, request.into());
+        let response = tokio::time::timeout(CALL_TIMEOUT, response).await;
+        postcard::from_bytes(&response.ok()?.ok()?).ok()
     }
 }

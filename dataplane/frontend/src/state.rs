@@ -1,4 +1,4 @@
-//! The stores and the memory that all connections of this front end use.
+//! The state that all connections and tasks of a front end have in common.
 
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -24,16 +24,16 @@ use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
 use crate::counts::AllCounts;
 use crate::fairness::throttle::Throttle;
-use crate::fairness::turns::Turns;
+use crate::fairness::turns::TurnScheduler;
 use crate::metrics::Metrics;
 use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
 use crate::peers::forward::Forwarder;
-use crate::peers::{LinkSender, PeerStream, Peers};
+use crate::peers::{BatchSender, PeerStream, Peers};
 use crate::tenant::publisher_rights::PublisherRights;
 use crate::tenant::{Tenant, Tenants};
 
-/// See the module.
+/// What all connections and tasks of one front end use: stores, configuration, per-tenant state and metrics.
 #[derive(Debug)]
 pub(crate) struct FrontendState {
     pub(crate) config: Config,
@@ -43,10 +43,10 @@ pub(crate) struct FrontendState {
     pub(crate) retain: Retain,
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
-    /// Not set: this node serves every tenant.
-    pub(crate) other_servers: OnceLock<Arc<dyn Forwarder>>,
+    /// Forwards connections to other nodes. While it is not set, this node serves every tenant itself.
+    pub(crate) forwarder: OnceLock<Arc<dyn Forwarder>>,
     pub(crate) login: Arc<Login>,
-    pub(crate) writers: PublisherRights,
+    pub(crate) publisher_rights: PublisherRights,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
     /// Whether all nodes can handle large messages.
@@ -55,11 +55,11 @@ pub(crate) struct FrontendState {
     pub(crate) received_payloads: MemoryBudgets,
     pub(crate) methods: Arc<AuthMethods>,
     pub(crate) tenants: Tenants,
-    pub(crate) registry: ConnectionIndex,
-    pub(crate) orders: Mailboxes,
+    pub(crate) connections: ConnectionIndex,
+    pub(crate) mailboxes: Mailboxes,
     pub(crate) expiring: Expiring,
-    pub(crate) turns: Turns,
-    pub(crate) slowdown: Throttle,
+    pub(crate) turns: TurnScheduler,
+    pub(crate) throttle: Throttle,
     pub(crate) wheel: Wheel<Outbox>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) counts: AllCounts,
@@ -103,9 +103,9 @@ impl FrontendState {
         subscriptions
     }
 
-    /// Starts the sending of one tenant's messages to another node. `None`: this node is alone.
-    pub(crate) fn begin_link(&self, tenant: TenantId, to: NodeSession) -> Option<PeerStream> {
-        let sender = LinkSender {
+    /// Opens a stream for one tenant's messages to another node. Returns `None` if this node is alone.
+    pub(crate) fn open_peer_stream(&self, tenant: TenantId, to: NodeSession) -> Option<PeerStream> {
+        let sender = BatchSender {
             peers: self.peers.clone()?,
             limits: Arc::clone(&self.limits),
             dist: self.dist.clone(),
@@ -142,9 +142,9 @@ impl FrontendState {
         if gone.is_empty() {
             return;
         }
-        let shared = Arc::clone(self);
+        let state = Arc::clone(self);
         self.detach(async move {
-            let Ok(routes) = shared.dist.tenant(tenant).await else {
+            let Ok(routes) = state.dist.tenant(tenant).await else {
                 return;
             };
             let mut dead: Vec<Route> = Vec::new();
@@ -157,7 +157,7 @@ impl FrontendState {
                 filter, receiver, ..
             } in dead
             {
-                let removed = shared.dist.remove_route(tenant, &filter, &receiver).await;
+                let removed = state.dist.remove_route(tenant, &filter, &receiver).await;
                 if let Err(error) = removed {
                     // It is tried again when the route gets its next message.
                     tracing::debug!(%tenant, %error, "the route of an ended session was not removed");

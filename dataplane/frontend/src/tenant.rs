@@ -1,4 +1,13 @@
 //! What this node keeps in memory for each tenant that has connections here.
+//!
+//! - `local` holds the subscriptions of transient sessions, and `node_routes` records which of them the other nodes know.
+//! - `connection_limits` holds the limits that a new connection is promised in its CONNACK.
+//! - `store_batch` collects the messages of one read into one command for a store. `store_future` is what their
+//!   acknowledgements wait for.
+//! - `retained_in_flight` tracks retained messages until they are stored, so that new subscribers miss none.
+//! - `deduplication` keeps a repeated QoS 2 message or will from reaching a connection twice.
+//! - `publisher_rights` checks whether the publisher of a stored message may still publish it.
+//! - `rng` picks a random member of a shared subscription.
 
 pub(crate) mod connection_limits;
 pub(crate) mod deduplication;
@@ -34,15 +43,16 @@ use crate::tenant::node_routes::NodeRoutes;
 use crate::tenant::retained_in_flight::{RetainedInFlight, RetainedPut};
 use crate::tenant::rng::Rng;
 use crate::tenant::store_batch::StoreBatch;
-use crate::tenant::store_future::DurableError;
+use crate::tenant::store_future::DeliveryError;
 
-/// The memory of one tenant. It is freed with the tenant's last connection.
+/// What this node keeps in memory for one tenant. It is freed with the tenant's last connection.
 #[derive(Debug)]
 pub(crate) struct Tenant {
     pub(crate) id: TenantId,
     pub(crate) limits: Arc<TenantLimits>,
     pub(crate) connection_limits: ConnectionLimits,
-    /// For each credential, connections that its limit has let pass and that are not in the registry yet.
+    /// For each credential, the number of connections that have passed its limit and are not in the connection index
+    /// yet.
     pub(crate) connecting: Mutex<BTreeMap<PrincipalId, usize>>,
     pub(crate) routes: Arc<TenantRoutes>,
     /// The transient sessions on this node.
@@ -53,21 +63,21 @@ pub(crate) struct Tenant {
     /// Publishes that may come again, and who has them already.
     pub(crate) delivered_publishes: DeliveredPublishes,
     /// Retained messages that are being stored.
-    pub(crate) retaining: Arc<RetainedInFlight>,
+    pub(crate) retained_in_flight: Arc<RetainedInFlight>,
     /// Messages for stored queues that the inbox does not have yet.
-    pub(crate) inserts: StoreBatch<InsertRequest, Result<(), DurableError>>,
+    pub(crate) inserts: StoreBatch<InsertRequest, Result<(), DeliveryError>>,
     /// Retained messages that their store does not have yet.
-    pub(crate) puts: StoreBatch<RetainedPut, Result<(), DurableError>>,
+    pub(crate) puts: StoreBatch<RetainedPut, Result<(), DeliveryError>>,
     /// Receivers that have messages of a burst, and are woken at its end.
-    pub(crate) unwoken: Arc<DeferredWakeups>,
+    pub(crate) deferred_wakeups: Arc<DeferredWakeups>,
     /// The batches that other nodes sent.
     pub(crate) received: ReceivedStreams,
     /// Messages that wait for other nodes.
-    links: Mutex<BTreeMap<NodeSession, Arc<PeerStream>>>,
+    peer_streams: Mutex<BTreeMap<NodeSession, Arc<PeerStream>>>,
     dist: Dist,
     share_turn: AtomicUsize,
     /// For shared subscriptions whose members are chosen at random.
-    pub(crate) dice: Rng,
+    pub(crate) rng: Rng,
     /// Stored sessions whose client is connected to this node.
     pub(crate) stored_online: Gauge,
 }
@@ -122,19 +132,19 @@ impl Tenant {
     }
 
     /// The queue of messages for the tenant's connections on another node. If there is none, `begin` creates it.
-    pub(crate) fn link(
+    pub(crate) fn peer_stream(
         &self,
         to: NodeSession,
         begin: impl FnOnce() -> Option<PeerStream>,
     ) -> Option<Arc<PeerStream>> {
-        let mut links = self.links.lock();
-        if let Some(link) = links.get(&to) {
-            return Some(Arc::clone(link));
+        let mut peer_streams = self.peer_streams.lock();
+        if let Some(peer_stream) = peer_streams.get(&to) {
+            return Some(Arc::clone(peer_stream));
         }
-        links.retain(|session, _| self.is_live(*session));
-        let link = Arc::new(begin()?);
-        links.insert(to, Arc::clone(&link));
-        Some(link)
+        peer_streams.retain(|session, _| self.is_live(*session));
+        let peer_stream = Arc::new(begin()?);
+        peer_streams.insert(to, Arc::clone(&peer_stream));
+        Some(peer_stream)
     }
 }
 
@@ -184,15 +194,15 @@ impl Tenants {
             local: LocalMembers::default(),
             node_routes: tokio::sync::Mutex::default(),
             delivered_publishes: DeliveredPublishes::default(),
-            retaining: Arc::default(),
+            retained_in_flight: Arc::default(),
             inserts: StoreBatch::default(),
             puts: StoreBatch::default(),
-            unwoken: Arc::default(),
+            deferred_wakeups: Arc::default(),
             received: ReceivedStreams::default(),
-            links: Mutex::default(),
+            peer_streams: Mutex::default(),
             dist: dist.clone(),
             share_turn: AtomicUsize::new(0),
-            dice: Rng::new(RandomState::new().hash_one(id)),
+            rng: Rng::new(RandomState::new().hash_one(id)),
             stored_online: Gauge::default(),
         });
         known.insert(id, Arc::downgrade(&tenant));

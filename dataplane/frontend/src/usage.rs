@@ -1,7 +1,9 @@
 //! Measures what tenants use of their limits: for their events, and for reports to the control plane.
 //!
-//! Each node knows the usage of all nodes. Only the one that leads a tenant's sessions tells it, so that each event
-//! comes once. How often a limit was exceeded, each node tells for itself.
+//! Each node knows the usage of all nodes. Only the one that leads a tenant's sessions reports it, so that each event
+//! comes once. Each node reports for itself how often a limit was exceeded.
+//!
+//! `totals` reads what a tenant has in the stores. `event_counts` sends tenants periodic events with their message counts.
 
 pub(crate) mod event_counts;
 pub(crate) mod totals;
@@ -29,8 +31,8 @@ const TENANTS_PER_TURN: usize = 16;
 /// Measures all tenants, round by round.
 #[derive(Debug)]
 pub struct UsageMeter {
-    shared: Arc<FrontendState>,
-    seen: HashMap<TenantId, Seen>,
+    state: Arc<FrontendState>,
+    seen: HashMap<TenantId, LastMeasurement>,
     round: usize,
     measured_at: Duration,
     reports: UsageReports,
@@ -38,10 +40,10 @@ pub struct UsageMeter {
 
 /// What was measured and is not reported yet: at most one entry for each tenant. Cheap to clone.
 #[derive(Debug, Clone, Default)]
-pub struct UsageReports(Arc<Mutex<Unreported>>);
+pub struct UsageReports(Arc<Mutex<PendingReports>>);
 
 #[derive(Debug, Default)]
-struct Unreported {
+struct PendingReports {
     /// Who has waited longest comes first.
     order: VecDeque<TenantId>,
     tenants: HashMap<TenantId, TenantUsage>,
@@ -49,10 +51,10 @@ struct Unreported {
 
 /// What the last round saw of one tenant.
 #[derive(Debug, Default)]
-struct Seen {
+struct LastMeasurement {
     spent: PerRate<u64>,
-    /// Its connections here, and the generation of its limits.
-    state: (u64, u64),
+    /// The number of its connections here, and the generation of its limits. If either changes, it is measured again.
+    fingerprint: (u64, u64),
     was_active: bool,
     exceeded: BTreeMap<LimitCode, u64>,
     /// `None`: this node has not reported it.
@@ -61,9 +63,9 @@ struct Seen {
 }
 
 impl UsageMeter {
-    pub(crate) fn new(shared: Arc<FrontendState>) -> Self {
+    pub(crate) fn new(state: Arc<FrontendState>) -> Self {
         Self {
-            shared,
+            state,
             seen: HashMap::new(),
             round: 0,
             measured_at: Duration::ZERO,
@@ -78,16 +80,16 @@ impl UsageMeter {
 
     /// One round. A rate is the average since the round before.
     pub async fn measure(&mut self) {
-        let now = self.shared.clock.now();
+        let now = self.state.clock.now();
         let time = now.saturating_sub(std::mem::replace(&mut self.measured_at, now));
-        let tenants = self.shared.limits.tenants();
+        let tenants = self.state.limits.tenants();
         let rounds = tenants.len().div_ceil(IDLE_PER_ROUND);
         // Deleted tenants stay behind in the former map.
         let mut former = std::mem::replace(&mut self.seen, HashMap::with_capacity(tenants.len()));
         self.round = self.round.wrapping_add(1);
         for (at, limits) in tenants.iter().enumerate() {
             let mut seen = former.remove(&limits.tenant()).unwrap_or_default();
-            limits.forget_old_connects(self.shared.clock.instant_at(now));
+            limits.forget_old_connects(self.state.clock.instant_at(now));
             self.measure_tenant(limits, &mut seen, time, at % rounds == self.round % rounds);
             self.seen.insert(limits.tenant(), seen);
             if at % TENANTS_PER_TURN == 0 {
@@ -99,15 +101,16 @@ impl UsageMeter {
     fn measure_tenant(
         &self,
         limits: &TenantLimits,
-        seen: &mut Seen,
+        seen: &mut LastMeasurement,
         time: Duration,
         is_its_turn: bool,
     ) {
         let exceeded = seen.newly_exceeded(limits);
-        self.shared.metrics.limits_exceeded.add(&exceeded);
-        let (spent, state) = (limits.spent(), (limits.connections(), limits.generation()));
+        self.state.metrics.limits_exceeded.add(&exceeded);
+        let (spent, fingerprint) = (limits.spent(), (limits.connections(), limits.generation()));
         let before = std::mem::replace(&mut seen.spent, spent);
-        let is_active = std::mem::replace(&mut seen.state, state) != state || spent != before;
+        let is_active =
+            std::mem::replace(&mut seen.fingerprint, fingerprint) != fingerprint || spent != before;
         // Once more after the traffic has ended, so that the rates show 0.
         let was_active = std::mem::replace(&mut seen.was_active, is_active);
         let mut used = None;
@@ -137,10 +140,10 @@ impl UsageMeter {
         rates: PerRate<u64>,
         exceeded: &BTreeMap<LimitCode, u64>,
     ) -> Option<Vec<(LimitCode, LimitUsage)>> {
-        if !self.shared.inbox.leads_tenant(limits.tenant()) {
+        if !self.state.inbox.leads_tenant(limits.tenant()) {
             return None;
         }
-        let totals = self.shared.totals(limits).ok()?;
+        let totals = self.state.totals(limits).ok()?;
         let rates = TenantRate::ALL.map(TenantRate::code).into_iter().zip(rates);
         let used = totals
             .into_iter()
@@ -179,8 +182,8 @@ impl UsageMeter {
                     usage,
                     percent,
                 };
-                let events = self.shared.events.of_tenant(limits.tenant());
-                events.report(|| self.shared.environment.now_ms(), event);
+                let events = self.state.events.of_tenant(limits.tenant());
+                events.report(|| self.state.environment.now_ms(), event);
             }
             let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
             levels.extend(level.max(kept).map(|level| (code, level)));
@@ -191,15 +194,15 @@ impl UsageMeter {
 impl UsageReports {
     /// The next tenants to report, at most `max`.
     pub fn take(&self, max: usize) -> Vec<TenantUsage> {
-        let Unreported { order, tenants } = &mut *self.0.lock();
+        let PendingReports { order, tenants } = &mut *self.0.lock();
         let next = order.drain(..max.min(order.len()));
         next.filter_map(|tenant| tenants.remove(&tenant)).collect()
     }
 
     fn add(&self, mut new: TenantUsage) {
-        let mut unreported = self.0.lock();
-        match unreported.tenants.remove(&new.tenant) {
-            None => unreported.order.push_back(new.tenant),
+        let mut pending = self.0.lock();
+        match pending.tenants.remove(&new.tenant) {
+            None => pending.order.push_back(new.tenant),
             Some(earlier) => {
                 new.used = new.used.or(earlier.used);
                 for (name, count) in earlier.exceeded {
@@ -207,11 +210,11 @@ impl UsageReports {
                 }
             }
         }
-        unreported.tenants.insert(new.tenant, new);
+        pending.tenants.insert(new.tenant, new);
     }
 }
 
-impl Seen {
+impl LastMeasurement {
     fn newly_exceeded(&mut self, limits: &TenantLimits) -> BTreeMap<LimitCode, u64> {
         let counts = LIMITS
             .iter()

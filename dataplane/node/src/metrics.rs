@@ -102,7 +102,7 @@ impl NodeMetrics {
             (
                 "tessera_tenants_slowed",
                 "busy tenants that are slowed, because the processors are too busy for quiet ones",
-                self.frontend.tenants_slowed.get(),
+                self.frontend.tenants_throttled.get(),
             ),
             (
                 "tessera_config_revision",
@@ -155,7 +155,7 @@ impl NodeMetrics {
             (
                 "tessera_mqtt_connections_passed_on",
                 "devices whose bytes this node passes on to another one",
-                self.frontend.connections_passed_on.get(),
+                self.frontend.connections_forwarded.get(),
             ),
         ]
     }

@@ -33,10 +33,10 @@ impl FrontendState {
         let filters = filters.filter(|filter| !filter.is_shared());
         let filters = filters.map(FilterSpec::detached).collect();
         let (changes, added, removed) = {
-            let mut told = tenant.node_routes.lock().await;
+            let mut announced = tenant.node_routes.lock().await;
             let session = self.dist.node_session(tenant.id);
             let has_members = |filter: &FilterSpec| tenant.local.has_members(&filter.filter);
-            let changes = told.changes(session, filters, has_members);
+            let changes = announced.changes(session, filters, has_members);
             let added = self.add_node_routes(tenant.id, session, &changes.added);
             let removed = self.remove_node_routes(tenant.id, session, &changes.removed);
             (changes, added, removed)
@@ -46,8 +46,8 @@ impl FrontendState {
             self.remove_node_routes_later(tenant, changes.removed);
         }
         if added.is_ok() {
-            let mut told = tenant.node_routes.lock().await;
-            told.note_stored(&changes.added);
+            let mut announced = tenant.node_routes.lock().await;
+            announced.note_stored(&changes.added);
         }
         added.and(removed)
     }
@@ -91,20 +91,20 @@ impl FrontendState {
         tenant: &Arc<Tenant>,
         mut filters: Vec<FilterSpec>,
     ) {
-        let (shared, tenant) = (Arc::clone(self), Arc::clone(tenant));
+        let (state, tenant) = (Arc::clone(self), Arc::clone(tenant));
         self.detach(async move {
             loop {
                 tokio::select! {
                     biased;
-                    () = shared.shutdown.cancelled() => break,
+                    () = state.shutdown.cancelled() => break,
                     () = tokio::time::sleep(REMOVE_PAUSE) => {}
                 }
                 let removed = {
-                    let _told = tenant.node_routes.lock().await;
+                    let _announced = tenant.node_routes.lock().await;
                     filters.retain(|filter| !tenant.local.has_members(&filter.filter));
-                    shared.remove_node_routes(
+                    state.remove_node_routes(
                         tenant.id,
-                        shared.dist.node_session(tenant.id),
+                        state.dist.node_session(tenant.id),
                         &filters,
                     )
                 };
@@ -112,7 +112,7 @@ impl FrontendState {
                     break;
                 }
             }
-            shared.tenants.release(tenant);
+            state.tenants.release(tenant);
         });
     }
 }

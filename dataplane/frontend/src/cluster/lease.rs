@@ -25,52 +25,52 @@ const CLOSE_PAUSE: Duration = Duration::from_millis(20);
 const ENTER_PAUSE: Duration = Duration::from_millis(100);
 
 /// Renews this front end's sessions until shutdown.
-pub(crate) async fn renew(shared: Arc<FrontendState>, peers: Peers) {
+pub(crate) async fn renew(state: Arc<FrontendState>, peers: Peers) {
     let mut generation = 0;
     loop {
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
-            () = shared.dist.renewal_due() => {}
+            () = state.shutdown.cancelled() => return,
+            () = state.dist.renewal_due() => {}
         }
         tokio::select! {
                     biased;
-                    () = renew_once(&shared, &peers) => {}
+                    () = renew_once(&state, &peers) => {}
                     // The leader before may have died, and answers nothing.
-                    () = shared.dist.has_new_leader() => continue,
+                    () = state.dist.has_new_leader() => continue,
         }
-        end_cut_off(&shared);
-        let present = shared.dist.sessions_generation();
+        end_cut_off(&state);
+        let present = state.dist.sessions_generation();
         if std::mem::replace(&mut generation, present) != present {
             // A node may have crashed: the sessions of its clients must be set offline.
-            shared.inbox.request_full_scan();
+            state.inbox.request_full_scan();
         }
     }
 }
 
 /// Disconnects devices that this node cannot serve any more, so that they connect to another one.
-fn end_cut_off(shared: &FrontendState) {
-    for tenant in shared.tenants.ids() {
-        if shared.dist.is_cut_off(tenant) {
-            shared.registry.end_tenant(tenant, EndReason::LeaseLost);
+fn end_cut_off(state: &FrontendState) {
+    for tenant in state.tenants.ids() {
+        if state.dist.is_cut_off(tenant) {
+            state.connections.end_tenant(tenant, EndReason::LeaseLost);
         }
     }
 }
 
 /// Ends the sessions of crashed nodes in the shards that this node leads, until shutdown.
-pub(crate) async fn end_overdue(shared: Arc<FrontendState>) {
+pub(crate) async fn end_overdue(state: Arc<FrontendState>) {
     let mut ticks = interval(RENEW_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
+            () = state.shutdown.cancelled() => return,
             _ = ticks.tick() => {}
         }
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
-            ended = shared.dist.end_overdue() => if let Err(error) = ended {
+            () = state.shutdown.cancelled() => return,
+            ended = state.dist.end_overdue() => if let Err(error) = ended {
                 tracing::warn!(%error, "a node session is not ended yet");
             },
         }
@@ -78,39 +78,40 @@ pub(crate) async fn end_overdue(shared: Arc<FrontendState>) {
 }
 
 /// For a front end that stops. If this fails, the sessions end with their leases.
-pub(crate) async fn end_own_sessions(shared: &FrontendState) {
-    let ended = timeout(ROUND_MAX, shared.dist.end_own_sessions()).await;
+pub(crate) async fn end_own_sessions(state: &FrontendState) {
+    let ended = timeout(ROUND_MAX, state.dist.end_own_sessions()).await;
     if !matches!(ended, Ok(Ok(()))) {
         tracing::info!("the other nodes wait until the leases of this one are over");
     }
 }
 
 /// Asks every leader once.
-async fn renew_once(shared: &FrontendState, peers: &Peers) {
+async fn renew_once(state: &FrontendState, peers: &Peers) {
     let sent = Instant::now();
-    let asked = shared
+    let asked = state
         .dist
         .begin_renewals()
         .into_iter()
         .map(async |(leader, renewals)| {
-            let outcomes = timeout(ROUND_MAX, ask(shared, peers, leader, &renewals)).await;
+            let outcomes =
+                timeout(ROUND_MAX, request_renewals(state, peers, leader, &renewals)).await;
             let outcomes = outcomes.ok().flatten().unwrap_or_default();
             for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
-                shared.dist.note_renewal(renewal, outcome, sent);
+                state.dist.note_renewal(renewal, outcome, sent);
             }
         });
     join_all(asked).await;
 }
 
-async fn ask(
-    shared: &FrontendState,
+async fn request_renewals(
+    state: &FrontendState,
     peers: &Peers,
     leader: NodeId,
     renewals: &[Renewal],
 ) -> Option<Vec<RenewalOutcome>> {
     let own = renewals.first()?.session.node;
     if leader == own {
-        return Some(shared.dist.grant_renewals(renewals).await);
+        return Some(state.dist.grant_renewals(renewals).await);
     }
     let on_wire = |renewal: &Renewal| (renewal.shard.as_u64(), renewal.session.number);
     let request = Request::Renew {
@@ -124,17 +125,17 @@ async fn ask(
 }
 
 /// Opens a session in each shard that has none of this node, until shutdown. No shard waits for another one.
-pub(crate) async fn enter_shards(shared: Arc<FrontendState>) {
+pub(crate) async fn enter_shards(state: Arc<FrontendState>) {
     let (mut begun, mut entering) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
-        for shard in shared.dist.shards_to_enter() {
+        for shard in state.dist.shards_to_enter() {
             if begun.insert(shard.id) {
-                entering.push(enter(&shared, shard));
+                entering.push(enter(&state, shard));
             }
         }
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
+            () = state.shutdown.cancelled() => return,
             Some(shard) = entering.next() => { begun.remove(&shard); }
             () = sleep(ENTER_PAUSE) => {}
         }
@@ -142,11 +143,11 @@ pub(crate) async fn enter_shards(shared: Arc<FrontendState>) {
 }
 
 /// Closes the connections of the former session, then tries once to open a new one.
-async fn enter(shared: &FrontendState, shard: ShardStatus) -> ShardId {
-    while end_connections(shared, &shard) {
+async fn enter(state: &FrontendState, shard: ShardStatus) -> ShardId {
+    while end_connections(state, &shard) {
         sleep(CLOSE_PAUSE).await;
     }
-    match shared.dist.enter_shard(shard.id).await {
+    match state.dist.enter_shard(shard.id).await {
         Ok(()) => tracing::info!(shard = %shard.id, "node session opened"),
         Err(error) => {
             tracing::info!(shard = %shard.id, %error, "the node session is not open yet");
@@ -157,12 +158,12 @@ async fn enter(shared: &FrontendState, shard: ShardStatus) -> ShardId {
 }
 
 /// Ends the connections of the tenants in a shard that have no session. Returns whether there were any.
-fn end_connections(shared: &FrontendState, shard: &ShardStatus) -> bool {
-    let mut tenants = shared.tenants.ids();
+fn end_connections(state: &FrontendState, shard: &ShardStatus) -> bool {
+    let mut tenants = state.tenants.ids();
     // After a split, the new shard may have a session already.
-    tenants.retain(|tenant| shard.has(*tenant) && shared.dist.is_cut_off(*tenant));
+    tenants.retain(|tenant| shard.has(*tenant) && state.dist.is_cut_off(*tenant));
     for tenant in &tenants {
-        shared.registry.end_tenant(*tenant, EndReason::LeaseLost);
+        state.connections.end_tenant(*tenant, EndReason::LeaseLost);
     }
     !tenants.is_empty()
 }

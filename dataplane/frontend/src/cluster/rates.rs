@@ -15,29 +15,29 @@ use crate::state::FrontendState;
 const TENANTS_AT_ONCE: usize = 128;
 
 /// Works until shutdown.
-pub(crate) async fn share_rates(shared: Arc<FrontendState>, peers: Peers) {
+pub(crate) async fn share_rates(state: Arc<FrontendState>, peers: Peers) {
     let mut ticks = interval(SHARE_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let rounds = async {
         let mut spending = BTreeSet::new();
         for round in 0.. {
             ticks.tick().await;
-            let news = renew(&shared, &mut spending).await;
+            let news = renew(&state, &mut spending).await;
             let calls = news
                 .iter()
-                .map(|(to, tenants)| tell(&shared, &peers, *to, round, tenants));
+                .map(|(to, tenants)| tell(&state, &peers, *to, round, tenants));
             // What does not arrive is not repeated: the next round has newer figures.
             drop(timeout(SHARE_EVERY, join_all(calls)).await);
         }
     };
-    shared.shutdown.run_until_cancelled(rounds).await;
+    state.shutdown.run_until_cancelled(rounds).await;
 }
 
 /// Takes what another node tells.
-pub(super) fn hear(shared: &FrontendState, node: NodeId, round: u64, tenants: &[TenantDemand]) {
-    let now = shared.clock.instant_at(shared.clock.now());
+pub(super) fn hear(state: &FrontendState, node: NodeId, round: u64, tenants: &[TenantDemand]) {
+    let now = state.clock.instant_at(state.clock.now());
     for (tenant, demands) in tenants.iter().map(TenantDemand::read) {
-        if let Some(limits) = shared.limits.tenant(tenant) {
+        if let Some(limits) = state.limits.tenant(tenant) {
             limits.hear_demand(node, round, &demands, now);
         }
     }
@@ -46,24 +46,24 @@ pub(super) fn hear(shared: &FrontendState, node: NodeId, round: u64, tenants: &[
 /// Renews the shares of tenants that have connections, or were `spending` in the round before. Returns what to tell each
 /// node.
 async fn renew(
-    shared: &FrontendState,
+    state: &FrontendState,
     spending: &mut BTreeSet<TenantId>,
 ) -> BTreeMap<NodeId, Vec<TenantDemand>> {
     let mut tenants = std::mem::take(spending);
-    tenants.extend(shared.tenants.ids());
-    let own = shared.dist.node();
-    let now = shared.clock.instant_at(shared.clock.now());
+    tenants.extend(state.tenants.ids());
+    let own = state.dist.node();
+    let now = state.clock.instant_at(state.clock.now());
     let mut news = BTreeMap::<_, Vec<_>>::new();
     for (at, tenant) in (1..).zip(tenants) {
         if at % TENANTS_AT_ONCE == 0 {
             tokio::task::yield_now().await;
         }
-        let limits = shared.limits.tenant(tenant);
+        let limits = state.limits.tenant(tenant);
         let Some(demands) = limits.and_then(|limits| limits.renew_shares(now)) else {
             continue;
         };
         spending.insert(tenant);
-        let sessions = shared.dist.live_sessions(tenant).into_iter();
+        let sessions = state.dist.live_sessions(tenant).into_iter();
         for other in sessions.filter(|session| session.node != own) {
             news.entry(other.node)
                 .or_default()
@@ -74,13 +74,13 @@ async fn renew(
 }
 
 async fn tell(
-    shared: &FrontendState,
+    state: &FrontendState,
     peers: &Peers,
     to: NodeId,
     round: u64,
     tenants: &[TenantDemand],
 ) {
-    let node = shared.dist.node().0;
+    let node = state.dist.node().0;
     for some in tenants.chunks(TENANTS_AT_ONCE) {
         let tenants = some.to_vec();
         peers

@@ -19,26 +19,26 @@ use crate::tenant::Tenant;
 use crate::tenant::deduplication::Receivers;
 
 /// Delivers a batch once, however often it comes. Waits a while for clients whose queues are full.
-pub(super) async fn deliver_batch(shared: &Arc<FrontendState>, batch: Batch) -> Response {
+pub(super) async fn deliver_batch(state: &Arc<FrontendState>, batch: Batch) -> Response {
     let tenant_id = batch.tenant.into();
-    if batch.to != shared.dist.node_session(tenant_id).number {
+    if batch.to != state.dist.node_session(tenant_id).number {
         return Response::Gone;
     }
-    let Some(tenant) = shared.tenants.known(tenant_id) else {
+    let Some(tenant) = state.tenants.known(tenant_id) else {
         // No client of the tenant is connected here.
         return Response::Delivered(Copies::default());
     };
-    let response = deliver_in_order(shared, &tenant, batch).await;
-    shared.tenants.release(tenant);
+    let response = deliver_in_order(state, &tenant, batch).await;
+    state.tenants.release(tenant);
     response
 }
 
 async fn deliver_in_order(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     batch: Batch,
 ) -> Response {
-    let arrived_at = shared.clock.now();
+    let arrived_at = state.clock.now();
     let (node, number) = batch.from;
     let last = Arc::clone(tenant.received.lock().entry(NodeId(node)).or_default());
     let mut last = last.lock().await;
@@ -57,7 +57,7 @@ async fn deliver_in_order(
         .into_iter()
         .filter_map(|item| last.reassembly.add(item))
     {
-        deliver(shared, tenant, item, clocks, &mut held, &mut copies);
+        deliver(state, tenant, item, clocks, &mut held, &mut copies);
     }
     // Not longer: the next batches are also for other clients.
     let settled = tokio::time::timeout(STALL_MAX, join_all(held));
@@ -68,7 +68,7 @@ async fn deliver_in_order(
 
 /// `held` gets a wait for each client whose queue is full.
 fn deliver(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     item: Item,
     clocks: Clocks,
@@ -87,7 +87,7 @@ fn deliver(
                 return;
             }
             let publisher = origin.as_ref().map(|origin| &origin.client);
-            let now = shared.clock.now();
+            let now = state.clock.now();
             let targets = Targets::of_members(tenant, &message.topic, publisher);
             let further = targets.len().saturating_sub(1) as u64;
             copies.messages += further;
@@ -96,7 +96,7 @@ fn deliver(
                 let delivery = target.deliver(&message, expires_at, now);
                 if delivery == Delivery::WouldOverflow {
                     let limits = &tenant.limits;
-                    held.push(target.hold(shared, limits, &message, expires_at, false));
+                    held.push(target.hold(state, limits, &message, expires_at, false));
                 }
             }
         }
@@ -123,7 +123,7 @@ fn deliver(
                 expires_at,
             };
             let incarnation = SessionIncarnation(incarnation);
-            shared
+            state
                 .inbox
                 .deliver_live(tenant.id, &client, incarnation, &message, &grant);
         }

@@ -11,7 +11,7 @@ use crate::outbox::{ConnectionId, EndReason, Outbox};
 /// Connections that are ended in one go.
 const ENDED_AT_ONCE_MAX: usize = 1_024;
 
-/// See the module. Only connections with a token are here.
+/// The connections that must end when their token expires, ordered by that time.
 #[derive(Debug, Default)]
 pub(crate) struct Expiring {
     /// By the time of their end, in Unix time.

@@ -1,5 +1,5 @@
-//! Orders for connections from outside: only the task of a connection can change its session. So others leave an order
-//! here and wake the task.
+//! Requests that only a connection's own task can carry out, because only that task may change its session. The caller
+//! leaves a request in the connection's mailbox, wakes the task, and waits for the reply.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,13 +12,13 @@ use tokio::sync::oneshot;
 
 use crate::outbox::{ConnectionId, Outbox};
 
-/// How long the task of a connection may take.
-const ORDER_MAX: Duration = Duration::from_secs(5);
+/// How long a caller waits for the reply of a connection's task.
+const REPLY_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// What a connection's task is to do. It sends the result.
+/// A request for a connection's task, with the channel for its reply.
 #[derive(Debug)]
-pub(crate) enum Order {
-    /// Tell the filters of all subscriptions.
+pub(crate) enum MailboxRequest {
+    /// Return the filters of all subscriptions.
     Filters(oneshot::Sender<Vec<FilterSpec>>),
     /// Subscribe, as if the client had sent SUBSCRIBE.
     Subscribe(SubscribeFilter, oneshot::Sender<SubscribeOutcome>),
@@ -26,72 +26,73 @@ pub(crate) enum Order {
     Unsubscribe(FilterSpec, oneshot::Sender<ReasonCode>),
 }
 
-impl Order {
+impl MailboxRequest {
     fn is_abandoned(&self) -> bool {
         match self {
-            Self::Filters(told) => told.is_closed(),
-            Self::Subscribe(_, told) => told.is_closed(),
-            Self::Unsubscribe(_, told) => told.is_closed(),
+            Self::Filters(reply) => reply.is_closed(),
+            Self::Subscribe(_, reply) => reply.is_closed(),
+            Self::Unsubscribe(_, reply) => reply.is_closed(),
         }
     }
 }
 
-/// The orders that are not done. Without memory for connections that have none.
+/// The waiting requests of all connections. It allocates nothing for connections that have none.
 #[derive(Debug, Default)]
 pub(crate) struct Mailboxes {
-    /// How many there are, so that connections need no lock to see that there is none.
+    /// The number of waiting requests. While it is 0, a connection checks its mailbox without a lock.
     count: AtomicUsize,
-    waiting: Mutex<HashMap<ConnectionId, Vec<Order>>>,
+    waiting: Mutex<HashMap<ConnectionId, Vec<MailboxRequest>>>,
 }
 
 impl Mailboxes {
-    /// Has a connection's task do something. `None`: it has ended, or is busy for too long.
-    pub(crate) async fn give<T>(
+    /// Sends a request to a connection's task and waits for the reply. Returns `None` if the task has ended or does not
+    /// reply in time.
+    pub(crate) async fn request<T>(
         &self,
         outbox: &Outbox,
-        order: impl FnOnce(oneshot::Sender<T>) -> Order,
+        request: impl FnOnce(oneshot::Sender<T>) -> MailboxRequest,
     ) -> Option<T> {
         let (sender, result) = oneshot::channel();
-        self.add(outbox.id(), order(sender));
+        self.add(outbox.id(), request(sender));
         outbox.credential_changed();
-        let result = tokio::time::timeout(ORDER_MAX, result).await;
+        let result = tokio::time::timeout(REPLY_WAIT_MAX, result).await;
         self.remove_abandoned(outbox.id());
         result.ok()?.ok()
     }
 
-    /// Nobody waits for some of these any more.
+    /// Removes the requests of a connection whose callers have stopped waiting.
     fn remove_abandoned(&self, connection: ConnectionId) {
         let mut waiting = self.waiting.lock();
-        let Some(orders) = waiting.get_mut(&connection) else {
+        let Some(requests) = waiting.get_mut(&connection) else {
             return;
         };
-        let before = orders.len();
-        orders.retain(|order| !order.is_abandoned());
+        let before = requests.len();
+        requests.retain(|request| !request.is_abandoned());
         self.count
-            .fetch_sub(before - orders.len(), Ordering::AcqRel);
-        if orders.is_empty() {
+            .fetch_sub(before - requests.len(), Ordering::AcqRel);
+        if requests.is_empty() {
             waiting.remove(&connection);
         }
     }
 
-    /// Whether there is an order for a connection.
+    /// Whether a request waits for a connection.
     pub(crate) fn has_any(&self, connection: ConnectionId) -> bool {
         self.count.load(Ordering::Acquire) > 0 && self.waiting.lock().contains_key(&connection)
     }
 
-    /// Takes the orders for a connection.
-    pub(crate) fn take(&self, connection: ConnectionId) -> Vec<Order> {
-        let orders = self.waiting.lock().remove(&connection).unwrap_or_default();
-        self.count.fetch_sub(orders.len(), Ordering::AcqRel);
-        orders
+    /// Takes the requests for a connection.
+    pub(crate) fn take(&self, connection: ConnectionId) -> Vec<MailboxRequest> {
+        let requests = self.waiting.lock().remove(&connection).unwrap_or_default();
+        self.count.fetch_sub(requests.len(), Ordering::AcqRel);
+        requests
     }
 
-    fn add(&self, connection: ConnectionId, order: Order) {
+    fn add(&self, connection: ConnectionId, request: MailboxRequest) {
         self.waiting
             .lock()
             .entry(connection)
             .or_default()
-            .push(order);
+            .push(request);
         self.count.fetch_add(1, Ordering::AcqRel);
     }
 }

@@ -15,7 +15,7 @@ use super::completions::detail_of;
 use crate::tenant::Tenant;
 use crate::tenant::connection_limits::{is_allowed, without_large_messages};
 
-/// Counts a connection for the limit of its credential until the registry has it.
+/// Counts a connection for the limit of its credential until the connection index has it.
 #[derive(Debug)]
 pub(super) struct Connecting<'a> {
     tenant: &'a Tenant,
@@ -43,7 +43,7 @@ impl Connection {
             .client_id
             .as_ref()
             .map(|id| (principal, id.as_bytes()));
-        let clock = self.shared.clock;
+        let clock = self.state.clock;
         let admitted = limits.admit_connect(client, clock.instant_at(clock.now()));
         admitted.map_err(|refusal| Refusal {
             reason: ReasonCode::ConnectionRateExceeded,
@@ -58,11 +58,11 @@ impl Connection {
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let mut limits = tenant.connection_limits.current(&tenant.limits);
-        if !self.shared.allows_large_messages.load(Ordering::Relaxed) {
+        if !self.state.allows_large_messages.load(Ordering::Relaxed) {
             limits = without_large_messages(limits);
         }
         // A decoder with limits of its own takes more memory.
-        if limits.packet_bytes_max != self.shared.decode_limits.packet_bytes_max {
+        if limits.packet_bytes_max != self.state.decode_limits.packet_bytes_max {
             self.decoder.limits_mut().packet_bytes_max = limits.packet_bytes_max;
         }
         let checked = self.inbound.set_limits(limits, request.client_id.as_ref());
@@ -81,10 +81,10 @@ impl Connection {
         client: &ClientId,
     ) -> Result<ConnectionPermit, Refusal> {
         let is_own =
-            |owner| owner == identity.principal || self.shared.login.may_take_over(identity, owner);
+            |owner| owner == identity.principal || self.state.login.may_take_over(identity, owner);
         let previous = self
-            .shared
-            .registry
+            .state
+            .connections
             .permit_of(limits.tenant(), client, is_own);
         let permit = previous.map_or_else(|| limits.try_connect(), |permit| permit.take_over());
         permit.map_err(|refusal| at_limit(&refusal))
@@ -101,14 +101,14 @@ impl Connection {
         let Some(max) = tenant.limits.limit(LIMIT) else {
             return Ok(None);
         };
-        let (max, registry) = (
+        let (max, connections) = (
             usize::try_from(max).unwrap_or(usize::MAX),
-            &self.shared.registry,
+            &self.state.connections,
         );
         let mut connecting = tenant.connecting.lock();
         let others = connecting.get(&principal).copied().unwrap_or(0);
-        if others + registry.count_of(tenant.id, principal, max) >= max
-            && registry
+        if others + connections.count_of(tenant.id, principal, max) >= max
+            && connections
                 .permit_of(tenant.id, client, |owner| owner == principal)
                 .is_none()
         {

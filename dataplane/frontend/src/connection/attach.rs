@@ -16,7 +16,7 @@ use super::admit::at_limit;
 use super::{Connection, End};
 use crate::outbox::Outbox;
 use crate::outbox::buffers;
-use crate::publish::route::DurableError;
+use crate::publish::route::DeliveryError;
 use crate::publish::will::publish_earlier;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -44,12 +44,12 @@ impl Connection {
             owner: Arc::<Outbox>::clone(outbox),
             will: self.inbound.take_will(),
         };
-        let shared = Arc::clone(&self.shared);
-        let may_take_over = |owner| shared.login.may_take_over(identity, owner);
+        let state = Arc::clone(&self.state);
+        let may_take_over = |owner| state.login.may_take_over(identity, owner);
         let attached = tokio::select! {
             biased;
-            attached = shared.inbox.attach_or_take_over(request, may_take_over) => attached,
-            () = cut_off(&shared, tenant.id) => return Err(unavailable(&DurableError::NoLease)),
+            attached = state.inbox.attach_or_take_over(request, may_take_over) => attached,
+            () = cut_off(&state, tenant.id) => return Err(unavailable(&DeliveryError::NoLease)),
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before its session was open";
                 return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
@@ -95,7 +95,7 @@ impl Connection {
         match self.stream.read_buf(&mut self.unread).await? {
             0 => Err(End::Lost),
             bytes => {
-                self.shared.metrics.bytes_received.add(bytes as u64);
+                self.state.metrics.bytes_received.add(bytes as u64);
                 Ok(())
             }
         }
@@ -104,8 +104,8 @@ impl Connection {
 
 /// Returns when the other nodes may have given this one up. They publish the wills of its clients then, so no connection
 /// may stay open.
-async fn cut_off(shared: &FrontendState, tenant: TenantId) {
-    while !shared.dist.is_cut_off(tenant) {
+async fn cut_off(state: &FrontendState, tenant: TenantId) {
+    while !state.dist.is_cut_off(tenant) {
         tokio::time::sleep(RENEW_EVERY).await;
     }
 }
@@ -113,7 +113,7 @@ async fn cut_off(shared: &FrontendState, tenant: TenantId) {
 /// The client's messages from its previous connection, and that connection's will, must be published before its new
 /// messages.
 pub(super) async fn finish_previous(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     attached: &Attached,
 ) {
@@ -124,7 +124,7 @@ pub(super) async fn finish_previous(
         }
     }
     if attached.may_have_earlier_wills {
-        publish_earlier(shared, tenant, &attached.session);
+        publish_earlier(state, tenant, &attached.session);
     }
 }
 

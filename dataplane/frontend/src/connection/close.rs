@@ -34,14 +34,14 @@ impl Connection {
         tracing::debug!(peer = %self.peer, ?end, "connection ended");
         self.store_last_publishes(&end).await;
         let Some(session) = &mut self.session else {
-            self.shared.metrics.connects_refused.add(1);
+            self.state.metrics.connects_refused.add(1);
             if self.write_last_packets(&end).await {
                 self.close_stream().await;
             }
             return;
         };
         // Messages that are in the outbox now are still written. No more are accepted.
-        session.take(&self.shared, &mut self.unwritten);
+        session.take(&self.state, &mut self.unwritten);
         let acknowledged_below = session.acknowledged_below();
         let loans = session.outbox.take_loans();
         session.outbox.close();
@@ -51,20 +51,20 @@ impl Connection {
         let Some(mut session) = self.session.take() else {
             return;
         };
-        self.shared.metrics.connections.add(-1);
+        self.state.metrics.connections.add(-1);
         self.report_ended(&session, &end);
         let is_stored = session.inbox.has_queue();
         session.tenant.stored_online.add(-i64::from(is_stored));
-        let registry = &self.shared.registry;
-        registry.remove(session.tenant.id, &session.outbox);
+        let connections = &self.state.connections;
+        connections.remove(session.tenant.id, &session.outbox);
         let identity = &session.device.identity;
-        self.shared.expiring.remove(identity, session.outbox.id());
-        let shared = Arc::clone(&self.shared);
+        self.state.expiring.remove(identity, session.outbox.id());
+        let state = Arc::clone(&self.state);
         let detaching = async {
             session
-                .store_last_acknowledgement(&shared, acknowledged_below)
+                .store_last_acknowledgement(&state, acknowledged_below)
                 .await;
-            session.detach(&shared, &end, loans).await;
+            session.detach(&state, &end, loans).await;
         };
         tokio::pin!(detaching);
         // A client that sent DISCONNECT and connects again at once must find its session as it left it. Other clients
@@ -200,7 +200,7 @@ impl Connection {
 
 impl Session {
     /// Tells the inbox that the client is offline, and removes what ends with the connection.
-    async fn detach(mut self: Box<Self>, shared: &Arc<FrontendState>, end: &End, loans: Vec<Loan>) {
+    async fn detach(mut self: Box<Self>, state: &Arc<FrontendState>, end: &End, loans: Vec<Loan>) {
         let expiry = match end {
             End::Client(disconnect) => disconnect.session_expiry_seconds,
             End::Lost | End::Error(_) | End::Server(_) | End::Refused | End::WriteTimeout => None,
@@ -210,56 +210,56 @@ impl Session {
         }
         let session = self.inbox.session.clone();
         // At the same time: the will must not wait until the routes are removed.
-        let detaching = shared.inbox.detach(&session, expiry, will_end(end));
+        let detaching = state.inbox.detach(&session, expiry, will_end(end));
         let removing = async {
-            self.remove_node_subscriptions(shared).await;
-            self.return_loans(shared, loans);
+            self.remove_node_subscriptions(state).await;
+            self.return_loans(state, loans);
         };
         let (detached, ()) = tokio::join!(detaching, removing);
         match detached {
-            Ok(ended) => self.report_session_ended(shared, ended),
+            Ok(ended) => self.report_session_ended(state, ended),
             Err(error) => {
                 tracing::debug!(tenant = %self.tenant.id, %error, "session not detached");
             }
         }
         let tenant = Arc::clone(&self.tenant);
         drop(self);
-        shared.tenants.release(tenant);
+        state.tenants.release(tenant);
     }
 
     /// Messages of shared subscriptions that this client did not acknowledge go to other members. By now it is no
     /// member itself.
-    fn return_loans(&self, shared: &Arc<FrontendState>, loans: Vec<Loan>) {
+    fn return_loans(&self, state: &Arc<FrontendState>, loans: Vec<Loan>) {
         if loans.is_empty() {
             return;
         }
-        let (task_shared, tenant) = (Arc::clone(shared), Arc::clone(&self.tenant));
+        let (task_state, tenant) = (Arc::clone(state), Arc::clone(&self.tenant));
         let client = self.outbox.client().clone();
-        shared.detach(async move {
+        state.detach(async move {
             for loan in loans {
-                return_loan(&task_shared, &tenant, client.clone(), loan).await;
+                return_loan(&task_state, &tenant, client.clone(), loan).await;
             }
-            task_shared.tenants.release(tenant);
+            task_state.tenants.release(tenant);
         });
     }
 
     /// The subscriptions of a transient session end with its connection.
-    async fn remove_node_subscriptions(&mut self, shared: &Arc<FrontendState>) {
+    async fn remove_node_subscriptions(&mut self, state: &Arc<FrontendState>) {
         if self.inbox.is_persistent() {
             return;
         }
         let filters = self.subscriptions.of_node().collect();
-        if let Err(error) = self.remove_transient(shared, filters).await {
+        if let Err(error) = self.remove_transient(state, filters).await {
             tracing::debug!(tenant = %self.tenant.id, %error, "routes of a closed session are removed later");
         }
     }
 
     /// The client must not get messages again that it has acknowledged.
-    async fn store_last_acknowledgement(&mut self, shared: &Arc<FrontendState>, below: u64) {
+    async fn store_last_acknowledgement(&mut self, state: &Arc<FrontendState>, below: u64) {
         if !self.inbox.has_queue() {
             return;
         }
-        let acknowledged = shared.inbox.acknowledge(&self.inbox.session, below);
+        let acknowledged = state.inbox.acknowledge(&self.inbox.session, below);
         if let Err(error) = acknowledged.await {
             tracing::debug!(tenant = %self.tenant.id, %error, "last acknowledgement not stored");
         }

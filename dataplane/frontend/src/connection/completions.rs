@@ -15,7 +15,7 @@ use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
 
 use super::replay::Page;
-use crate::publish::route::DurableError;
+use crate::publish::route::DeliveryError;
 
 /// Work that is done, or failed.
 #[derive(Debug)]
@@ -56,7 +56,7 @@ pub(crate) enum Completion {
 pub(crate) enum PublishError {
     /// Some receivers may have the message, and others not.
     #[error(transparent)]
-    NotStored(#[from] DurableError),
+    NotStored(#[from] DeliveryError),
     /// The message was refused, but its packet identifier is still in use.
     #[error(transparent)]
     NotReleased(#[from] SessionError),
@@ -116,7 +116,7 @@ fn detail(text: String, pairs: &[(&str, String)]) -> Detail {
 
 type Pending = Pin<Box<dyn Future<Output = Completion> + Send>>;
 
-/// The work that is not done yet. The receive maximums of client and server bound it. Without memory while it is
+/// The work that is not done yet. The receive maximums of client and server bound it. It allocates nothing while it is
 /// empty.
 #[derive(Debug, Default)]
 pub(crate) struct Completions(Option<Box<FuturesUnordered<Pending>>>);

@@ -20,8 +20,8 @@ use tracing::field::{Empty, display};
 
 use super::attach::{finish_previous, unavailable};
 use super::completions::Completions;
+use super::forward::Served;
 use super::inbox_session::InboxSession;
-use super::pass_on::Served;
 use super::rate::{PendingCharges, RateLimit};
 use super::replay::Replay;
 use super::rights::end_reason;
@@ -34,7 +34,7 @@ use super::{Connection, End, WritePosition};
 use crate::outbox::bounds::OUTBOX_BOUNDS;
 use crate::outbox::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
-use crate::publish::route::DurableError;
+use crate::publish::route::DeliveryError;
 use crate::publish::targets::TargetCache;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -46,8 +46,8 @@ impl Connection {
     /// Waits for CONNECT and accepts it, within the connect timeout. If another node has its tenant, this returns only at
     /// the end of the connection.
     pub(super) async fn connect(&mut self) -> Result<Served, End> {
-        let timeout = self.shared.session_limits.connect_timeout;
-        let shutdown = self.shared.shutdown.clone();
+        let timeout = self.state.session_limits.connect_timeout;
+        let shutdown = self.state.shutdown.clone();
         let mut received = Vec::new();
         let served = tokio::select! {
             biased;
@@ -57,7 +57,7 @@ impl Connection {
             }
         }?;
         if let Served::Elsewhere(tenant) = served {
-            Box::pin(self.pass_on(tenant, received)).await?;
+            Box::pin(self.forward(tenant, received)).await?;
         }
         Ok(served)
     }
@@ -74,7 +74,7 @@ impl Connection {
                 if let Packet::Connect(connect) = &packet
                     && connect.authentication_method.is_some()
                 {
-                    let new = Scram::new(Arc::clone(&self.shared), self.peer.clone(), connect);
+                    let new = Scram::new(Arc::clone(&self.state), self.peer.clone(), connect);
                     self.inbound.offer_methods(new.methods());
                     scram = Some(new);
                 }
@@ -116,7 +116,7 @@ impl Connection {
             self.stream.ready(Interest::READABLE).await?;
             let known = self.unread.len();
             self.read_more().await?;
-            if scram.is_none() && self.other_servers().is_some() {
+            if scram.is_none() && self.forwarder().is_some() {
                 received.extend_from_slice(&self.unread[known..]);
             }
         }
@@ -135,20 +135,20 @@ impl Connection {
             tessera.reason = Empty,
         );
         let version = request.connect.version;
-        let note_answer = |shared: &FrontendState, reason: ReasonCode| {
-            shared.metrics.connect_attempts.count(version, reason);
+        let note_answer = |state: &FrontendState, reason: ReasonCode| {
+            state.metrics.connect_attempts.count(version, reason);
             span.record("tessera.reason", reason.name());
         };
         match self.open_session(request, scram, &span).await {
             Ok(elsewhere @ Served::Elsewhere(_)) => Ok(elsewhere),
             Ok(Served::Here) => {
-                note_answer(&self.shared, ReasonCode::Success);
-                self.shared.metrics.connects_accepted.add(1);
-                self.shared.metrics.connections.add(1);
+                note_answer(&self.state, ReasonCode::Success);
+                self.state.metrics.connects_accepted.add(1);
+                self.state.metrics.connections.add(1);
                 Ok(Served::Here)
             }
             Err(refusal) => {
-                note_answer(&self.shared, refusal.reason);
+                note_answer(&self.state, refusal.reason);
                 self.inbound.close(&refusal, &mut self.unwritten);
                 Err(End::Refused)
             }
@@ -161,7 +161,7 @@ impl Connection {
         scram: Option<Arc<Scram>>,
         span: &Span,
     ) -> Result<Served, Refusal> {
-        let arrived_ms = self.shared.environment.now_ms();
+        let arrived_ms = self.state.environment.now_ms();
         let device = match &scram {
             // The session layer returns the CONNECT only after the proof.
             Some(scram) => scram.take_proved().ok_or_else(not_authorized)?,
@@ -178,7 +178,7 @@ impl Connection {
                 let opened = self
                     .open_session_of(&tenant, (device, scram), request, arrived_ms)
                     .await;
-                self.shared.tenants.release(tenant);
+                self.state.tenants.release(tenant);
                 opened
             }
         };
@@ -194,33 +194,33 @@ impl Connection {
         request: &ConnectRequest,
     ) -> Result<Arc<Tenant>, Refusal> {
         let limits = self
-            .shared
+            .state
             .limits
             .tenant(identity.tenant)
             .ok_or_else(not_authorized)?;
-        if !self.shared.dist.holds_lease(identity.tenant)
-            || !self.shared.has_replicas(identity.tenant)
+        if !self.state.dist.holds_lease(identity.tenant)
+            || !self.state.has_replicas(identity.tenant)
         {
-            return Err(unavailable(&DurableError::NoLease));
+            return Err(unavailable(&DeliveryError::NoLease));
         }
         if let Err(refusal) = self.admit(&limits, identity.principal, request) {
             tokio::time::sleep(NOT_ADMITTED_DELAY).await;
             return Err(refusal);
         }
         self.pay_for_connecting(&limits).await;
-        let tenant = self.shared.tenant(identity.tenant, limits).await;
+        let tenant = self.state.tenant(identity.tenant, limits).await;
         tenant.map_err(|error| unavailable(&error))
     }
 
-    /// Counts the connection as work of its tenant, and rests if the tenant is slowed.
+    /// Counts the connection as work of its tenant, and rests if the tenant is throttled.
     async fn pay_for_connecting(&mut self, limits: &Arc<TenantLimits>) {
         let is_stored = self.inbound.will().is_some() || self.inbound.session_expiry_seconds() > 0;
         let cost = match is_stored {
             true => STORED_CONNECT_COST,
             false => CONNECT_COST,
         };
-        let counts = self.shared.counts.ensure(limits);
-        if self.shared.slowdown.add(&counts.work, cost) {
+        let counts = self.state.counts.ensure(limits);
+        if self.state.throttle.add(&counts.work, cost) {
             Box::pin(counts.work.rest()).await;
         }
     }
@@ -231,7 +231,7 @@ impl Connection {
             // Otherwise the connection would keep the whole packet in memory.
             Some(client) => Ok(client.detached()),
             None => self
-                .shared
+                .state
                 .environment
                 .random()
                 .map(assign_client_id)
@@ -254,7 +254,7 @@ impl Connection {
         let _connecting = self.count_for_credential(tenant, principal, &client)?;
         let permit = self.permit(&tenant.limits, &device.identity, &client)?;
         let recipient = Recipient {
-            connection: self.shared.connection_id(),
+            connection: self.state.connection_id(),
             client: Arc::clone(&client),
             identity: Arc::clone(&device.identity),
             address: self.peer.address.ip(),
@@ -273,7 +273,7 @@ impl Connection {
                 arrived_ms,
             )
             .await?;
-        finish_previous(&self.shared, tenant, &attached).await;
+        finish_previous(&self.state, tenant, &attached).await;
         let session = Session {
             tenant: Arc::clone(tenant),
             device,
@@ -282,13 +282,13 @@ impl Connection {
             subscriptions: Subscriptions::default(),
             shared_memberships: SharedMemberships::default(),
             replay: Replay::default(),
-            memo: TargetCache::default(),
+            target_cache: TargetCache::default(),
             publish_decision: None,
-            unpaid: PendingCharges::default(),
+            charges: PendingCharges::default(),
             rate_limit: RateLimit::default(),
             completions: Completions::default(),
             pending_marks: None,
-            unstored_qos0: 0,
+            pending_qos0: 0,
             waiting_bytes: 0,
             permit,
             outbox,
@@ -329,19 +329,19 @@ impl Connection {
         let outbox = Outbox::new(recipient, Outbound::new(config), Arc::clone(&tenant.counts));
         if kind != SessionKind::Transient {
             // Stored subscriptions get QoS 0 messages from the attach on, before they are checked against the policy.
-            outbox.start_filtering(&self.shared.login);
+            outbox.start_filtering(&self.state.login);
         }
         Arc::new(outbox)
     }
 
     async fn log_in(&mut self, request: &ConnectRequest) -> Result<LoggedIn, Refusal> {
-        let (shared, peer) = (Arc::clone(&self.shared), self.peer.clone());
+        let (state, peer) = (Arc::clone(&self.state), self.peer.clone());
         let connect = &request.connect;
         let attempt = Attempt {
             peer: &peer,
             username: connect.username.as_ref().map(|name| name.as_str()),
             client_id: request.client_id.as_ref().map(ClientId::as_bytes),
-            now_seconds: shared.environment.date_seconds(),
+            now_seconds: state.environment.date_seconds(),
             password: connect
                 .password
                 .as_ref()
@@ -349,14 +349,14 @@ impl Connection {
         };
         let outcome = tokio::select! {
             biased;
-            outcome = shared.login.log_in(&attempt) => outcome,
+            outcome = state.login.log_in(&attempt) => outcome,
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before it was logged in";
                 return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
             }
         };
         outcome.map_err(|refused| {
-            shared.report_refused_login(&attempt, &refused);
+            state.report_refused_login(&attempt, &refused);
             refusal(&refused)
         })
     }
@@ -378,32 +378,32 @@ impl Connection {
         session.outbox.with(|outbound, out| {
             outbound.resume(Sequence(attached.cursor), &released, out);
         });
-        self.shared.wheel.watch(&session.outbox);
+        self.state.wheel.watch(&session.outbox);
         self.register(&session);
         let is_stored = session.inbox.has_queue();
         session.tenant.stored_online.add(i64::from(is_stored));
-        self.shared
+        self.state
             .observe(&session.tenant.limits, LimitCode::Connections);
         if is_stored && !session_present {
-            self.shared
+            self.state
                 .observe(&session.tenant.limits, LimitCode::Sessions);
         }
-        session.report_session_ended(&self.shared, attached.ended);
+        session.report_session_ended(&self.state, attached.ended);
         self.report_connected(&session, session_present);
         self.session = Some(Box::new(session));
     }
 
-    /// Adds the connection to the registry, so that it ends when its tenant or credential changes. Then checks whether
-    /// they have changed since the authentication.
+    /// Adds the connection to the connection index, so that it ends when its tenant or credential changes. Then checks
+    /// whether they have changed since the authentication.
     fn register(&self, session: &Session) {
         let LoggedIn { identity, policy } = &session.device;
-        let registry = &self.shared.registry;
-        registry.insert(session.tenant.id, &session.outbox);
-        self.shared.expiring.add(identity, &session.outbox);
-        if self.shared.shutdown.is_cancelled() {
+        let connections = &self.state.connections;
+        connections.insert(session.tenant.id, &session.outbox);
+        self.state.expiring.add(identity, &session.outbox);
+        if self.state.shutdown.is_cancelled() {
             session.outbox.end(EndReason::ShuttingDown);
         }
-        match self.shared.login.current_policy(identity) {
+        match self.state.login.current_policy(identity) {
             Err(cause) => session.outbox.end(end_reason(&cause)),
             Ok(now) if now != *policy => session.outbox.credential_changed(),
             Ok(_) => {}

@@ -15,7 +15,7 @@ use crate::state::FrontendState;
 impl Connection {
     pub(super) fn report_connected(&self, session: &Session, session_present: bool) {
         let events = &session.tenant.counts.events;
-        let now_ms = || self.shared.environment.now_ms();
+        let now_ms = || self.state.environment.now_ms();
         events.report(now_ms, || Event::ClientConnected {
             device: self.device(session),
             protocol: protocol(self.inbound.version()),
@@ -30,7 +30,7 @@ impl Connection {
     }
 
     pub(super) fn report_ended(&self, session: &Session, end: &End) {
-        let now_ms = || self.shared.environment.now_ms();
+        let now_ms = || self.state.environment.now_ms();
         let events = &session.tenant.counts.events;
         events.report(now_ms, || {
             let (ended_by, reason) = reason_of(end);
@@ -49,7 +49,7 @@ impl Connection {
         client: Option<&ClientId>,
         refusal: &Refusal,
     ) {
-        if self.shared.events.is_off() {
+        if self.state.events.is_off() {
             return;
         }
         let (cause, advice) = advice(refusal, client);
@@ -64,13 +64,13 @@ impl Connection {
             ),
         };
         let event = Event::ConnectionRefused(refused);
-        let now_ms = self.shared.environment.now_ms();
-        self.shared.events.report(identity.tenant, now_ms, event);
+        let now_ms = self.state.environment.now_ms();
+        self.state.events.report(identity.tenant, now_ms, event);
     }
 
     pub(super) fn report_refused_publish(&self, session: &Session, reason: ReasonCode) {
         let events = &session.tenant.counts.events;
-        let now = (self.shared.clock.now(), || self.shared.environment.now_ms());
+        let now = (self.state.clock.now(), || self.state.environment.now_ms());
         events.report_sample(Sampled::PublishRefused, now, |count| {
             Event::PublishRefused {
                 device: self.device(session),
@@ -91,7 +91,7 @@ impl Connection {
         let events = &session.tenant.counts.events;
         for (entry, outcome) in request.entries.iter().zip(outcomes) {
             let Err(reason) = outcome else { continue };
-            let now = (self.shared.clock.now(), || self.shared.environment.now_ms());
+            let now = (self.state.clock.now(), || self.state.environment.now_ms());
             events.report_sample(Sampled::SubscriptionRefused, now, |count| {
                 Event::SubscriptionRefused {
                     device: self.device(session),
@@ -107,7 +107,7 @@ impl Connection {
         let Some(session) = &self.session else {
             return;
         };
-        let now = (self.shared.clock.now(), || self.shared.environment.now_ms());
+        let now = (self.state.clock.now(), || self.state.environment.now_ms());
         let (limit, value) = (refusal.limit.name(), refusal.value);
         let event = |count| Event::LimitReached {
             limit,
@@ -129,11 +129,11 @@ impl Connection {
 
 impl Session {
     /// The device's stored session has ended, if `end` says why.
-    pub(super) fn report_session_ended(&self, shared: &FrontendState, end: Option<SessionEnd>) {
+    pub(super) fn report_session_ended(&self, state: &FrontendState, end: Option<SessionEnd>) {
         let events = &self.tenant.counts.events;
         if let Some(end) = end {
             let event = || session_ended(self.outbox.client(), end);
-            events.report(|| shared.environment.now_ms(), event);
+            events.report(|| state.environment.now_ms(), event);
         }
     }
 }

@@ -1,33 +1,33 @@
-//! How a connection lets others work: its turns, and its rests while its tenant is slowed (PROTOCOLS.md, Fairness).
+//! How a connection lets others work: its turns, and its rests while its tenant is throttled (PROTOCOLS.md, Fairness).
 
 use std::sync::Arc;
 
-use super::{Connection, End, Wake};
+use super::{Connection, End, WakeCause};
 
 impl Connection {
-    /// As [`wait`](Self::wait), for a busy connection: its packets are handled when it has a place.
-    pub(super) async fn wait_for_turn(&mut self) -> Result<Wake, End> {
+    /// Like [`wait`](Self::wait), for a busy connection: it acquires a permit before it handles packets.
+    pub(super) async fn wait_for_turn(&mut self) -> Result<WakeCause, End> {
         let wake = self.wait().await?;
-        if !matches!(wake, Wake::Signal) {
-            self.take_place().await;
+        if !matches!(wake, WakeCause::Signal) {
+            self.acquire_turn_permit().await;
         }
         Ok(wake)
     }
 
     /// Ends a turn after which there is more to do, and waits for the next one.
     pub(super) async fn next_turn(&mut self) {
-        self.place = None;
+        self.turn_permit = None;
         if self.count_cost() {
             Box::pin(self.rest()).await;
         }
-        self.take_place().await;
+        self.acquire_turn_permit().await;
     }
 
-    /// Adds what the connection has done to the work of its tenant. `true`: the tenant is slowed.
+    /// Adds what the connection has done to the work of its tenant. `true`: the tenant is throttled.
     pub(super) fn count_cost(&mut self) -> bool {
-        let (slowdown, units) = (&self.shared.slowdown, self.turn.take_cost());
+        let (throttle, units) = (&self.state.throttle, self.turn.take_cost());
         let session = self.session.as_deref();
-        session.is_some_and(|session| slowdown.add(&session.tenant.counts.work, units))
+        session.is_some_and(|session| throttle.add(&session.tenant.counts.work, units))
     }
 
     /// Reads nothing until the tenant may do more. Messages are still written, or a receiver of many publishers would lose
@@ -41,9 +41,9 @@ impl Connection {
     }
 
     /// Waits until this busy connection may have its next turn.
-    pub(super) async fn take_place(&mut self) {
+    pub(super) async fn acquire_turn_permit(&mut self) {
         if let Some(session) = &self.session {
-            self.place = Some(self.shared.turns.enter(session.tenant.id).await);
+            self.turn_permit = Some(self.state.turns.enter(session.tenant.id).await);
         }
         self.turn.begin();
     }

@@ -23,7 +23,7 @@ const FETCH_BYTES_MAX: usize = 256 * 1024;
 /// Messages of one fetch from the inbox.
 const FETCH_MESSAGES_MAX: usize = 128;
 /// Skipped messages of one fetch that the inbox is told of. More than that count as sent.
-const UNSENT_MAX: usize = 1024;
+const SKIPPED_MAX: usize = 1024;
 
 impl Session {
     /// Gives a transient session a queue for its shared subscriptions, if it has none.
@@ -36,12 +36,12 @@ impl Session {
 
     /// Moves messages into the outbox while the client takes them: current `$SYS` values, retained messages, and those
     /// in the inbox. `true`: some were moved.
-    pub(crate) fn fill_outbox(&mut self, shared: &Arc<FrontendState>) -> bool {
+    pub(crate) fn fill_outbox(&mut self, state: &Arc<FrontendState>) -> bool {
         let new = self.replay.take_system();
         if !new.is_empty() {
-            send_current_values(shared, &self.tenant, &self.outbox, &new);
+            send_current_values(state, &self.tenant, &self.outbox, &new);
         }
-        let mut moved = self.send_retained_messages(shared);
+        let mut moved = self.send_retained_messages(state);
         while self.inbox.available && self.inbox.has_queue() {
             let room = self
                 .outbox
@@ -50,13 +50,13 @@ impl Session {
                 self.inbox.is_caught_up = false;
                 return moved;
             }
-            match self.fetch(shared, room) {
+            match self.fetch(state, room) {
                 Ok(Fetched {
                     to_load: Some(payload),
                     next,
                     ..
                 }) if next == self.inbox.next_fetch => {
-                    self.load_payload(shared, payload);
+                    self.load_payload(state, payload);
                 }
                 Ok(fetched) if fetched.next == self.inbox.next_fetch => {
                     self.inbox.available = false;
@@ -64,7 +64,7 @@ impl Session {
                 }
                 Ok(fetched) => {
                     let first = self.inbox.next_fetch;
-                    let has_room = self.deliver_fetched(shared, &fetched);
+                    let has_room = self.deliver_fetched(state, &fetched);
                     // Under a limit, the outbox can stay full after it was taken from.
                     moved |= !fetched.messages.is_empty() && self.inbox.next_fetch != first;
                     if !has_room {
@@ -81,30 +81,30 @@ impl Session {
                 }
             }
         }
-        self.take_shared_messages(shared);
+        self.take_shared_messages(state);
         moved
     }
 
-    fn fetch(&self, shared: &FrontendState, room: usize) -> Result<Fetched, SessionError> {
+    fn fetch(&self, state: &FrontendState, room: usize) -> Result<Fetched, SessionError> {
         let bytes_max = match self.tenant.limits.is_memory_full() {
             true => MEMORY_STEP_BYTES,
             false => FETCH_BYTES_MAX,
         };
-        shared.inbox.fetch(
+        state.inbox.fetch(
             &self.inbox.session,
             self.inbox.next_fetch,
             room.min(FETCH_MESSAGES_MAX),
             bytes_max,
-            shared.environment.now_ms(),
+            state.environment.now_ms(),
         )
     }
 
     /// `false`: the outbox has no room for all of them. The rest is fetched again later.
-    fn deliver_fetched(&mut self, shared: &Arc<FrontendState>, fetched: &Fetched) -> bool {
-        let now = shared.clock.now();
+    fn deliver_fetched(&mut self, state: &Arc<FrontendState>, fetched: &Fetched) -> bool {
+        let now = state.clock.now();
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
-        let denied = self.denied(shared, fetched);
+        let denied = self.denied(state, fetched);
         let superseded = self.superseded(&fetched.messages, &denied);
         let (mut delivered, mut too_large, mut expired) = (0, 0, 0);
         let no_room_for = self.outbox.with(|outbound, out| {
@@ -154,24 +154,24 @@ impl Session {
         if let Some(first) = fetched.messages.first().filter(|_| delivered > 0)
             && std::mem::take(&mut self.inbox.is_caught_up)
         {
-            let waited_ms = shared
+            let waited_ms = state
                 .environment
                 .now_ms()
                 .saturating_sub(first.stored_at_ms);
-            let times = &shared.metrics.stored_delivery_times;
+            let times = &state.metrics.stored_delivery_times;
             times.add(Duration::from_millis(waited_ms), delivered);
         }
-        self.mark_unsent(shared, fetched, &denied, superseded);
-        self.store_acknowledged(shared);
+        self.mark_skipped(state, fetched, &denied, superseded);
+        self.store_acknowledged(state);
         no_room_for.is_none()
     }
 
     /// Has the inbox mark QoS 2 messages that were skipped while an earlier message is not acknowledged. Without the
     /// mark, the session's next owner would think that they were sent, and would continue their handshake. Superseded
     /// retained messages are marked at every QoS, because the next owner would send them.
-    fn mark_unsent(
+    fn mark_skipped(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         fetched: &Fetched,
         denied: &[u64],
         superseded: Vec<u64>,
@@ -187,24 +187,24 @@ impl Session {
             queued.qos == Qos::ExactlyOnce && denied.binary_search(&queued.sequence).is_ok()
         });
         let denied = denied.map(|queued| queued.sequence);
-        let unsent = fetched
+        let skipped = fetched
             .unsent
             .iter()
             .copied()
             .chain(denied)
             .chain(superseded);
-        let unsent: Vec<u64> = unsent
+        let skipped: Vec<u64> = skipped
             .filter(|sequence| *sequence >= acknowledged)
-            .take(UNSENT_MAX)
+            .take(SKIPPED_MAX)
             .collect();
-        if unsent.is_empty() {
+        if skipped.is_empty() {
             return;
         }
-        let (inbox, session) = (shared.inbox.clone(), self.inbox.session.clone());
+        let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         let pending = self.pending_marks.get_or_insert_default();
         while pending.try_join_next().is_some() {}
         pending.spawn(async move {
-            let marks = unsent
+            let marks = skipped
                 .iter()
                 .map(|sequence| inbox.completed(&session, *sequence));
             for marked in futures_util::future::join_all(marks).await {
@@ -218,15 +218,17 @@ impl Session {
     /// The sequence numbers of messages that the client may not receive, or whose writers may not publish them any more,
     /// in order. A QoS 2 message that an earlier connection may have sent is not among them: its handshake must be
     /// finished.
-    fn denied(&self, shared: &FrontendState, fetched: &Fetched) -> Vec<u64> {
+    fn denied(&self, state: &FrontendState, fetched: &Fetched) -> Vec<u64> {
         let tenant = self.tenant.id;
         let is_denied = |queued: &&Queued| {
             let may_be_sent =
                 queued.qos == Qos::ExactlyOnce && queued.sequence < self.inbox.resumed_below;
             let topic = &queued.message.topic;
-            let writers = &shared.writers;
-            let is_allowed =
-                || self.may_receive(queued) && writers.may_deliver(tenant, queued.writer, topic);
+            let publisher_rights = &state.publisher_rights;
+            let is_allowed = || {
+                self.may_receive(queued)
+                    && publisher_rights.may_deliver(tenant, queued.writer, topic)
+            };
             !may_be_sent && !is_allowed()
         };
         let denied = fetched.messages.iter().filter(is_denied);
@@ -234,11 +236,11 @@ impl Session {
     }
 
     /// Follows up an acknowledgement of the client.
-    pub(crate) fn note_ack(&mut self, shared: &Arc<FrontendState>, outcome: AckOutcome) {
+    pub(crate) fn note_ack(&mut self, state: &Arc<FrontendState>, outcome: AckOutcome) {
         match outcome {
             AckOutcome::Nothing | AckOutcome::Progress { .. } => {}
             AckOutcome::Received(sequence) if self.inbox.is_persistent() => {
-                let (inbox, session) = (shared.inbox.clone(), self.inbox.session.clone());
+                let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
                 self.completions.push(async move {
                     let outcome = inbox.received(&session, sequence.0).await;
                     Completion::Received {
@@ -266,7 +268,7 @@ impl Session {
     }
 
     /// Tells the inbox how far the client has acknowledged. The next call waits until the inbox has answered.
-    pub(crate) fn store_acknowledged(&mut self, shared: &Arc<FrontendState>) {
+    pub(crate) fn store_acknowledged(&mut self, state: &Arc<FrontendState>) {
         if !self.inbox.has_queue() || self.inbox.acknowledging {
             return;
         }
@@ -276,7 +278,7 @@ impl Session {
         }
         self.inbox.acknowledged_below = below;
         self.inbox.acknowledging = true;
-        let (inbox, session) = (shared.inbox.clone(), self.inbox.session.clone());
+        let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.completions.push(async move {
             let outcome = inbox.acknowledge(&session, below).await;
             if let Err(error) = &outcome {
@@ -292,7 +294,7 @@ impl Connection {
     /// See [`Session::store_acknowledged`].
     pub(super) fn store_acknowledged(&mut self) {
         if let Some(session) = &mut self.session {
-            session.store_acknowledged(&self.shared);
+            session.store_acknowledged(&self.state);
         }
     }
 
@@ -306,7 +308,7 @@ impl Connection {
                 .complete_release(packet_id, &mut self.unwritten);
             return;
         }
-        let released = session.inbox.released(&self.shared, packet_id);
+        let released = session.inbox.released(&self.state, packet_id);
         session.completions.push(async move {
             let outcome = released.await;
             Completion::Released { packet_id, outcome }
@@ -314,7 +316,7 @@ impl Connection {
     }
 
     /// Gives a QoS 2 publish of a persistent session its stored number, then hands it to its receivers.
-    pub(super) async fn publish_once(
+    pub(super) async fn publish_qos2(
         &mut self,
         received: ReceivedPublish,
     ) -> Result<Option<Box<Step>>, End> {
@@ -322,13 +324,13 @@ impl Connection {
         let (Some(session), Some(id)) = (&self.session, publish.packet_id) else {
             return Ok(None);
         };
-        let (inbox, session) = (self.shared.inbox.clone(), session.inbox.session.clone());
+        let (inbox, session) = (self.state.inbox.clone(), session.inbox.session.clone());
         let numbered = inbox.qos2_publishing(&session, id);
         let numbered = self.write_during(numbered).await;
-        self.now = self.shared.clock.now();
+        self.now = self.state.clock.now();
         self.complete_ready()?;
         match numbered {
-            Ok(origin) => self.fan_out_once(received, origin),
+            Ok(origin) => self.fan_out_qos2(received, origin),
             // After a refusal the client might send it again behind later messages. So the connection ends, and the
             // client sends all of them again in order.
             Err(error) if !error.is_refusal() => Err(End::unknown_outcome(&error)),

@@ -13,7 +13,7 @@ use crate::state::FrontendState;
 /// answers at once, so without this pause the connection would ask all the time.
 pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// A connection's handle on its session in the inbox, with how far the queue was fetched and acknowledged.
 #[derive(Debug)]
 pub(crate) struct InboxSession {
     pub(crate) session: SessionRef,
@@ -98,22 +98,22 @@ impl InboxSession {
     }
 
     /// Stores that all receivers have a QoS 2 message of the client. PUBREC leaves after this.
-    pub(crate) fn received_once(
+    pub(crate) fn qos2_received(
         &self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         id: PacketId,
     ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
-        let (inbox, session) = (shared.inbox.clone(), self.session.clone());
+        let (inbox, session) = (state.inbox.clone(), self.session.clone());
         async move { inbox.qos2_received(&session, id).await }
     }
 
     /// Frees the packet identifier of a QoS 2 message of the client for another message.
     pub(crate) fn released(
         &self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         id: PacketId,
     ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
-        let (inbox, session) = (shared.inbox.clone(), self.session.clone());
+        let (inbox, session) = (state.inbox.clone(), self.session.clone());
         async move { inbox.qos2_released(&session, id).await }
     }
 }

@@ -46,7 +46,7 @@ impl Connection {
         let packet = self.decoder.decode(&mut self.unread)?.ok_or(End::Lost)?;
         // The next packets must not keep this one in memory.
         self.unread = BytesMut::from(&self.unread[..]);
-        self.now = self.shared.clock.now();
+        self.now = self.state.clock.now();
         let mut event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
         if let Event::Publish(publish) = &mut event {
             let message = &mut publish.message;
@@ -61,8 +61,8 @@ impl Connection {
 
     async fn wait_for_memory(&mut self, bytes: usize) -> Result<MemoryPermit, End> {
         let tenant = self.session.as_ref().ok_or(End::Lost)?.tenant.id;
-        let (shared, deadline) = (Arc::clone(&self.shared), Instant::now() + PERMIT_WAIT_MAX);
-        let mut acquiring = pin!(shared.received_payloads.acquire(tenant, bytes));
+        let (state, deadline) = (Arc::clone(&self.state), Instant::now() + PERMIT_WAIT_MAX);
+        let mut acquiring = pin!(state.received_payloads.acquire(tenant, bytes));
         while Instant::now() < deadline {
             if let Ok(permit) = self
                 .write_during(timeout(CHECK_EVERY, &mut acquiring))
@@ -87,7 +87,7 @@ impl Connection {
             let wake = waited.map_err(|_| Refusal::new(ReasonCode::KeepAliveTimeout, text))??;
             self.take_up(wake)?;
             self.exchange()?;
-            self.place = None;
+            self.turn_permit = None;
             if self.count_cost() {
                 self.rest().await;
             }
@@ -102,8 +102,8 @@ impl Connection {
 
 impl Session {
     /// Has the payload of the next message in the queue read on another thread.
-    pub(super) fn load_payload(&mut self, shared: &FrontendState, payload: PayloadRef) {
-        let (inbox, tenant) = (shared.inbox.clone(), self.tenant.id);
+    pub(super) fn load_payload(&mut self, state: &FrontendState, payload: PayloadRef) {
+        let (inbox, tenant) = (state.inbox.clone(), self.tenant.id);
         self.inbox.is_loading = true;
         self.completions.push(async move {
             let loaded = inbox.load_payload(tenant, payload).await;
@@ -119,9 +119,9 @@ impl Session {
     }
 
     /// Fetches the message while its payload is in memory.
-    pub(super) fn note_loaded(&mut self, shared: &Arc<FrontendState>, payload: Option<Bytes>) {
+    pub(super) fn note_loaded(&mut self, state: &Arc<FrontendState>, payload: Option<Bytes>) {
         self.inbox.is_loading = false;
-        self.fill_outbox(shared);
+        self.fill_outbox(state);
         drop(payload);
     }
 }

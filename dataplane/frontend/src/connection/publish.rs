@@ -14,9 +14,9 @@ use tokio::sync::oneshot;
 use super::completions::{Completion, PublishError, PublishOutcome};
 use super::rate::RateDecision;
 use super::session::Session;
-use super::steps::{LargeFanOut, Once, ReceivedPublish, Step};
+use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
 use super::{Connection, End};
-use crate::publish::route::{DurableError, FanOut, Publication, Routed, StoreFuture};
+use crate::publish::route::{DeliveryError, FanOut, Publication, Routed, StoreFuture};
 use crate::publish::targets::Origin;
 use crate::state::FrontendState;
 use crate::tenant::retained_in_flight::RetainedPublish;
@@ -37,7 +37,7 @@ enum OnRefusal {
 
 /// What the acknowledgement of a publish waits for.
 struct PendingAck {
-    durable: Vec<StoreFuture>,
+    store_futures: Vec<StoreFuture>,
     /// See [`Session::waiting_bytes`].
     waiting_bytes: usize,
     /// When the message was handled.
@@ -55,11 +55,11 @@ impl Connection {
         let Some(session) = &mut self.session else {
             return Ok(None);
         };
-        let (limits, now) = (&session.tenant.limits, (self.shared.clock, self.now));
+        let (limits, now) = (&session.tenant.limits, (self.state.clock, self.now));
         let bytes = publish.message.body_bytes();
         match session
             .rate_limit
-            .check(limits, now, (bytes, &session.unpaid), can_refuse)
+            .check(limits, now, (bytes, &session.charges), can_refuse)
         {
             RateDecision::Accept => {}
             RateDecision::PauseLong(_) if self.is_closed_by_client() => return Err(End::Lost),
@@ -71,7 +71,7 @@ impl Connection {
             }
             RateDecision::Refuse(refusal) => {
                 self.turn.note_useless();
-                self.shared.metrics.publishes_refused.add(1);
+                self.state.metrics.publishes_refused.add(1);
                 self.report_limit(&refusal);
                 if let Some(ticket) = publish.ticket {
                     self.complete_publish(ticket, PublishOutcome::at_limit(&refusal))?;
@@ -79,7 +79,7 @@ impl Connection {
                 return Ok(None);
             }
         }
-        session.unpaid.add_publish(bytes);
+        session.charges.add_publish(bytes);
         if !session.may_publish(&publish.message) {
             let text = "the credential's policy does not allow publishing to this topic";
             let reason = ReasonCode::NotAuthorized;
@@ -91,26 +91,26 @@ impl Connection {
             return Ok(None);
         }
         if publish.message.qos == Qos::ExactlyOnce && session.inbox.is_persistent() {
-            return Ok(Some(Box::new(Step::PublishOnce(received))));
+            return Ok(Some(Box::new(Step::PublishQos2(received))));
         }
         self.fan_out(received, None)
     }
 
     /// Hands over a message that has a number. Receivers that have this number already skip it.
-    pub(super) fn fan_out_once(
+    pub(super) fn fan_out_qos2(
         &mut self,
         received: ReceivedPublish,
         origin: PublishOrigin,
     ) -> Result<Option<Box<Step>>, End> {
         let (id, dup) = (received.publish.packet_id, received.publish.dup);
-        self.fan_out(received, id.map(|id| Once { id, origin, dup }))
+        self.fan_out(received, id.map(|id| Qos2Publish { id, origin, dup }))
     }
 
     /// Hands the message to its receivers and prepares its acknowledgement.
     fn fan_out(
         &mut self,
         received: ReceivedPublish,
-        once: Option<Once>,
+        qos2: Option<Qos2Publish>,
     ) -> Result<Option<Box<Step>>, End> {
         let ReceivedPublish {
             publish,
@@ -120,13 +120,13 @@ impl Connection {
             return Ok(None);
         };
         let Session {
-            memo,
+            target_cache,
             tenant,
             device,
             outbox,
             ..
         } = &mut **session;
-        let retained = RetainedPublish::begin(&tenant.retaining, &publish.message);
+        let retained = RetainedPublish::begin(&tenant.retained_in_flight, &publish.message);
         let mut fan_out = FanOut::new(retained);
         let message = &publish.message;
         // Such a topic is accepted only to remove a retained message of an older version: no subscriber gets it.
@@ -138,13 +138,13 @@ impl Connection {
                 client: outbox.client(),
                 principal: device.identity.principal,
             };
-            memo.targets(tenant, &message.topic, publisher)
+            target_cache.targets(tenant, &message.topic, publisher)
         };
         let publication = Publication {
             message: publish.message,
             expires_at,
             writer: device.identity.principal,
-            origin: once.as_ref().map(|once| once.origin.clone()),
+            origin: qos2.as_ref().map(|qos2| qos2.origin.clone()),
             refusable: true,
         };
         if let Some(targets) = &targets {
@@ -154,15 +154,15 @@ impl Connection {
                 fan_out.is_in_burst = true;
                 self.turn.note_burst();
             }
-            if fan_out.turn(&self.shared, tenant, &publication, targets, self.now) {
+            if fan_out.turn(&self.state, tenant, &publication, targets, self.now) {
                 let (ticket, routed) = (publish.ticket, fan_out.routed);
-                self.acknowledge_when_stored(ticket, once, &publication, routed, receivers)?;
+                self.acknowledge_when_stored(ticket, qos2, &publication, routed, receivers)?;
                 return Ok(None);
             }
         }
         let large = Box::new(LargeFanOut {
             ticket: publish.ticket,
-            once,
+            qos2,
             publication,
             targets,
             fan_out,
@@ -178,7 +178,7 @@ impl Connection {
     ) -> Result<Option<Box<Step>>, End> {
         let LargeFanOut {
             ticket,
-            once,
+            qos2,
             publication,
             targets,
             mut fan_out,
@@ -195,24 +195,24 @@ impl Connection {
                     principal: session.device.identity.principal,
                 };
                 let topic = &publication.message.topic;
-                let found = session.memo.search(&tenant, topic, publisher);
+                let found = session.target_cache.search(&tenant, topic, publisher);
                 found
                     .await
                     .ok_or_else(|| End::unknown_outcome(&"receivers not found"))?
             }
         };
-        while !fan_out.turn(&self.shared, &tenant, &publication, &targets, self.now) {
+        while !fan_out.turn(&self.state, &tenant, &publication, &targets, self.now) {
             self.next_turn().await;
-            self.now = self.shared.clock.now();
+            self.now = self.state.clock.now();
         }
-        self.acknowledge_when_stored(ticket, once, &publication, fan_out.routed, targets.len())?;
+        self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())?;
         Ok(None)
     }
 
     fn acknowledge_when_stored(
         &mut self,
         ticket: Option<Ticket>,
-        once: Option<Once>,
+        qos2: Option<Qos2Publish>,
         publication: &Publication,
         routed: Routed,
         receivers: usize,
@@ -223,32 +223,32 @@ impl Connection {
         };
         let bytes = publication.message.body_bytes();
         session
-            .unpaid
+            .charges
             .add_copies(bytes, receivers, routed.stored_copies);
         self.turn.note_stored(routed.stored_copies);
-        let is_waiting = !routed.durable.is_empty() || once.is_some();
-        let unstored = PendingAck {
+        let is_waiting = !routed.store_futures.is_empty() || qos2.is_some();
+        let pending_ack = PendingAck {
             waiting_bytes: match is_waiting && ticket.is_some() {
                 true => bytes,
                 false => 0,
             },
-            durable: routed.durable,
+            store_futures: routed.store_futures,
             since: self.now,
         };
-        session.waiting_bytes += unstored.waiting_bytes;
-        match (ticket, once) {
-            (Some(ticket), Some(once)) => {
-                let on_refusal = match (is_v5, once.dup) {
+        session.waiting_bytes += pending_ack.waiting_bytes;
+        match (ticket, qos2) {
+            (Some(ticket), Some(qos2)) => {
+                let on_refusal = match (is_v5, qos2.dup) {
                     (true, _) => OnRefusal::Tell,
                     (false, true) => OnRefusal::Drop,
                     (false, false) => OnRefusal::Disconnect,
                 };
-                session.store_once(&self.shared, ticket, once.id, unstored, on_refusal);
+                session.store_qos2(&self.state, ticket, qos2.id, pending_ack, on_refusal);
             }
             (Some(ticket), None) if is_waiting => {
-                session.store(&self.shared, ticket, unstored, is_v5);
+                session.store(&self.state, ticket, pending_ack, is_v5);
             }
-            (None, _) if is_waiting => session.store_qos0(unstored.durable),
+            (None, _) if is_waiting => session.store_qos0(pending_ack.store_futures),
             (Some(ticket), None) => {
                 let code = if receivers > 0 || publication.message.retain {
                     ReasonCode::Success
@@ -276,10 +276,10 @@ impl Connection {
 
 impl Session {
     /// A QoS 0 message has no acknowledgement. But if the client subscribes after it, it must find the message.
-    fn store_qos0(&mut self, durable: Vec<StoreFuture>) {
-        self.unstored_qos0 += 1;
+    fn store_qos0(&mut self, store_futures: Vec<StoreFuture>) {
+        self.pending_qos0 += 1;
         self.completions.push(async move {
-            for pending in durable {
+            for pending in store_futures {
                 if let Err(error) = pending.await {
                     tracing::debug!(%error, "QoS 0 message not stored");
                 }
@@ -290,17 +290,17 @@ impl Session {
 
     fn store(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         ticket: Ticket,
-        unstored: PendingAck,
+        pending_ack: PendingAck,
         can_refuse: bool,
     ) {
         let PendingAck {
-            durable,
+            store_futures,
             waiting_bytes,
             since,
-        } = unstored;
-        let stored = stored_or_refused(all(durable, can_refuse), shared, can_refuse);
+        } = pending_ack;
+        let stored = stored_or_refused(all(store_futures, can_refuse), state, can_refuse);
         let is_persistent = self.inbox.is_persistent();
         self.completions.push(async move {
             let outcome = match stored.await {
@@ -321,38 +321,38 @@ impl Session {
 
     /// Before PUBREC leaves, the publisher's session must store that all receivers have the message. This goes on if
     /// the connection ends. If the client sends the message again, receivers that have it skip it.
-    fn store_once(
+    fn store_qos2(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         ticket: Ticket,
         id: PacketId,
-        unstored: PendingAck,
+        pending_ack: PendingAck,
         on_refusal: OnRefusal,
     ) {
         let PendingAck {
-            durable,
+            store_futures,
             waiting_bytes,
             since,
-        } = unstored;
-        let received = self.inbox.received_once(shared, id);
-        let (task_shared, tenant) = (Arc::clone(shared), Arc::clone(&self.tenant));
+        } = pending_ack;
+        let received = self.inbox.qos2_received(state, id);
+        let (task_state, tenant) = (Arc::clone(state), Arc::clone(&self.tenant));
         let (sender, outcome) = oneshot::channel();
-        shared.detach(async move {
-            let outcome = match all(durable, on_refusal == OnRefusal::Tell).await {
+        state.detach(async move {
+            let outcome = match all(store_futures, on_refusal == OnRefusal::Tell).await {
                 // There will be room on the disk again, so the message is not dropped.
-                Err(DurableError::DiskFull) => Err(DurableError::DiskFull),
+                Err(DeliveryError::DiskFull) => Err(DeliveryError::DiskFull),
                 Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
                 Ok(()) | Err(_) => received
                     .await
-                    .map_err(|error| DurableError::Store(error.to_string())),
+                    .map_err(|error| DeliveryError::Store(error.to_string())),
             };
             // The connection may have ended.
             sender.send(outcome).unwrap_or_default();
-            task_shared.tenants.release(tenant);
+            task_state.tenants.release(tenant);
         });
-        let released = self.inbox.released(shared, id);
-        let outcome = async move { outcome.await.unwrap_or(Err(DurableError::Timeout)) };
-        let stored = stored_or_refused(outcome, shared, on_refusal == OnRefusal::Tell);
+        let released = self.inbox.released(state, id);
+        let outcome = async move { outcome.await.unwrap_or(Err(DeliveryError::Timeout)) };
+        let stored = stored_or_refused(outcome, state, on_refusal == OnRefusal::Tell);
         self.completions.push(async move {
             let outcome = match stored.await {
                 Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
@@ -378,19 +378,19 @@ impl Session {
 /// Waits until the message is stored, or its client can be told why not. MQTT 3 has no answer for a refusal: the
 /// connection ends, and the client sends the message again. While the disk is full that would not help, so the
 /// client stays connected and waits for its answer until there is room.
-fn stored_or_refused<F: Future<Output = Result<(), DurableError>>>(
+fn stored_or_refused<F: Future<Output = Result<(), DeliveryError>>>(
     stored: F,
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     can_refuse: bool,
-) -> impl Future<Output = Result<(), DurableError>> + use<F> {
-    let disk = (!can_refuse).then(|| shared.inbox.disk_state());
+) -> impl Future<Output = Result<(), DeliveryError>> + use<F> {
+    let disk = (!can_refuse).then(|| state.inbox.disk_state());
     async move {
         match (stored.await, disk) {
-            (Err(full @ DurableError::DiskFull), Some(mut disk)) => {
+            (Err(full @ DeliveryError::DiskFull), Some(mut disk)) => {
                 // An error means that the node is shutting down.
-                drop(disk.wait_for(|state| *state != DiskState::Full).await);
+                drop(disk.wait_for(|disk| *disk != DiskState::Full).await);
                 // Not as a refusal: a refused message that comes again is dropped.
-                Err(DurableError::Store(full.to_string()))
+                Err(DeliveryError::Store(full.to_string()))
             }
             (stored, _) => stored,
         }
@@ -401,11 +401,11 @@ fn stored_or_refused<F: Future<Output = Result<(), DurableError>>>(
 ///
 /// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
 /// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
-async fn all(durable: Vec<StoreFuture>, can_refuse: bool) -> Result<(), DurableError> {
+async fn all(store_futures: Vec<StoreFuture>, can_refuse: bool) -> Result<(), DeliveryError> {
     let mut outcome = Ok(());
-    for pending in durable {
+    for pending in store_futures {
         if let Err(error) = pending.await
-            && (can_refuse || !matches!(error, DurableError::RetainedFull(_)))
+            && (can_refuse || !matches!(error, DeliveryError::RetainedFull(_)))
             && (outcome.is_ok() || !error.is_refusal())
         {
             outcome = Err(error);
@@ -414,16 +414,16 @@ async fn all(durable: Vec<StoreFuture>, can_refuse: bool) -> Result<(), DurableE
     outcome
 }
 
-fn refusal_of(error: &DurableError) -> PublishOutcome {
+fn refusal_of(error: &DeliveryError) -> PublishOutcome {
     let code = match error {
-        DurableError::QueueFull(full) | DurableError::RetainedFull(full) => {
+        DeliveryError::QueueFull(full) | DeliveryError::RetainedFull(full) => {
             return PublishOutcome::full(error.to_string(), full.of.name(), full.max);
         }
-        DurableError::DiskFull | DurableError::Peer(_) => ReasonCode::QuotaExceeded,
-        DurableError::Store(_)
-        | DurableError::Unavailable
-        | DurableError::Timeout
-        | DurableError::NoLease => ReasonCode::UnspecifiedError,
+        DeliveryError::DiskFull | DeliveryError::Peer(_) => ReasonCode::QuotaExceeded,
+        DeliveryError::Store(_)
+        | DeliveryError::Unavailable
+        | DeliveryError::Timeout
+        | DeliveryError::NoLease => ReasonCode::UnspecifiedError,
     };
     PublishOutcome::refused(code, error.to_string())
 }

@@ -18,7 +18,8 @@ const TRY_AGAIN_MAX: Duration = Duration::from_millis(500);
 /// What a stored copy of a message counts at least: a small one costs the store about as much.
 const STORED_BYTES_MIN: u64 = 1_024;
 
-/// How a connection stands with the rates. Without memory while it keeps its tenant's and has none of its own.
+/// The rate-limiting state of one connection. It allocates nothing while the tenant is within its rates and the
+/// connection has no rates of its own.
 #[derive(Debug, Default)]
 pub(crate) struct RateLimit(Option<Box<State>>);
 
@@ -64,12 +65,12 @@ impl RateLimit {
         &mut self,
         limits: &TenantLimits,
         (clock, now): (Clock, Duration),
-        (bytes, unpaid): (usize, &PendingCharges),
+        (bytes, charges): (usize, &PendingCharges),
         can_refuse: bool,
     ) -> RateDecision {
         let mut new = State::default();
         let state = self.0.as_deref_mut().unwrap_or(&mut new);
-        let is_first = unpaid.publishes == 0;
+        let is_first = charges.publishes == 0;
         let decision = match limits.admit_publish(
             &mut state.own,
             bytes as u64,

@@ -11,12 +11,12 @@ use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
 use crate::metrics::DropReason;
-use crate::publish::route::submit_unsent;
+use crate::publish::route::submit_batches;
 
 impl Connection {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.
     pub(super) fn handle_packets(&mut self) -> Result<Option<Box<Step>>, End> {
-        self.now = self.shared.clock.now();
+        self.now = self.state.clock.now();
         while self.wants_packets() {
             if self.turn.is_over() && !self.unread.is_empty() {
                 return Ok(Some(Box::new(Step::Yield)));
@@ -42,11 +42,11 @@ impl Connection {
         Ok(None)
     }
 
-    /// Gives the stores the messages that were collected for them, and charges the tenant for all messages.
-    pub(super) fn submit_unsent(&mut self) {
+    /// Submits the tenant's open batches to the stores, and charges the tenant for all messages.
+    pub(super) fn submit_batches(&mut self) {
         if let Some(session) = &mut self.session {
-            submit_unsent(&self.shared, &session.tenant);
-            session.pay(&self.shared, self.now);
+            submit_batches(&self.state, &session.tenant);
+            session.pay(&self.state, self.now);
         }
         if let count @ 1.. = self.turn.take_acknowledged() {
             self.count_acknowledgements(count, self.now);
@@ -54,8 +54,8 @@ impl Connection {
     }
 
     fn count_acknowledgements(&self, count: u16, since: Duration) {
-        let time = self.shared.clock.now().saturating_sub(since);
-        let times = &self.shared.metrics.acknowledgement_times;
+        let time = self.state.clock.now().saturating_sub(since);
+        let times = &self.state.metrics.acknowledgement_times;
         times.add(time, count.into());
     }
 
@@ -107,7 +107,7 @@ impl Connection {
 
     /// Counts a message or will that was refused.
     pub(super) fn note_refused(&self, reason: ReasonCode) {
-        self.shared.metrics.publishes_refused.add(1);
+        self.state.metrics.publishes_refused.add(1);
         if let Some(session) = &self.session {
             tracing::debug!(tenant = %session.tenant.id, %reason, "message refused");
             session.tenant.counts.add_dropped(DropReason::Refused, 1);
@@ -121,7 +121,7 @@ impl Connection {
             return Ok(());
         };
         let outcome = session.outbox.handle_ack(ack, self.now)?;
-        session.note_ack(&self.shared, outcome);
+        session.note_ack(&self.state, outcome);
         Ok(())
     }
 
@@ -183,7 +183,7 @@ impl Connection {
             }
             Completion::StoredQos0 => {
                 if let Some(session) = &mut self.session {
-                    session.unstored_qos0 -= 1;
+                    session.pending_qos0 -= 1;
                 }
                 Ok(())
             }
@@ -195,7 +195,7 @@ impl Connection {
             }
             Completion::Loaded(payload) => {
                 if let Some(session) = &mut self.session {
-                    session.note_loaded(&self.shared, payload);
+                    session.note_loaded(&self.state, payload);
                 }
                 Ok(())
             }

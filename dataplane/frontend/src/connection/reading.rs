@@ -33,7 +33,7 @@ impl Session {
     }
 
     /// Checks all subscriptions against the current policy and setting. An error: the connection must end.
-    pub(super) fn check_subscriptions(&self, shared: &FrontendState) -> Result<(), EndReason> {
+    pub(super) fn check_subscriptions(&self, state: &FrontendState) -> Result<(), EndReason> {
         let wide = self.wide_subscriptions();
         let is_allowed = |filter| self.may_subscribe(&filter, wide);
         if !self.device.may_do_all() && !self.subscriptions.filters().all(is_allowed) {
@@ -41,15 +41,15 @@ impl Session {
         }
         if wide == WideSubscriptions::Refuse {
             self.outbox.stop_filtering();
-            self.filter_if_set(shared);
+            self.filter_if_set(state);
         }
         Ok(())
     }
 
     /// Has the outbox filter messages if the tenant's setting says so.
-    pub(super) fn filter_if_set(&self, shared: &FrontendState) {
+    pub(super) fn filter_if_set(&self, state: &FrontendState) {
         if self.tenant.filters_messages() {
-            self.outbox.start_filtering(&shared.login);
+            self.outbox.start_filtering(&state.login);
             self.note_subscriptions();
         }
     }

@@ -16,7 +16,8 @@ use crate::tenant::retained_in_flight::Mark;
 /// How often a topic is read again because it got another message before the first one was sent.
 const READS_MAX: usize = 8;
 
-/// See the module. Without memory while there is nothing to send: most clients subscribe once, and then wait for months.
+/// The retained messages and `$SYS` values that are still to be sent for new subscriptions. It allocates nothing while
+/// there is nothing to send: most clients subscribe once, and then wait for months.
 #[derive(Debug, Default)]
 pub(crate) struct Replay(Option<Box<Replays>>);
 
@@ -33,7 +34,7 @@ pub(super) struct Replays {
     /// Retained messages that were put into the session's queue since it was last empty.
     pub(super) queued: usize,
     /// Those that were put into the session's queue and have not been fetched from it yet, in order.
-    pub(super) unfetched: VecDeque<Unfetched>,
+    pub(super) awaiting_fetch: VecDeque<QueuedRetained>,
     /// The outbox records the topics of live messages.
     is_recording: bool,
     /// Subscriptions to `$SYS` topics, which get the current values.
@@ -42,7 +43,7 @@ pub(super) struct Replays {
 
 /// A retained message on its way through the session's queue. A newer live message can still get ahead of it.
 #[derive(Debug)]
-pub(super) struct Unfetched {
+pub(super) struct QueuedRetained {
     pub(super) topic: TopicName,
     /// See [`SubscriptionReplay::since`].
     pub(super) since: Position,
@@ -116,7 +117,7 @@ impl Replay {
         let Some(replays) = &mut self.0 else {
             return false;
         };
-        let is_sent = replays.pending.is_empty() && replays.unfetched.is_empty();
+        let is_sent = replays.pending.is_empty() && replays.awaiting_fetch.is_empty();
         let ends = is_sent && std::mem::take(&mut replays.is_recording);
         self.free_if_done();
         ends
@@ -233,7 +234,7 @@ impl Replays {
 
     /// When the client subscribed to the retained message that a fetch shows. `None`: an earlier connection queued it.
     pub(super) fn since_of(&mut self, topic: &TopicName, sequence: u64) -> Option<Position> {
-        let found = self.unfetched.iter_mut().find(|one| {
+        let found = self.awaiting_fetch.iter_mut().find(|one| {
             one.topic == *topic
                 && one.since.precedes(sequence)
                 && one.sequence.is_none_or(|known| known == sequence)
@@ -244,9 +245,9 @@ impl Replays {
 
     /// Messages below this number will not be fetched again. The queue has dropped those that never showed among them.
     pub(super) fn note_fetched_below(&mut self, below: u64) {
-        let is_fetched = |one: &Unfetched| one.sequence.is_some_and(|known| known < below);
-        if let Some(last) = self.unfetched.iter().rposition(is_fetched) {
-            self.unfetched.drain(..=last);
+        let is_fetched = |one: &QueuedRetained| one.sequence.is_some_and(|known| known < below);
+        if let Some(last) = self.awaiting_fetch.iter().rposition(is_fetched) {
+            self.awaiting_fetch.drain(..=last);
         }
     }
 

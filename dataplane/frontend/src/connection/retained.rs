@@ -18,7 +18,7 @@ use tessera_session::{Delivery, Grant, delivered_qos};
 use tessera_shard::{ReadError, StepBudget};
 
 use super::completions::Completion;
-use super::replay::{Page, Replays, Unfetched};
+use super::replay::{Page, QueuedRetained, Replays};
 use super::session::Session;
 use super::{Connection, End};
 use crate::clock::waited;
@@ -35,9 +35,9 @@ const PAGE_MESSAGES_MAX: usize = 256;
 /// Retained messages that a persistent session may have in its queue at the same time.
 const QUEUED_MAX: usize = 64;
 /// Retained messages that may be on their way into that queue and out of it.
-const UNFETCHED_MAX: usize = 256;
+const AWAITING_FETCH_MAX: usize = 256;
 /// One that has not shown in the queue after this time was not stored, or was dropped there.
-const UNFETCHED_WAIT_MAX: Duration = Duration::from_secs(30);
+const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
 /// How long the client's packet after a SUBSCRIBE waits for the first retained messages.
 const FIRST_WAIT_MAX: Duration = Duration::from_millis(500);
 
@@ -51,12 +51,9 @@ struct Sending {
 
 impl Session {
     /// Has the outbox record the topics of live messages, before new subscriptions take effect.
-    pub(super) fn start_recording(
-        &mut self,
-        shared: &FrontendState,
-    ) -> Result<Position, ReadError> {
+    pub(super) fn start_recording(&mut self, state: &FrontendState) -> Result<Position, ReadError> {
         let queue_end = match self.inbox.is_persistent() {
-            true => shared.inbox.queue_end(&self.inbox.session)?,
+            true => state.inbox.queue_end(&self.inbox.session)?,
             false => 0,
         };
         self.replay.note_recording();
@@ -64,15 +61,15 @@ impl Session {
     }
 
     /// Sends retained messages while the client takes them, and requests the next page. `true`: some were sent.
-    pub(super) fn send_retained_messages(&mut self, shared: &Arc<FrontendState>) -> bool {
+    pub(super) fn send_retained_messages(&mut self, state: &Arc<FrontendState>) -> bool {
         if self.replay.open().is_none() {
             return false;
         }
         if self.inbox.is_drained() {
             self.replay.note_drained();
         }
-        self.forget_lost_retained(shared.clock.now());
-        let moved = self.send_pages(shared);
+        self.forget_lost_retained(state.clock.now());
+        let moved = self.send_pages(state);
         if self.replay.end_recording() {
             self.outbox.stop_recording();
         }
@@ -104,13 +101,13 @@ impl Session {
 
     fn forget_lost_retained(&mut self, now: Duration) {
         if let Some(replays) = self.replay.open_mut().filter(|_| !self.inbox.available) {
-            let is_lost = |one: &Unfetched| one.submitted_at + UNFETCHED_WAIT_MAX <= now;
-            let lost = replays.unfetched.partition_point(is_lost);
-            replays.unfetched.drain(..lost);
+            let is_lost = |one: &QueuedRetained| one.submitted_at + FETCH_WAIT_MAX <= now;
+            let lost = replays.awaiting_fetch.partition_point(is_lost);
+            replays.awaiting_fetch.drain(..lost);
         }
     }
 
-    fn send_pages(&mut self, shared: &Arc<FrontendState>) -> bool {
+    fn send_pages(&mut self, state: &Arc<FrontendState>) -> bool {
         let mut moved = false;
         while self.has_room_for_retained() {
             let replays = self.replay.open_mut();
@@ -130,13 +127,13 @@ impl Session {
                     since: replay.since,
                 };
                 if let Some(mark) = replay.mark.clone() {
-                    self.send_retained(shared, retained, &sending, &mark);
+                    self.send_retained(state, retained, &sending, &mark);
                 }
                 moved = true;
             } else if replay.is_read_to_end {
                 self.replay.end_first();
-            } else if !self.read_at_once(shared) {
-                self.request_page(shared);
+            } else if !self.read_at_once(state) {
+                self.request_page(state);
                 return moved;
             }
         }
@@ -148,7 +145,7 @@ impl Session {
         let may_send = |replays: &Replays| {
             !replays.is_reading
                 && replays.queued < QUEUED_MAX
-                && replays.unfetched.len() < UNFETCHED_MAX
+                && replays.awaiting_fetch.len() < AWAITING_FETCH_MAX
         };
         self.replay.open().is_some_and(may_send)
             && self.outbox.inspect(|outbound, bytes| {
@@ -163,7 +160,7 @@ impl Session {
     }
 
     /// Reads the first page of a subscription in this task. `false`: that would take too long.
-    fn read_at_once(&mut self, shared: &Arc<FrontendState>) -> bool {
+    fn read_at_once(&mut self, state: &Arc<FrontendState>) -> bool {
         let Some(replays) = self.replay.open_mut() else {
             return false;
         };
@@ -171,12 +168,12 @@ impl Session {
         else {
             return false;
         };
-        let mark = Mark::now(&self.tenant.retaining);
+        let mark = Mark::now(&self.tenant.retained_in_flight);
         if replay.after.is_some() || !mark.is_settled() {
             return false;
         }
-        let (read_at, now_ms) = (shared.clock.now(), shared.environment.now_ms());
-        let (retain, filter) = (&shared.retain, &replay.filter);
+        let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
+        let (retain, filter) = (&state.retain, &replay.filter);
         let found =
             retain.matching_at_once(self.tenant.id, filter, PAGE_MESSAGES_MAX, now_ms, budget);
         let Some(found) = found.transpose() else {
@@ -193,7 +190,7 @@ impl Session {
     }
 
     /// Has the next page of the first subscription read elsewhere.
-    fn request_page(&mut self, shared: &Arc<FrontendState>) {
+    fn request_page(&mut self, state: &Arc<FrontendState>) {
         let Some(replays) = self.replay.open_mut() else {
             return;
         };
@@ -202,13 +199,16 @@ impl Session {
         };
         let (number, filter) = (replay.number, replay.filter.clone());
         let after = replay.after.take();
-        let (shared, mark) = (Arc::clone(shared), Mark::now(&self.tenant.retaining));
+        let (state, mark) = (
+            Arc::clone(state),
+            Mark::now(&self.tenant.retained_in_flight),
+        );
         let tenant = self.tenant.id;
         replays.is_reading = true;
         self.completions.push(async move {
             mark.settled().await;
-            let (read_at, now_ms) = (shared.clock.now(), shared.environment.now_ms());
-            let retain = &shared.retain;
+            let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
+            let retain = &state.retain;
             let found = retain.matching(tenant, &filter, after, PAGE_MESSAGES_MAX, now_ms);
             let found = found.await;
             Completion::Retained(Page {
@@ -222,7 +222,7 @@ impl Session {
 
     fn send_retained(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         retained: RetainedMessage,
         sending: &Sending,
         mark: &Mark,
@@ -231,13 +231,13 @@ impl Session {
         if !self.may_receive_retained(&topic) {
             return;
         }
-        let writers = &shared.writers;
-        if !writers.may_deliver_retained(self.tenant.id, retained.writer, &topic) {
+        let publisher_rights = &state.publisher_rights;
+        if !publisher_rights.may_deliver_retained(self.tenant.id, retained.writer, &topic) {
             self.outbox.note_dropped(DropReason::NotAuthorized, 1);
             return;
         }
         let is_latest = mark.deliver_latest(&topic, || {
-            self.deliver_retained(shared, retained, sending);
+            self.deliver_retained(state, retained, sending);
         });
         if !is_latest {
             self.replay.read_again(&topic);
@@ -246,7 +246,7 @@ impl Session {
 
     fn deliver_retained(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         retained: RetainedMessage,
         sending: &Sending,
     ) {
@@ -256,14 +256,14 @@ impl Session {
             }
             if let Some(replays) = self.replay.open_mut() {
                 replays.queued += 1;
-                replays.unfetched.push_back(Unfetched {
+                replays.awaiting_fetch.push_back(QueuedRetained {
                     topic: detached(&retained.message.topic),
                     since: sending.since,
-                    submitted_at: shared.clock.now(),
+                    submitted_at: state.clock.now(),
                     sequence: None,
                 });
             }
-            self.queue_retained(shared, retained, sending);
+            self.queue_retained(state, retained, sending);
             return;
         }
         let ids: Vec<SubscriptionId> = sending.subscription_id.into_iter().collect();
@@ -276,7 +276,7 @@ impl Session {
             expires_at: sending.expires_at,
         };
         let (message, loan) = (&retained.message, None);
-        let (since, now) = (sending.since, shared.clock.now());
+        let (since, now) = (sending.since, state.clock.now());
         let delivery = self.outbox.deliver_retained((message, &grant), since, now);
         if delivery == Some(Delivery::WouldOverflow) {
             let copy = HeldMessage {
@@ -287,7 +287,7 @@ impl Session {
             // No publisher waits for it.
             drop(
                 self.outbox
-                    .hold(&shared.tasks, &self.tenant.limits, &copy, false),
+                    .hold(&state.tasks, &self.tenant.limits, &copy, false),
             );
         }
     }
@@ -295,7 +295,7 @@ impl Session {
     /// Puts the message into the session's queue, which gives it its packet identifier.
     fn queue_retained(
         &self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         retained: RetainedMessage,
         sending: &Sending,
     ) {
@@ -305,8 +305,8 @@ impl Session {
             ..retained.message
         };
         let request = InsertRequest {
-            waited: waited(&message, sending.expires_at, shared.clock.now()),
-            now_ms: shared.environment.now_ms(),
+            waited: waited(&message, sending.expires_at, state.clock.now()),
+            now_ms: state.environment.now_ms(),
             message: Arc::new(message),
             writer: retained.writer,
             bounds: QueueBounds {
@@ -323,8 +323,8 @@ impl Session {
                 share: None,
             }],
         };
-        match shared.inbox.submit_insert(self.tenant.id, &request) {
-            Ok(pending) => shared.detach(async move {
+        match state.inbox.submit_insert(self.tenant.id, &request) {
+            Ok(pending) => state.detach(async move {
                 if let Err(error) = pending.await {
                     tracing::debug!(%error, "retained message not queued");
                 }

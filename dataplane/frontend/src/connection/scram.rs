@@ -14,7 +14,7 @@ use crate::state::FrontendState;
 /// What one client's CONNECT says, and who it has proved to be.
 #[derive(Debug)]
 pub(crate) struct Scram {
-    shared: Arc<FrontendState>,
+    state: Arc<FrontendState>,
     peer: Peer,
     username: Option<String>,
     client_id: Option<Box<[u8]>>,
@@ -37,11 +37,11 @@ struct Exchange {
 
 impl Scram {
     /// For a CONNECT that names an authentication method.
-    pub(super) fn new(shared: Arc<FrontendState>, peer: Peer, connect: &Connect) -> Arc<Self> {
+    pub(super) fn new(state: Arc<FrontendState>, peer: Peer, connect: &Connect) -> Arc<Self> {
         let username = connect.username.as_ref();
         let client_id = connect.client_id.as_ref();
         Arc::new(Self {
-            shared,
+            state,
             peer,
             username: username.map(|name| name.as_str().to_owned()),
             client_id: client_id.map(|id| id.as_bytes().into()),
@@ -67,19 +67,19 @@ impl Scram {
     }
 
     fn begin(&self, message: &[u8]) -> Option<(String, ScramLogin)> {
-        let environment = &self.shared.environment;
+        let environment = &self.state.environment;
         let mut random = [0; 18];
         random[..16].copy_from_slice(&environment.random().ok()?);
         random[16..].copy_from_slice(&environment.random().ok()?[..2]);
         let begun = self
-            .shared
+            .state
             .login
             .begin_scram(&self.attempt(), message, random);
         begun.inspect_err(|refused| self.report(refused)).ok()
     }
 
     fn finish(&self, begun: &ScramLogin, message: &[u8]) -> AuthStep {
-        match self.shared.login.finish_scram(begun, message) {
+        match self.state.login.finish_scram(begun, message) {
             Ok((answer, device)) => {
                 let identity = Identity(device.identity.principal.to_string());
                 *self.proved.lock() = Some(device);
@@ -97,7 +97,7 @@ impl Scram {
 
     fn report(&self, refused: &Refused) {
         tracing::debug!(tenant = ?refused.tenant, cause = %refused.cause, "login refused");
-        self.shared.report_refused_login(&self.attempt(), refused);
+        self.state.report_refused_login(&self.attempt(), refused);
     }
 
     fn attempt(&self) -> Attempt<'_> {
@@ -106,7 +106,7 @@ impl Scram {
             username: self.username.as_deref(),
             password: None,
             client_id: self.client_id.as_deref(),
-            now_seconds: self.shared.environment.date_seconds(),
+            now_seconds: self.state.environment.date_seconds(),
         }
     }
 }

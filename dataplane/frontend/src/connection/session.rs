@@ -41,15 +41,15 @@ pub(crate) struct Session {
     pub(crate) shared_memberships: SharedMemberships,
     pub(crate) replay: Replay,
     /// Who receives the topic that the client published to last.
-    pub(crate) memo: TargetCache,
+    pub(crate) target_cache: TargetCache,
     pub(crate) publish_decision: Option<Box<CachedDecision>>,
-    pub(crate) unpaid: PendingCharges,
+    pub(crate) charges: PendingCharges,
     pub(crate) rate_limit: RateLimit,
     pub(crate) completions: Completions,
     /// Marks that the inbox has to store before the session may have another owner.
     pub(crate) pending_marks: Option<JoinSet<()>>,
     /// QoS 0 messages of the client that are not stored yet.
-    pub(crate) unstored_qos0: u32,
+    pub(crate) pending_qos0: u32,
     /// Bytes of the client's messages that wait for the stores, or for receivers without room.
     pub(crate) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.
@@ -67,8 +67,8 @@ pub(crate) struct CachedDecision {
 
 impl Session {
     /// Says whether the client is read from. While it is not, its keep alive time does not run.
-    pub(crate) fn run_keep_alive(&self, shared: &FrontendState, runs: bool) {
-        let (keep_alive, now) = (self.outbox.keep_alive(), shared.wheel.tick());
+    pub(crate) fn run_keep_alive(&self, state: &FrontendState, runs: bool) {
+        let (keep_alive, now) = (self.outbox.keep_alive(), state.wheel.tick());
         if runs {
             keep_alive.resume(now);
         } else {
@@ -82,24 +82,20 @@ impl Session {
     }
 
     /// Bytes were read from the client.
-    pub(super) fn note_read(&self, shared: &FrontendState, bytes: usize) {
+    pub(super) fn note_read(&self, state: &FrontendState, bytes: usize) {
         self.tenant.counts.add_bytes_received(bytes as u64);
-        self.outbox.keep_alive().note_read(shared.wheel.tick());
+        self.outbox.keep_alive().note_read(state.wheel.tick());
     }
 
     /// Counts the publishes of a turn, and charges the tenant's rates.
-    pub(super) fn pay(&mut self, shared: &FrontendState, now: Duration) {
-        let unpaid = std::mem::take(&mut self.unpaid);
-        self.tenant.counts.add_received(unpaid.publishes.into());
-        unpaid.pay(&self.tenant.limits, (shared.clock, now));
+    pub(super) fn pay(&mut self, state: &FrontendState, now: Duration) {
+        let charges = std::mem::take(&mut self.charges);
+        self.tenant.counts.add_received(charges.publishes.into());
+        charges.pay(&self.tenant.limits, (state.clock, now));
     }
 
     /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end.
-    pub(crate) fn take(
-        &mut self,
-        shared: &FrontendState,
-        into: &mut BytesMut,
-    ) -> Option<EndReason> {
+    pub(crate) fn take(&mut self, state: &FrontendState, into: &mut BytesMut) -> Option<EndReason> {
         let before = into.len();
         let signals = self.outbox.take(into);
         if signals.available {
@@ -109,8 +105,8 @@ impl Session {
         let denied = signals
             .credential_changed
             .then(|| {
-                self.update_policy(&shared.login)?;
-                self.check_subscriptions(shared)
+                self.update_policy(&state.login)?;
+                self.check_subscriptions(state)
             })
             .and_then(Result::err);
         if let Some(reason) = denied {

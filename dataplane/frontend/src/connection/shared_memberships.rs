@@ -7,8 +7,9 @@ use tessera_mqtt::FilterSpec;
 
 use crate::outbox::Signals;
 
-/// See the module. The inbox notifies the outbox while it holds the [`SharedMembership`]. Without memory until there is
-/// one, or a signal: few clients have shared subscriptions.
+/// One connection's memberships in the shared subscriptions whose messages wait in the inbox. The inbox notifies the
+/// outbox while it holds the [`SharedMembership`]. It allocates nothing until there is one, or a signal: few clients
+/// have shared subscriptions.
 #[derive(Debug, Default)]
 pub(crate) struct SharedMemberships(Option<Box<Memberships>>);
 

@@ -17,19 +17,19 @@ use crate::state::FrontendState;
 
 impl Session {
     /// Has the inbox notify this connection when messages wait for a member. QoS 0 messages never wait.
-    pub(super) fn join_shared(&mut self, shared: &FrontendState, filter: &FilterSpec, qos: Qos) {
+    pub(super) fn join_shared(&mut self, state: &FrontendState, filter: &FilterSpec, qos: Qos) {
         self.shared_memberships.leave(filter);
         if !filter.is_shared() || qos == Qos::AtMostOnce {
             return;
         }
         let owner: Arc<dyn Owner> = Arc::<Outbox>::clone(&self.outbox);
-        let membership = shared.inbox.join_shared(self.tenant.id, filter, owner);
+        let membership = state.inbox.join_shared(self.tenant.id, filter, owner);
         self.shared_memberships.join(filter.detached(), membership);
     }
 
     /// Takes half of the waiting messages, as far as the client has room. The other half is for other members, who may
     /// have been notified too.
-    pub(super) fn take_shared_messages(&mut self, shared: &Arc<FrontendState>) {
+    pub(super) fn take_shared_messages(&mut self, state: &Arc<FrontendState>) {
         if !self.shared_memberships.should_take() {
             return;
         }
@@ -41,7 +41,7 @@ impl Session {
         }
         self.shared_memberships.begin_look();
         let tenant = self.tenant.id;
-        let waiting = |filter: &FilterSpec| match shared.inbox.shared_queue_len(tenant, filter) {
+        let waiting = |filter: &FilterSpec| match state.inbox.shared_queue_len(tenant, filter) {
             Ok(waiting) => waiting.unwrap_or_default(),
             Err(error) => {
                 tracing::debug!(%tenant, %error, "the queue of a shared subscription was not read");
@@ -58,7 +58,7 @@ impl Session {
         };
         let half = usize::try_from(waiting.div_ceil(2)).unwrap_or(usize::MAX);
         let messages_max = u16::try_from(half.min(room)).unwrap_or(u16::MAX);
-        let (inbox, session) = (shared.inbox.clone(), self.inbox.session.clone());
+        let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.shared_memberships.begin_take();
         self.completions.push(async move {
             if let Err(error) = inbox.take_shared(&session, &filter, messages_max).await {
@@ -72,13 +72,13 @@ impl Session {
     /// Stores the memberships of this transient session in shared subscriptions that have a stored member.
     async fn store_memberships(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
     ) -> Result<(), SubscribeError> {
         let own = self.subscriptions.of_node();
         let own: Vec<FilterSpec> = own.filter(FilterSpec::is_shared).collect();
         let mut stored = Vec::new();
         for filter in own {
-            let waiting = shared.inbox.shared_queue_len(self.tenant.id, &filter);
+            let waiting = state.inbox.shared_queue_len(self.tenant.id, &filter);
             if waiting.map_err(UnknownOutcome::from)?.is_none() {
                 continue;
             }
@@ -90,7 +90,7 @@ impl Session {
                 });
             }
         }
-        self.add_stored(shared, &stored, Storing::Granted)
+        self.add_stored(state, &stored, Storing::Granted)
             .await
             .map(drop)
     }
@@ -108,7 +108,7 @@ impl Connection {
             return Ok(());
         };
         session.shared_memberships.note_stored();
-        let stored = session.store_memberships(&self.shared).await;
+        let stored = session.store_memberships(&self.state).await;
         stored.map_err(|error| end_without_answer(&error))
     }
 }

@@ -22,7 +22,7 @@ pub(crate) enum Step {
         wait: Duration,
     },
     /// A QoS 2 publish of a persistent session: it gets a stored number before it goes to its receivers.
-    PublishOnce(ReceivedPublish),
+    PublishQos2(ReceivedPublish),
     /// The publish has too many receivers to hand it to all of them at once.
     FanOut(Box<LargeFanOut>),
     Subscribe(SubscribeRequest),
@@ -50,7 +50,7 @@ pub(crate) struct ReceivedPublish {
 
 /// A QoS 2 publish of a persistent session. Each receiver gets it once, however often the client sends it.
 #[derive(Debug, Clone)]
-pub(super) struct Once {
+pub(super) struct Qos2Publish {
     pub(super) id: PacketId,
     pub(super) origin: PublishOrigin,
     /// The client has sent it before.
@@ -60,7 +60,7 @@ pub(super) struct Once {
 /// A publish that is being handed to many receivers.
 pub(crate) struct LargeFanOut {
     pub(super) ticket: Option<Ticket>,
-    pub(super) once: Option<Once>,
+    pub(super) qos2: Option<Qos2Publish>,
     pub(super) publication: Publication,
     /// `None`: the receivers are still to be found.
     pub(super) targets: Option<Arc<Targets>>,
@@ -77,7 +77,7 @@ impl Connection {
     /// Runs a step and those that follow from it. What the client has to get is written first.
     pub(crate) async fn run_step(&mut self, step: Box<Step>) -> Result<(), End> {
         let is_done = self.run_all(step).await;
-        self.submit_unsent();
+        self.submit_batches();
         is_done
     }
 
@@ -86,7 +86,7 @@ impl Connection {
         while let Some(step) = next {
             self.release_unread();
             self.exchange()?;
-            self.place = None;
+            self.turn_permit = None;
             next = self.run_one(*step).await?;
         }
         Ok(())
@@ -97,10 +97,10 @@ impl Connection {
         match step {
             Step::Pause { publish, wait } => {
                 self.write_during(tokio::time::sleep(wait)).await;
-                self.now = self.shared.clock.now();
+                self.now = self.state.clock.now();
                 return self.handle_publish(publish);
             }
-            Step::PublishOnce(publish) => return self.publish_once(publish).await,
+            Step::PublishQos2(publish) => return self.publish_qos2(publish).await,
             Step::FanOut(large) => return self.fan_out_in_turns(*large).await,
             Step::ReadLargePacket => return Box::pin(self.read_large_packet()).await,
             Step::Subscribe(request) => self.subscribe(request).await?,

@@ -16,20 +16,20 @@ use super::completions::detail_of;
 use super::rate::debt_pause;
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
-use super::subscription_state::Place;
+use super::subscription_state::SubscriptionLocation;
 use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::publish::system_topics::is_unknown_system_filter;
 use crate::state::FrontendState;
 
-/// The answers to the filters of one SUBSCRIBE.
+/// The outcome of each filter of one SUBSCRIBE, and what the SUBACK says about refusals.
 #[derive(Debug, Default)]
-pub(super) struct Answers {
+pub(super) struct SubscribeResults {
     pub(super) outcomes: Vec<SubscribeOutcome>,
     /// The first limit that has refused one.
     refusal: Option<Refusal>,
-    /// Why the first one is refused that no limit has refused.
+    /// The reason for the first refusal that is not due to a limit.
     reason: Option<&'static str>,
 }
 
@@ -45,7 +45,7 @@ impl Connection {
                 .map(|session| display(session.tenant.id)),
         );
         self.pay_for_filters(request.entries.len()).await?;
-        let Answers {
+        let SubscribeResults {
             outcomes,
             refusal,
             reason,
@@ -68,7 +68,7 @@ impl Connection {
     async fn pay_for_filters(&mut self, count: usize) -> Result<(), End> {
         self.turn.note_filters(count);
         while let Some(session) = &self.session {
-            let (limits, clock) = (&session.tenant.limits, self.shared.clock);
+            let (limits, clock) = (&session.tenant.limits, self.state.clock);
             let now = clock.instant_at(clock.now());
             let Some(wait) = limits.wait_for(TenantRate::Subscribes, now) else {
                 limits.pay(&[(TenantRate::Subscribes, count as u64)], now);
@@ -89,16 +89,16 @@ impl Connection {
     pub(super) async fn add_subscriptions(
         &mut self,
         request: &SubscribeRequest,
-    ) -> Result<Answers, End> {
+    ) -> Result<SubscribeResults, End> {
         let Some(mut session) = self.session.take() else {
             return Err(End::Lost);
         };
-        let (shared, outbox) = (Arc::clone(&self.shared), Arc::clone(&session.outbox));
+        let (state, outbox) = (Arc::clone(&self.state), Arc::clone(&session.outbox));
         let permit = WritePermit {
             tenant: session.tenant.id,
             outbox: &outbox,
         };
-        let subscribed = session.subscribe_all(&shared, request);
+        let subscribed = session.subscribe_all(&state, request);
         let outcomes = self.writer_with(permit).write_during(subscribed).await;
         session.note_subscriptions();
         self.session = Some(session);
@@ -121,12 +121,12 @@ impl Connection {
         let Some(mut session) = self.session.take() else {
             return Err(End::Lost);
         };
-        let (shared, outbox) = (Arc::clone(&self.shared), Arc::clone(&session.outbox));
+        let (state, outbox) = (Arc::clone(&self.state), Arc::clone(&session.outbox));
         let permit = WritePermit {
             tenant: session.tenant.id,
             outbox: &outbox,
         };
-        let unsubscribed = session.unsubscribe_all(&shared, request);
+        let unsubscribed = session.unsubscribe_all(&state, request);
         let codes = self.writer_with(permit).write_during(unsubscribed).await;
         session.note_subscriptions();
         self.session = Some(session);
@@ -164,24 +164,24 @@ impl Session {
     /// Returns the answer to each subscription. All of them are stored with one command.
     async fn subscribe_all(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         request: &SubscribeRequest,
-    ) -> Result<Answers, UnknownOutcome> {
-        self.filter_if_set(shared);
-        let since = self.start_recording(shared)?;
-        let (mut accepted, mut answers) = (Accepted::default(), Answers::default());
+    ) -> Result<SubscribeResults, UnknownOutcome> {
+        self.filter_if_set(state);
+        let since = self.start_recording(state)?;
+        let (mut accepted, mut results) = (Accepted::default(), SubscribeResults::default());
         for (at, entry) in request.entries.iter().enumerate() {
             let id = request.subscription_id;
-            let outcome = self.check(shared, (at, entry), id, &mut accepted, &mut answers)?;
-            answers.outcomes.push(outcome);
+            let outcome = self.check(state, (at, entry), id, &mut accepted, &mut results)?;
+            results.outcomes.push(outcome);
         }
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_node.into_iter().unzip();
-        let added = self.add_transient(shared, &new).await;
-        answers.note_refusals(added, &positions, &self.tenant.limits)?;
+        let added = self.add_transient(state, &new).await;
+        results.note_refusals(added, &positions, &self.tenant.limits)?;
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_inbox.into_iter().unzip();
-        let added = self.add_stored(shared, &new, Storing::New).await;
-        answers.note_refusals(added, &positions, &self.tenant.limits)?;
-        for (entry, outcome) in request.entries.iter().zip(&answers.outcomes) {
+        let added = self.add_stored(state, &new, Storing::New).await;
+        results.note_refusals(added, &positions, &self.tenant.limits)?;
+        for (entry, outcome) in request.entries.iter().zip(&results.outcomes) {
             if let (Ok(filter), Ok(_granted)) = (&entry.target, outcome) {
                 let handling = entry.options.retain_handling;
                 // `remove`: if a packet names a filter twice, only the first one is new.
@@ -191,18 +191,18 @@ impl Session {
                 }
             }
         }
-        shared.show_everywhere(self.tenant.id).await?;
-        Ok(answers)
+        state.show_everywhere(self.tenant.id).await?;
+        Ok(results)
     }
 
     /// Whether the client may have a subscription. If so, adds it to `accepted`.
     fn check(
         &self,
-        shared: &FrontendState,
+        state: &FrontendState,
         (at, entry): (usize, &SubscribeEntry),
         subscription_id: Option<SubscriptionId>,
         accepted: &mut Accepted,
-        answers: &mut Answers,
+        results: &mut SubscribeResults,
     ) -> Result<SubscribeOutcome, ReadError> {
         let filter = match &entry.target {
             Ok(filter) => filter,
@@ -210,21 +210,22 @@ impl Session {
         };
         if !self.may_subscribe(filter, self.wide_subscriptions()) {
             let text = "the credential's policy does not allow this subscription";
-            return Ok(answers.refuse_with(ReasonCode::NotAuthorized, text));
+            return Ok(results.refuse_with(ReasonCode::NotAuthorized, text));
         }
         if is_unknown_system_filter(&filter.filter) {
             let text = "the server has no such topic below $SYS; $SYS/broker/# shows all";
-            return Ok(answers.refuse_with(ReasonCode::TopicFilterInvalid, text));
+            return Ok(results.refuse_with(ReasonCode::TopicFilterInvalid, text));
         }
         let known = &self.subscriptions;
         let is_known = known.contains(filter) || accepted.new.contains(filter);
         let (limits, limit) = (&self.tenant.limits, LimitCode::ClientSubscriptionsMax);
         let count = (known.len() + accepted.new.len()) as u64;
         if !is_known && count >= limits.read(|values, _| values.at_most(limit)) {
-            return Ok(answers.refuse(limits, limit));
+            return Ok(results.refuse(limits, limit));
         }
-        let place = self.place_of(shared, filter)?;
-        if place == Place::Inbox && !shared.dist.can_have(filter, &self.receiver()) {
+        let location = self.location_of(state, filter)?;
+        if location == SubscriptionLocation::Inbox && !state.dist.can_have(filter, &self.receiver())
+        {
             return Ok(Err(ReasonCode::UnspecifiedError));
         }
         if !is_known {
@@ -235,9 +236,9 @@ impl Session {
             options: entry.options,
             subscription_id,
         };
-        match place {
-            Place::Node => accepted.for_node.push((at, new)),
-            Place::Inbox => accepted.for_inbox.push((at, new)),
+        match location {
+            SubscriptionLocation::Node => accepted.for_node.push((at, new)),
+            SubscriptionLocation::Inbox => accepted.for_inbox.push((at, new)),
         }
         Ok(Ok(entry.options.qos))
     }
@@ -245,7 +246,7 @@ impl Session {
     /// Returns the answer to each filter.
     async fn unsubscribe_all(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         request: &UnsubscribeRequest,
     ) -> Result<Vec<ReasonCode>, UnknownOutcome> {
         let mut codes = Vec::with_capacity(request.entries.len());
@@ -263,39 +264,43 @@ impl Session {
             let known = self.subscriptions.remove(filter);
             match known {
                 None => {}
-                Some(Place::Inbox) => of_inbox.push(filter.clone()),
-                Some(Place::Node) => of_node.push(filter.clone()),
+                Some(SubscriptionLocation::Inbox) => of_inbox.push(filter.clone()),
+                Some(SubscriptionLocation::Node) => of_node.push(filter.clone()),
             }
             codes.push(match known {
                 None => ReasonCode::NoSubscriptionExisted,
                 Some(_) => ReasonCode::Success,
             });
         }
-        self.remove_transient(shared, of_node).await?;
-        self.remove_stored(shared, of_inbox).await?;
-        shared.catch_up_everywhere(self.tenant.id).await?;
+        self.remove_transient(state, of_node).await?;
+        self.remove_stored(state, of_inbox).await?;
+        state.catch_up_everywhere(self.tenant.id).await?;
         Ok(codes)
     }
 
-    /// All members of a shared subscription are in the same place. If one is stored, or another node may have one, then
-    /// transient sessions are stored members too, so that their messages are not lost with this process.
-    fn place_of(&self, shared: &FrontendState, filter: &FilterSpec) -> Result<Place, ReadError> {
-        if self.inbox.is_persistent() || (filter.is_shared() && shared.peers.is_some()) {
-            return Ok(Place::Inbox);
+    /// All members of a shared subscription have the same location. If one is stored, or another node may have one,
+    /// then transient sessions are stored members too, so that their messages are not lost with this process.
+    fn location_of(
+        &self,
+        state: &FrontendState,
+        filter: &FilterSpec,
+    ) -> Result<SubscriptionLocation, ReadError> {
+        if self.inbox.is_persistent() || (filter.is_shared() && state.peers.is_some()) {
+            return Ok(SubscriptionLocation::Inbox);
         }
         if !filter.is_shared() {
-            return Ok(Place::Node);
+            return Ok(SubscriptionLocation::Node);
         }
         Ok(
-            match shared.inbox.shared_queue_len(self.tenant.id, filter)? {
-                None => Place::Node,
-                Some(_) => Place::Inbox,
+            match state.inbox.shared_queue_len(self.tenant.id, filter)? {
+                None => SubscriptionLocation::Node,
+                Some(_) => SubscriptionLocation::Inbox,
             },
         )
     }
 }
 
-impl Answers {
+impl SubscribeResults {
     fn refuse_with(&mut self, code: ReasonCode, text: &'static str) -> SubscribeOutcome {
         self.reason.get_or_insert(text);
         Err(code)
@@ -307,7 +312,7 @@ impl Answers {
         Err(ReasonCode::QuotaExceeded)
     }
 
-    /// If subscriptions were refused, writes the reason into the answers at their positions.
+    /// If subscriptions were refused, writes the reason into the outcomes at their positions.
     fn note_refusals(
         &mut self,
         added: Result<Refusals, SubscribeError>,

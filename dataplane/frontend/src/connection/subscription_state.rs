@@ -14,12 +14,12 @@ struct Subscription {
     /// The filter as in a SUBSCRIBE packet, with the name of the group if it is shared. It has memory of its own: a
     /// [`FilterSpec`] from a packet keeps everything in memory that was read together with it.
     text: Box<str>,
-    place: Place,
+    location: SubscriptionLocation,
 }
 
 /// Where a subscription is kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum SubscriptionLocation {
     /// In the memory of this node.
     Node,
     /// In the inbox: all subscriptions of a persistent session, and shared subscriptions that have a stored member.
@@ -45,22 +45,26 @@ impl Subscriptions {
     }
 
     /// Returns where the subscription was kept, if there was one.
-    pub(super) fn insert(&mut self, filter: &FilterSpec, place: Place) -> Option<Place> {
+    pub(super) fn insert(
+        &mut self,
+        filter: &FilterSpec,
+        location: SubscriptionLocation,
+    ) -> Option<SubscriptionLocation> {
         let text = text_of(filter);
         match self.find(&text) {
-            Ok(at) => Some(std::mem::replace(&mut self.0[at].place, place)),
+            Ok(at) => Some(std::mem::replace(&mut self.0[at].location, location)),
             Err(at) => {
                 let text = Box::from(text);
-                self.0.insert(at, Subscription { text, place });
+                self.0.insert(at, Subscription { text, location });
                 None
             }
         }
     }
 
     /// Returns where the subscription was kept, if there was one.
-    pub(super) fn remove(&mut self, filter: &FilterSpec) -> Option<Place> {
+    pub(super) fn remove(&mut self, filter: &FilterSpec) -> Option<SubscriptionLocation> {
         let at = self.find(&text_of(filter)).ok()?;
-        Some(self.0.remove(at).place)
+        Some(self.0.remove(at).location)
     }
 
     pub(super) fn filters(&self) -> impl Iterator<Item = FilterSpec> {
@@ -69,7 +73,10 @@ impl Subscriptions {
 
     /// Those in the memory of this node.
     pub(super) fn of_node(&self) -> impl Iterator<Item = FilterSpec> {
-        let of_node = self.0.iter().filter(|known| known.place == Place::Node);
+        let of_node = self
+            .0
+            .iter()
+            .filter(|known| known.location == SubscriptionLocation::Node);
         of_node.filter_map(Subscription::filter)
     }
 

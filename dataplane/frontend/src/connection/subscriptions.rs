@@ -19,7 +19,7 @@ use tessera_tenancy::LimitCode;
 
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
-use super::subscription_state::Place;
+use super::subscription_state::SubscriptionLocation;
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::outbox::EndReason;
@@ -45,7 +45,7 @@ impl Session {
     /// Adds subscriptions in the memory of this node.
     pub(super) async fn add_transient(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         subscriptions: &[NewSubscription],
     ) -> Result<Refusals, SubscribeError> {
         let tenant = Arc::clone(&self.tenant);
@@ -56,25 +56,26 @@ impl Session {
         }
         let accepted = accepted(subscriptions, &refusals);
         let filters = || accepted.iter().map(|new| &new.filter);
-        if let Err(error) = shared.update_node_routes(&tenant, filters()).await {
+        if let Err(error) = state.update_node_routes(&tenant, filters()).await {
             let known = &self.subscriptions;
             let new = filters().filter(|filter| !known.contains(filter));
             let new = new.cloned().collect();
             // A route that stays leads to no member.
-            let _removed = self.remove_transient(shared, new).await;
+            let _removed = self.remove_transient(state, new).await;
             return Err(error.into());
         }
         for filter in filters() {
-            self.subscriptions.insert(filter, Place::Node);
+            self.subscriptions
+                .insert(filter, SubscriptionLocation::Node);
         }
         Ok(refusals)
     }
 
     fn member(&self, new: &NewSubscription) -> Member {
-        let shared = new.filter.is_shared();
+        let is_shared = new.filter.is_shared();
         Member {
             outbox: Arc::clone(&self.outbox),
-            shared: shared.then(|| Arc::new(new.filter.detached())),
+            shared_filter: is_shared.then(|| Arc::new(new.filter.detached())),
             options: new.options,
             subscription_id: new.subscription_id,
         }
@@ -83,7 +84,7 @@ impl Session {
     /// Removes subscriptions from the memory of this node.
     pub(super) async fn remove_transient(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         filters: Vec<FilterSpec>,
     ) -> Result<(), RouteError> {
         for (index, some) in filters.chunks(MEMBERS_AT_ONCE).enumerate() {
@@ -92,42 +93,42 @@ impl Session {
             }
             self.tenant.local.remove(some.iter(), self.outbox.id());
         }
-        shared
-            .update_node_routes(&self.tenant, filters.iter())
-            .await
+        state.update_node_routes(&self.tenant, filters.iter()).await
     }
 
     /// Adds subscriptions in the inbox, and removes them from the memory of this node.
     pub(super) async fn add_stored(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         subscriptions: &[NewSubscription],
         storing: Storing,
     ) -> Result<Refusals, SubscribeError> {
         if subscriptions.is_empty() {
             return Ok(Vec::new());
         }
-        self.ensure_queue(&shared.inbox).await?;
-        let (inbox, session) = (&shared.inbox, &self.inbox.session);
+        self.ensure_queue(&state.inbox).await?;
+        let (inbox, session) = (&state.inbox, &self.inbox.session);
         let intents = match storing {
             Storing::New => inbox.subscribe(session, subscriptions).await?,
             Storing::Granted => inbox.subscribe_granted(session, subscriptions).await?,
         };
         if intents.contains(&Intent::New) {
-            shared.observe(&self.tenant.limits, LimitCode::Subscriptions);
+            state.observe(&self.tenant.limits, LimitCode::Subscriptions);
         }
         let refusals: Refusals = intents.into_iter().map(limit_of).collect();
         let accepted = accepted(subscriptions, &refusals);
-        self.add_routes(shared, &accepted).await?;
+        self.add_routes(state, &accepted).await?;
         let mut of_node = Vec::new();
         for new in accepted {
-            self.join_shared(shared, &new.filter, new.options.qos);
-            let before = self.subscriptions.insert(&new.filter, Place::Inbox);
-            if before == Some(Place::Node) {
+            self.join_shared(state, &new.filter, new.options.qos);
+            let before = self
+                .subscriptions
+                .insert(&new.filter, SubscriptionLocation::Inbox);
+            if before == Some(SubscriptionLocation::Node) {
                 of_node.push(new.filter.clone());
             }
         }
-        let removed = self.remove_transient(shared, of_node).await;
+        let removed = self.remove_transient(state, of_node).await;
         removed.map_err(UnknownOutcome::from)?;
         Ok(refusals)
     }
@@ -135,7 +136,7 @@ impl Session {
     /// Adds the routes of stored subscriptions, then confirms these.
     async fn add_routes(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         subscriptions: &[&NewSubscription],
     ) -> Result<(), SubscribeError> {
         if subscriptions.is_empty() {
@@ -152,62 +153,62 @@ impl Session {
         });
         let routes: Vec<_> = routes.collect();
         let (receiver, owner) = (self.receiver(), self.inbox.session.epoch);
-        let added = shared
+        let added = state
             .dist
             .add_routes(self.tenant.id, &receiver, &routes, owner);
         added.await?;
         let filters = subscriptions.iter().map(|new| new.filter.clone());
-        self.confirm(shared, filters.collect());
+        self.confirm(state, filters.collect());
         Ok(())
     }
 
     /// Removes subscriptions from the inbox, with their routes.
     pub(super) async fn remove_stored(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         filters: Vec<FilterSpec>,
     ) -> Result<(), UnknownOutcome> {
         if filters.is_empty() {
             return Ok(());
         }
-        let stored = shared.inbox.unsubscribe(&self.inbox.session, &filters);
+        let stored = state.inbox.unsubscribe(&self.inbox.session, &filters);
         stored.await?;
-        self.remove_routes(shared, filters).await?;
+        self.remove_routes(state, filters).await?;
         Ok(())
     }
 
     /// Removes the routes of stored subscriptions that are being removed, then confirms that.
     async fn remove_routes(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         filters: Vec<FilterSpec>,
     ) -> Result<(), RouteError> {
         if filters.is_empty() {
             return Ok(());
         }
         let (receiver, owner) = (self.receiver(), self.inbox.session.epoch);
-        let removed = shared
+        let removed = state
             .dist
             .remove_routes(self.tenant.id, &receiver, &filters, owner);
         removed.await?;
-        self.confirm(shared, filters);
+        self.confirm(state, filters);
         Ok(())
     }
 
     /// Tells the inbox that the routes are as it has stored. The command is queued when this returns.
-    fn confirm(&self, shared: &Arc<FrontendState>, filters: Vec<FilterSpec>) {
-        let confirmed = shared.inbox.confirm(&self.inbox.session, &filters);
-        let (task_shared, session) = (Arc::clone(shared), self.inbox.session.clone());
+    fn confirm(&self, state: &Arc<FrontendState>, filters: Vec<FilterSpec>) {
+        let confirmed = state.inbox.confirm(&self.inbox.session, &filters);
+        let (task_state, session) = (Arc::clone(state), self.inbox.session.clone());
         let receiver = self.receiver();
-        shared.detach(async move {
+        state.detach(async move {
             let Err(error) = confirmed.await else { return };
             let tenant = session.tenant;
             tracing::debug!(%tenant, %error, "subscriptions not confirmed");
             let has_ended = error == SessionError::Stale
-                && matches!(task_shared.inbox.has_session(&session).await, Ok(false));
+                && matches!(task_state.inbox.has_session(&session).await, Ok(false));
             if has_ended {
                 // The routes of the ended session may have been removed before these were added.
-                let dist = &task_shared.dist;
+                let dist = &task_state.dist;
                 let removed = dist.remove_routes(tenant, &receiver, &filters, OwnerEpoch::LAST);
                 if let Err(error) = removed.await {
                     tracing::debug!(%tenant, %error, "routes of an ended session not removed");
@@ -217,24 +218,21 @@ impl Session {
     }
 
     /// Loads the stored subscriptions page by page.
-    async fn load_subscriptions(
-        &mut self,
-        shared: &Arc<FrontendState>,
-    ) -> Result<(), SessionError> {
+    async fn load_subscriptions(&mut self, state: &Arc<FrontendState>) -> Result<(), SessionError> {
         let mut after = None;
         loop {
-            let (inbox, session) = (&shared.inbox, &self.inbox.session);
+            let (inbox, session) = (&state.inbox, &self.inbox.session);
             let page = inbox.subscriptions(session, after.as_ref()).await?;
             let Some(last) = page.last() else {
                 return Ok(());
             };
             after = Some(last.filter.clone());
-            self.take_over_page(shared, page).await;
+            self.take_over_page(state, page).await;
         }
     }
 
     /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began.
-    async fn take_over_page(&mut self, shared: &Arc<FrontendState>, page: Vec<StoredSubscription>) {
+    async fn take_over_page(&mut self, state: &Arc<FrontendState>, page: Vec<StoredSubscription>) {
         let (mut denied, mut leaving, mut intended) = (Vec::new(), Vec::new(), Vec::new());
         let wide = self.wide_subscriptions();
         for stored in page {
@@ -242,7 +240,7 @@ impl Session {
                 filter,
                 options,
                 subscription_id,
-                state,
+                state: stage,
             } = stored;
             // An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
             let is_dead = !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX);
@@ -250,7 +248,7 @@ impl Session {
                 denied.push(filter);
                 continue;
             }
-            match state {
+            match stage {
                 SubscriptionState::Leaving => {
                     leaving.push(filter);
                     continue;
@@ -262,19 +260,20 @@ impl Session {
                 }),
                 SubscriptionState::Confirmed => {}
             }
-            self.join_shared(shared, &filter, options.qos);
-            self.subscriptions.insert(&filter, Place::Inbox);
+            self.join_shared(state, &filter, options.qos);
+            self.subscriptions
+                .insert(&filter, SubscriptionLocation::Inbox);
         }
         let tenant = self.tenant.id;
-        if let Err(error) = self.remove_stored(shared, denied).await {
+        if let Err(error) = self.remove_stored(state, denied).await {
             tracing::warn!(%tenant, %error, "denied subscriptions not removed");
             self.outbox.end(EndReason::SubscriptionDenied);
         }
-        if let Err(error) = self.remove_routes(shared, leaving).await {
+        if let Err(error) = self.remove_routes(state, leaving).await {
             tracing::debug!(%tenant, %error, "routes of removed subscriptions not removed");
         }
         let intended: Vec<_> = intended.iter().collect();
-        if let Err(error) = self.add_routes(shared, &intended).await {
+        if let Err(error) = self.add_routes(state, &intended).await {
             tracing::warn!(%tenant, %error, "routes of stored subscriptions not added");
         }
     }
@@ -299,19 +298,19 @@ impl Connection {
         };
         session.note_subscriptions();
         session
-            .check_subscriptions(&self.shared)
+            .check_subscriptions(&self.state)
             .map_err(End::Server)
     }
 
     async fn load_subscriptions_of(&mut self, mut session: Box<Session>) -> Result<(), End> {
-        let (shared, outbox) = (Arc::clone(&self.shared), Arc::clone(&session.outbox));
+        let (state, outbox) = (Arc::clone(&self.state), Arc::clone(&session.outbox));
         let permit = WritePermit {
             tenant: session.tenant.id,
             outbox: &outbox,
         };
         let loaded = self
             .writer_with(permit)
-            .write_during(session.load_subscriptions(&shared))
+            .write_during(session.load_subscriptions(&state))
             .await;
         self.session = Some(session);
         loaded.map_err(|error| end_without_answer(&error))

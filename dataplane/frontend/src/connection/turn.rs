@@ -1,8 +1,8 @@
 //! How much a connection has done since other tasks could run (PROTOCOLS.md, Fairness).
 //!
 //! Work is counted in units. A packet of any kind is one, and so is each receiver of a message. The cost of a turn has
-//! the same units. It also counts what does not make a turn longer, such as the work of the stores, and is what
-//! `slowdown` goes by.
+//! the same units. It also counts what does not make a turn longer, such as the work of the stores. The throttle uses
+//! this cost.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ pub(super) const REST: Duration = Duration::from_millis(10);
 const USELESS_MAX: u8 = u8::MAX;
 /// Work after which other tasks may run.
 const WORK_MAX: u16 = 256;
-/// A connection that did this much work in one turn is busy: it needs a place for its next one.
+/// A connection that did this much work in one turn is busy: it needs a permit for its next one.
 const BUSY_WORK: u16 = 64;
 /// What adding or removing a subscription counts.
 const FILTER_WORK: usize = 8;
@@ -30,10 +30,10 @@ pub(super) const CONNECT_COST: u16 = 100;
 /// The same if they need commands, for a will or a stored session.
 pub(super) const STORED_CONNECT_COST: u16 = 1_000;
 
-/// See the module.
+/// Counts the work of a connection since it last let other tasks run.
 #[derive(Debug, Default)]
 pub(super) struct Turn {
-    /// Bytes that were read since the connection last had a place.
+    /// Bytes that were read since the connection last had a permit.
     bytes: u16,
     work: u16,
     /// Units that the tenant was not charged yet.
@@ -49,7 +49,7 @@ pub(super) struct Turn {
 }
 
 impl Turn {
-    /// The connection has got a place.
+    /// The connection has got a permit.
     pub(super) const fn begin(&mut self) {
         self.is_continued |= self.work > 0;
         (self.bytes, self.work) = (0, 0);

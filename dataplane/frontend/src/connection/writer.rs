@@ -18,7 +18,7 @@ use crate::stream::DeviceStream;
 /// A device's stream and the bytes to be written to it.
 #[derive(Debug)]
 pub(super) struct Writer<'a> {
-    shared: &'a FrontendState,
+    state: &'a FrontendState,
     stream: &'a mut dyn DeviceStream,
     unwritten: &'a mut BytesMut,
     position: &'a mut WritePosition,
@@ -36,8 +36,8 @@ pub(super) struct WritePermit<'a> {
 
 impl WritePermit<'_> {
     /// Whether this node holds its lease. Without it, another node may have the session.
-    pub(super) fn holds_lease(self, shared: &FrontendState) -> bool {
-        shared.dist.holds_lease(self.tenant)
+    pub(super) fn holds_lease(self, state: &FrontendState) -> bool {
+        state.dist.holds_lease(self.tenant)
     }
 }
 
@@ -54,7 +54,7 @@ impl Connection {
     /// For a session that was taken out of the connection.
     pub(super) fn writer_with<'a>(&'a mut self, permit: WritePermit<'a>) -> Writer<'a> {
         Writer {
-            shared: &self.shared,
+            state: &self.state,
             stream: &mut *self.stream,
             unwritten: &mut self.unwritten,
             position: &mut self.write_position,
@@ -64,7 +64,7 @@ impl Connection {
 
     fn writer(&mut self) -> Writer<'_> {
         Writer {
-            shared: &self.shared,
+            state: &self.state,
             stream: &mut *self.stream,
             unwritten: &mut self.unwritten,
             position: &mut self.write_position,
@@ -115,7 +115,7 @@ impl Connection {
 
 impl Writer<'_> {
     fn holds_lease(&self) -> bool {
-        let holds = |permit: WritePermit<'_>| permit.holds_lease(self.shared);
+        let holds = |permit: WritePermit<'_>| permit.holds_lease(self.state);
         self.permit.is_none_or(holds)
     }
 
@@ -144,7 +144,7 @@ impl Writer<'_> {
             let mut write = || stream.write(unwritten).now_or_never();
             let written = match self.permit {
                 None => write(),
-                Some(permit) => permit.outbox.pass(write).map_err(End::Server)?,
+                Some(permit) => permit.outbox.write_if_owner(write).map_err(End::Server)?,
             };
             match written {
                 Some(Ok(0)) => return Err(End::Lost),
@@ -156,7 +156,7 @@ impl Writer<'_> {
                         *self.position == WritePosition::WithinPacket || !self.unwritten.is_empty();
                     match self.permit {
                         Some(permit) => permit.outbox.note_sent(bytes, had_to_wait),
-                        None => self.shared.metrics.bytes_sent.add(bytes),
+                        None => self.state.metrics.bytes_sent.add(bytes),
                     }
                     *self.position = if self.unwritten.is_empty() {
                         WritePosition::BetweenPackets
@@ -197,7 +197,7 @@ impl Writer<'_> {
             None => return Ok(0),
         };
         let write = || self.stream.write(&part).now_or_never();
-        let written = match outbox.pass(write).map_err(End::Server)? {
+        let written = match outbox.write_if_owner(write).map_err(End::Server)? {
             None => return Ok(0),
             Some(Ok(0)) => return Err(End::Lost),
             Some(written) => written?,
@@ -218,7 +218,7 @@ impl Writer<'_> {
         let mut flush = || stream.flush().now_or_never();
         let flushed = match self.permit {
             None => flush(),
-            Some(permit) => permit.outbox.pass(flush).map_err(End::Server)?,
+            Some(permit) => permit.outbox.write_if_owner(flush).map_err(End::Server)?,
         };
         let Some(flushed) = flushed else {
             return Ok(());
@@ -275,7 +275,7 @@ impl Writer<'_> {
         if self.holds_lease() {
             self.stream.ready(Interest::WRITABLE).await?;
         } else {
-            self.shared.dist.renewed().await;
+            self.state.dist.renewed().await;
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
-//! Slows busy tenants down while quiet ones have to wait (PROTOCOLS.md, Fairness).
+//! Throttles busy tenants while quiet ones have to wait (PROTOCOLS.md, Fairness).
 //!
 //! Turns keep the runtime's own queue short. But if all cores are busy, a thread also waits for the operating system,
-//! and a tenant with thousands of small clients never needs a place. So a task checks whether it is woken in time. If
+//! and a tenant with thousands of small clients never needs a permit. So a task checks whether it is woken in time. If
 //! not, [`control`] bounds the work per second of busy tenants, and their connections rest between reads.
 //!
 //! Work is counted in the units of `connection::turn`. One is about a microsecond.
@@ -29,12 +29,12 @@ const CHECK_EVERY: Duration = Duration::from_millis(10);
 const DELAY_MAX: Duration = Duration::from_micros(1_250);
 /// The units per second that a tenant may always do, for each worker thread.
 const RATE_MIN_PER_WORKER: u64 = 50_000;
-/// A slowed tenant may make up for this much unused time, because a rest often takes longer than it should.
+/// A throttled tenant may make up for this much unused time, because a rest often takes longer than it should.
 const CATCH_UP_MAX: Duration = Duration::from_millis(2);
 /// The longest rest of a connection.
 const REST_MAX: Duration = Duration::from_millis(250);
 
-/// The tenants of one front end that have done something since the last check.
+/// Throttles the busy tenants of one front end. It collects those that have done work since the last check.
 #[derive(Debug, Default)]
 pub(crate) struct Throttle {
     active: Mutex<Vec<Arc<TenantWork>>>,
@@ -47,7 +47,7 @@ pub(crate) struct TenantWork {
     tenant: TenantId,
     /// Since the last check. If there are any, the tenant is among the active ones.
     units: AtomicU64,
-    /// Units per second. 0: the tenant is not slowed.
+    /// Units per second. 0: the tenant is not throttled.
     rate_max: AtomicU64,
     /// When the work that it has done would be finished at that rate.
     done_at: Mutex<Instant>,
@@ -56,7 +56,7 @@ pub(crate) struct TenantWork {
 }
 
 impl Throttle {
-    /// Counts work of a tenant. `true`: the tenant is slowed, and the caller has to [rest](TenantWork::rest).
+    /// Counts work of a tenant. `true`: the tenant is throttled, and the caller has to [rest](TenantWork::rest).
     pub(crate) fn add(&self, work: &Arc<TenantWork>, units: u16) -> bool {
         if units > 0 && work.units.fetch_add(units.into(), Ordering::Relaxed) == 0 {
             self.active.lock().push(Arc::clone(work));
@@ -68,13 +68,13 @@ impl Throttle {
         nanos.is_some()
     }
 
-    /// Checks for ever. `slowed_count` shows how many tenants are slowed.
-    pub(crate) async fn watch(&self, slowed_count: &Gauge) {
+    /// Checks for ever. `throttled_count` shows how many tenants are throttled.
+    pub(crate) async fn watch(&self, throttled_count: &Gauge) {
         let workers = Handle::current().metrics().num_workers() as u64;
         let mut control = Control::new(workers * RATE_MIN_PER_WORKER);
-        let (mut slowed, mut checks) = (BTreeMap::new(), Checks::new());
+        let (mut throttled, mut checks) = (BTreeMap::new(), Checks::new());
         loop {
-            if slowed.is_empty() {
+            if throttled.is_empty() {
                 self.has_active.notified().await;
             }
             let (took, is_late) = checks.next().await;
@@ -85,14 +85,14 @@ impl Throttle {
                 is_late,
                 work: &work,
             });
-            slowed.extend(active.into_iter().map(|work| (work.tenant, work)));
-            slowed.retain(|tenant, work| work.set_rate_max(control.rate_max_of(*tenant)));
-            slowed_count.set(slowed.len());
+            throttled.extend(active.into_iter().map(|work| (work.tenant, work)));
+            throttled.retain(|tenant, work| work.set_rate_max(control.rate_max_of(*tenant)));
+            throttled_count.set(throttled.len());
         }
     }
 }
 
-/// The times of the checks. All are due at the same place within a millisecond, so that timers round them alike.
+/// The times of the checks. All are due at the same offset within a millisecond, so that timers round them alike.
 struct Checks {
     origin: Instant,
     last: Instant,
@@ -153,7 +153,7 @@ impl TenantWork {
         (self.tenant, self.units.swap(0, Ordering::Relaxed))
     }
 
-    /// Returns whether the tenant is slowed.
+    /// Returns whether the tenant is throttled.
     fn set_rate_max(&self, rate_max: Option<u64>) -> bool {
         let rate = rate_max.unwrap_or(0);
         self.rate_max.store(rate, Ordering::Relaxed);
@@ -175,13 +175,13 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn all_connections_of_a_slowed_tenant_share_its_rate() {
-        let (slowdown, work) = (Throttle::default(), tenant(1));
+    async fn all_connections_of_a_throttled_tenant_share_its_rate() {
+        let (throttle, work) = (Throttle::default(), tenant(1));
         work.set_rate_max(Some(100_000));
         let end = Instant::now() + Duration::from_secs(1);
         let connection = async || {
             let mut turns = 0;
-            while Instant::now() < end && slowdown.add(&work, TURN_UNITS) {
+            while Instant::now() < end && throttle.add(&work, TURN_UNITS) {
                 work.rest().await;
                 turns += 1;
             }
@@ -192,16 +192,16 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_busy_tenant_is_slowed_while_the_runtime_is_late_for_a_quiet_one() {
-        let (slowdown, count) = (Throttle::default(), Gauge::default());
+    async fn a_busy_tenant_is_throttled_while_the_runtime_is_late_for_a_quiet_one() {
+        let (throttle, count) = (Throttle::default(), Gauge::default());
         let (busy, quiet) = (tenant(1), tenant(2));
         let work_in_steps_of = async |step: Duration| {
             for _ in 0..50 {
-                slowdown.add(&busy, 10_000);
-                slowdown.add(&quiet, 1);
+                throttle.add(&busy, 10_000);
+                throttle.add(&quiet, 1);
                 tokio::time::advance(step).await;
             }
-            [&busy, &quiet].map(|work| slowdown.add(work, 0))
+            [&busy, &quiet].map(|work| throttle.add(work, 0))
         };
         let working = async {
             let in_time = work_in_steps_of(Duration::from_millis(1)).await;
@@ -209,10 +209,10 @@ mod tests {
             let late = work_in_steps_of(CHECK_EVERY + 4 * DELAY_MAX).await;
             assert_eq!((late, count.get()), ([true, false], 1));
             sleep(Duration::from_secs(2)).await;
-            assert_eq!((slowdown.add(&busy, 0), count.get()), (false, 0));
+            assert_eq!((throttle.add(&busy, 0), count.get()), (false, 0));
         };
         tokio::select! {
-            () = slowdown.watch(&count) => {}
+            () = throttle.watch(&count) => {}
             () = working => {}
         }
     }

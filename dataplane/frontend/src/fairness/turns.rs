@@ -1,7 +1,7 @@
 //! Turns of busy connections, so that others do not wait for all of them (PROTOCOLS.md, Fairness).
 //!
 //! The runtime runs tasks that are ready one after the other. If a hundred publishers always have more to send, a client
-//! with a single message would wait for a turn of each. So a busy connection needs a place for its next turn, and there
+//! with a single message would wait for a turn of each. So a busy connection needs a permit for its next turn, and there
 //! are only a few. Whoever finds none waits here, and tenants are served in turns.
 
 use std::collections::{HashMap, VecDeque};
@@ -13,33 +13,33 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 /// Two, so that a worker thread can go on while the next connection is being woken.
-const PLACES_PER_WORKER: usize = 2;
+const PERMITS_PER_WORKER: usize = 2;
 
-/// The places of one front end. Cheap to clone.
+/// Hands out the permits of one front end, to one waiting tenant after the other. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Turns(Arc<Mutex<State>>);
+pub(crate) struct TurnScheduler(Arc<Mutex<State>>);
 
 #[derive(Debug)]
 struct State {
     free: usize,
     /// Who waits, by tenant, in the order in which they came.
-    waiting: HashMap<TenantId, VecDeque<oneshot::Sender<Place>>>,
+    waiting: HashMap<TenantId, VecDeque<oneshot::Sender<TurnPermit>>>,
     /// The tenants of `waiting`. The first one has the next turn.
     next: VecDeque<TenantId>,
 }
 
 /// The right to one turn. It ends when this is dropped. Do not hold it while waiting for anything.
 #[derive(Debug)]
-pub(crate) struct Place(Turns);
+pub(crate) struct TurnPermit(TurnScheduler);
 
-impl Turns {
-    /// Places for the worker threads of the present runtime.
+impl TurnScheduler {
+    /// Creates the permits for the worker threads of the current runtime.
     pub(crate) fn new() -> Self {
         let workers = Handle::try_current().map_or(1, |handle| handle.metrics().num_workers());
-        Self::with_places(workers * PLACES_PER_WORKER)
+        Self::with_permits(workers * PERMITS_PER_WORKER)
     }
 
-    fn with_places(free: usize) -> Self {
+    fn with_permits(free: usize) -> Self {
         Self(Arc::new(Mutex::new(State {
             free,
             waiting: HashMap::new(),
@@ -47,22 +47,24 @@ impl Turns {
         })))
     }
 
-    /// Waits for a place, then until all tasks that are ready now have run.
-    pub(crate) async fn enter(&self, tenant: TenantId) -> Place {
+    /// Waits for a permit, then until all tasks that are ready now have run.
+    pub(crate) async fn enter(&self, tenant: TenantId) -> TurnPermit {
         let waits = self.0.lock().take_or_wait(tenant);
-        let place = match waits {
-            None => Place(self.clone()),
+        let permit = match waits {
+            None => TurnPermit(self.clone()),
             // A sender is dropped only together with `self`.
-            Some(granted) => granted.await.unwrap_or_else(|_dropped| Place(self.clone())),
+            Some(granted) => granted
+                .await
+                .unwrap_or_else(|_dropped| TurnPermit(self.clone())),
         };
         tokio::task::yield_now().await;
-        place
+        permit
     }
 }
 
 impl State {
-    /// `None`: a place was free, and is taken now.
-    fn take_or_wait(&mut self, tenant: TenantId) -> Option<oneshot::Receiver<Place>> {
+    /// `None`: a permit was free, and is taken now.
+    fn take_or_wait(&mut self, tenant: TenantId) -> Option<oneshot::Receiver<TurnPermit>> {
         if self.free > 0 {
             self.free -= 1;
             return None;
@@ -76,8 +78,8 @@ impl State {
         Some(granted)
     }
 
-    /// Whose turn is next. `None`: nobody waits, and the place is free again.
-    fn next(&mut self) -> Option<oneshot::Sender<Place>> {
+    /// Whose turn is next. `None`: nobody waits, and the permit is free again.
+    fn next(&mut self) -> Option<oneshot::Sender<TurnPermit>> {
         while let Some(tenant) = self.next.pop_front() {
             let Some(of_tenant) = self.waiting.get_mut(&tenant) else {
                 continue;
@@ -99,11 +101,11 @@ impl State {
     }
 }
 
-impl Drop for Place {
+impl Drop for TurnPermit {
     fn drop(&mut self) {
         let next = self.0.0.lock().next();
         if let Some(next) = next {
-            // If that connection has ended just now, the place is dropped here and goes to the next one.
+            // If that connection has ended just now, the permit is dropped here and goes to the next one.
             drop(next.send(Self(self.0.clone())));
         }
     }
@@ -120,8 +122,8 @@ mod tests {
 
     #[tokio::test]
     async fn tenants_take_turns_however_many_of_one_wait() {
-        let turns = Turns::with_places(1);
-        let mut place = Some(turns.enter(A).await);
+        let turns = TurnScheduler::with_permits(1);
+        let mut permit = Some(turns.enter(A).await);
         let mut waiting = Vec::new();
         for (name, tenant) in [("a1", A), ("a2", A), ("a3", A), ("b1", B), ("b2", B)] {
             let mut entering = Box::pin(turns.enter(tenant));
@@ -132,21 +134,21 @@ mod tests {
         waiting.retain(|(name, _)| *name != "a2");
         let mut order = Vec::new();
         while !waiting.is_empty() {
-            drop(place.take());
+            drop(permit.take());
             tokio::task::yield_now().await;
             for at in (0..waiting.len()).rev() {
-                // Ready after the place came, and one turn of the others.
+                // Ready after the permit came, and one turn of the others.
                 let entering = &mut waiting[at].1;
                 let granted = entering.now_or_never();
                 let granted = granted.or_else(|| entering.now_or_never());
                 if granted.is_some() {
-                    place = granted;
+                    permit = granted;
                     order.push(waiting.remove(at).0);
                 }
             }
         }
         assert_eq!(order, ["a1", "b1", "a3", "b2"]);
-        drop(place);
+        drop(permit);
         assert_eq!(turns.0.lock().free, 1);
     }
 }

@@ -19,9 +19,9 @@ use crate::outbox::{ListedClient, Outbox};
 /// The user names of principals; `None`: the credential was deleted.
 type Usernames = BTreeMap<PrincipalId, Option<String>>;
 
-/// What is known of one client: at least one of both.
+/// What this node knows of one client: its connection, its stored session, or both.
 #[derive(Debug, Default)]
-struct Known {
+struct KnownClient {
     connected: Option<ClientState>,
     stored: Option<StoredClient>,
 }
@@ -34,11 +34,11 @@ impl Frontend {
         after: Option<ClientId>,
         max: usize,
     ) -> Result<ClientPage, ReadError> {
-        let stored = self.shared.inbox.clients(tenant, after.as_ref(), max);
+        let stored = self.state.inbox.clients(tenant, after.as_ref(), max);
         let stored = stored.await?;
         let connected = self.connected_after(tenant, after.map(ListedClient::from), max);
         let more = stored.len() >= max || connected.len() >= max;
-        let mut known: BTreeMap<ListedClient, Known> = BTreeMap::new();
+        let mut known: BTreeMap<ListedClient, KnownClient> = BTreeMap::new();
         for stored in stored {
             let client = ListedClient::from(stored.client.clone());
             known.entry(client).or_default().stored = Some(stored);
@@ -59,16 +59,16 @@ impl Frontend {
         tenant: TenantId,
         client: ClientId,
     ) -> Result<ClientPage, ReadError> {
-        let stored = self.shared.inbox.client(tenant, &client)?;
+        let stored = self.state.inbox.client(tenant, &client)?;
         let outbox = self
-            .shared
-            .registry
+            .state
+            .connections
             .client(tenant, &ListedClient::from(client));
         let connected = outbox.map(|outbox| connected_state(&outbox));
         if stored.is_none() && connected.is_none() {
             return Ok(ClientPage::default());
         }
-        let known = vec![Known { connected, stored }];
+        let known = vec![KnownClient { connected, stored }];
         let clients = self.described(tenant, known).await?;
         Ok(ClientPage {
             clients,
@@ -84,7 +84,7 @@ impl Frontend {
     ) -> Vec<Arc<Outbox>> {
         let mut connected = Vec::new();
         while connected.len() < max {
-            let next = self.shared.registry.clients_after(tenant, after.as_ref());
+            let next = self.state.connections.clients_after(tenant, after.as_ref());
             let Some(last) = next.last() else { break };
             after = Some(last.listed_client().clone());
             connected.extend(next);
@@ -99,12 +99,12 @@ impl Frontend {
     async fn described(
         &self,
         tenant: TenantId,
-        known: Vec<Known>,
+        known: Vec<KnownClient>,
     ) -> Result<Vec<ClientState>, ReadError> {
         let offline = known.iter().filter(|known| known.connected.is_none());
         let principals = offline.filter_map(|known| Some(known.stored.as_ref()?.principal));
         let usernames = self.usernames(tenant, principals.collect()).await?;
-        let own = self.shared.dist.node();
+        let own = self.state.dist.node();
         let described = known.into_iter();
         Ok(described
             .filter_map(|known| known.described(&usernames, own))
@@ -120,7 +120,7 @@ impl Frontend {
         if principals.is_empty() {
             return Ok(Usernames::new());
         }
-        let config = self.shared.config.clone();
+        let config = self.state.config.clone();
         let mut usernames = Usernames::new();
         let step = move |budget: &mut StepBudget| {
             while budget.take_row() {
@@ -131,12 +131,12 @@ impl Frontend {
             }
             ControlFlow::Continue(())
         };
-        let looked_up = self.shared.dist.walks().run(tenant, step).await;
+        let looked_up = self.state.dist.walks().run(tenant, step).await;
         looked_up.ok_or(ReadError::Closed)
     }
 }
 
-impl Known {
+impl KnownClient {
     fn described(self, usernames: &Usernames, own: NodeId) -> Option<ClientState> {
         let Self { connected, stored } = self;
         let Some(stored) = stored else {

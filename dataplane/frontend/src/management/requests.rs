@@ -1,4 +1,4 @@
-//! Answers requests of the control plane about a tenant's clients.
+//! Handles the requests of the control plane about a tenant's clients.
 
 use tessera_inbox::{AttachError, SessionError};
 use tessera_mqtt::{ClientId, ClientIdError};
@@ -9,12 +9,12 @@ use tessera_tenancy::{
 
 use crate::frontend::Frontend;
 
-/// Items of a list in one answer.
+/// The most items of a list in one response.
 const ITEMS_MAX: usize = 1_000;
 
-/// Why a request is not answered.
+/// Why a request of the control plane failed.
 #[derive(Debug, thiserror::Error)]
-pub enum AnswerError {
+pub enum RequestError {
     /// No client has this identifier.
     #[error("the client identifier {0}")]
     ClientId(#[from] ClientIdError),
@@ -33,12 +33,12 @@ pub enum AnswerError {
 }
 
 impl Frontend {
-    /// Answers a request of the control plane.
-    pub async fn answer(&self, request: NodeRequest) -> Result<NodeResponse, AnswerError> {
+    /// Carries out a request of the control plane about a tenant's clients.
+    pub async fn answer(&self, request: NodeRequest) -> Result<NodeResponse, RequestError> {
         let Some(tenant) = request.tenant else {
             return Ok(NodeResponse::Unavailable);
         };
-        if !self.shared.has_replicas(tenant) {
+        if !self.state.has_replicas(tenant) {
             return Ok(without_data(&request.kind));
         }
         match request.kind {
@@ -62,7 +62,7 @@ impl Frontend {
         tenant: TenantId,
         client: ClientId,
         request: ClientRequest,
-    ) -> Result<NodeResponse, AnswerError> {
+    ) -> Result<NodeResponse, RequestError> {
         match request {
             ClientRequest::Describe => {
                 let page = self.client(tenant, client).await?;
@@ -88,7 +88,7 @@ impl Frontend {
     }
 }
 
-/// The answer of a node that does not have the tenant.
+/// The response of a node that does not have the tenant.
 fn without_data(kind: &NodeRequestKind) -> NodeResponse {
     match kind {
         NodeRequestKind::Clients { .. }

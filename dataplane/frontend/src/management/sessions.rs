@@ -1,4 +1,4 @@
-//! Ends connections and sessions of clients, because somebody asks for it over the REST API.
+//! Ends connections and sessions of clients, on behalf of the REST API.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tessera_tenancy::TenantId;
 
 use crate::background::ended::deleted_session;
 use crate::frontend::Frontend;
-use crate::management::requests::AnswerError;
+use crate::management::requests::RequestError;
 use crate::outbox::{EndReason, ListedClient};
 
 /// Owns a session for the moment in which it is ended.
@@ -39,7 +39,7 @@ impl Frontend {
     /// Ends the client's connection to this node, if there is one. When this returns, it handles no more packets.
     pub(crate) async fn disconnect(&self, tenant: TenantId, client: &ClientId) {
         let client = ListedClient::from(client.clone());
-        if let Some(outbox) = self.shared.registry.client(tenant, &client) {
+        if let Some(outbox) = self.state.connections.client(tenant, &client) {
             outbox.end(EndReason::EndedByOperator);
             outbox.closed().await;
         }
@@ -50,32 +50,32 @@ impl Frontend {
         &self,
         tenant: TenantId,
         client: &ClientId,
-    ) -> Result<(), AnswerError> {
+    ) -> Result<(), RequestError> {
         self.disconnect(tenant, client).await;
-        match self.shared.inbox.client(tenant, client)? {
+        match self.state.inbox.client(tenant, client)? {
             Some(stored) => self.end_stored(tenant, stored).await,
             None => Ok(()),
         }
     }
 
     /// Does what a device does that connects with Clean Start and leaves at once.
-    async fn end_stored(&self, tenant: TenantId, stored: StoredClient) -> Result<(), AnswerError> {
-        if !self.shared.dist.holds_lease(tenant) {
-            return Err(AnswerError::NoLease);
+    async fn end_stored(&self, tenant: TenantId, stored: StoredClient) -> Result<(), RequestError> {
+        if !self.state.dist.holds_lease(tenant) {
+            return Err(RequestError::NoLease);
         }
         let request = AttachRequest {
             tenant,
             client: Arc::new(stored.client.clone()),
             principal: stored.principal,
-            arrived_ms: self.shared.environment.now_ms(),
+            arrived_ms: self.state.environment.now_ms(),
             clean_start: true,
             kind: SessionKind::Transient,
             owner: Arc::new(NoConnection),
             will: None,
         };
-        let attached = self.shared.inbox.attach(request).await?;
+        let attached = self.state.inbox.attach(request).await?;
         let detaching = self
-            .shared
+            .state
             .inbox
             .detach(&attached.session, None, WillEnd::Dropped);
         match detaching.await {
@@ -84,9 +84,9 @@ impl Frontend {
             Err(error) => return Err(error.into()),
         }
         if attached.ended.is_some() {
-            let now_ms = self.shared.environment.now_ms();
+            let now_ms = self.state.environment.now_ms();
             let event = deleted_session(&stored.client);
-            self.shared.events.report(tenant, now_ms, event);
+            self.state.events.report(tenant, now_ms, event);
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Lists and changes subscriptions of clients, because somebody asks for it over the REST API.
+//! Lists and changes subscriptions of clients, on behalf of the REST API.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -13,9 +13,9 @@ use tessera_tenancy::{
     LISTED_FILTER_LEN_MAX, ListedSubscription, NodeResponse, SubscriptionPage, TenantId,
 };
 
-use crate::connected::mailboxes::Order;
+use crate::connected::mailboxes::MailboxRequest;
 use crate::frontend::Frontend;
-use crate::management::requests::AnswerError;
+use crate::management::requests::RequestError;
 use crate::outbox::{ListedClient, Outbox};
 
 /// Subscriptions in the order of lists: shorter filters first, as the inbox has them.
@@ -34,8 +34,8 @@ impl Frontend {
         client: ClientId,
         after: Option<String>,
         max: usize,
-    ) -> Result<Option<SubscriptionPage>, AnswerError> {
-        let inbox = &self.shared.inbox;
+    ) -> Result<Option<SubscriptionPage>, RequestError> {
+        let inbox = &self.state.inbox;
         let stored = inbox.stored_subscriptions(tenant, &client, after.as_deref(), max);
         let stored = stored.await?;
         let connection = self.connection(tenant, client);
@@ -90,8 +90,8 @@ impl Frontend {
             ..SubscriptionOptions::default()
         };
         let filter = SubscribeFilter::new(text, options);
-        let order = |told| Order::Subscribe(filter, told);
-        match self.shared.orders.give(&outbox, order).await {
+        let request = |reply| MailboxRequest::Subscribe(filter, reply);
+        match self.state.mailboxes.request(&outbox, request).await {
             None => NodeResponse::Unavailable,
             Some(Ok(_granted)) => NodeResponse::Done,
             Some(Err(reason)) => refused(reason),
@@ -111,8 +111,8 @@ impl Frontend {
         let Some(outbox) = self.connection(tenant, client) else {
             return NodeResponse::Absent;
         };
-        let order = |told| Order::Unsubscribe(filter, told);
-        match self.shared.orders.give(&outbox, order).await {
+        let request = |reply| MailboxRequest::Unsubscribe(filter, reply);
+        match self.state.mailboxes.request(&outbox, request).await {
             None => NodeResponse::Unavailable,
             Some(ReasonCode::Success) => NodeResponse::Done,
             Some(reason) => refused(reason),
@@ -120,8 +120,8 @@ impl Frontend {
     }
 
     fn connection(&self, tenant: TenantId, client: ClientId) -> Option<Arc<Outbox>> {
-        self.shared
-            .registry
+        self.state
+            .connections
             .client(tenant, &ListedClient::from(client))
     }
 
@@ -132,11 +132,15 @@ impl Frontend {
         outbox: &Arc<Outbox>,
         after: Option<String>,
         max: usize,
-    ) -> Result<Found, AnswerError> {
-        let filters = self.shared.orders.give(outbox, Order::Filters).await;
+    ) -> Result<Found, RequestError> {
+        let filters = self
+            .state
+            .mailboxes
+            .request(outbox, MailboxRequest::Filters)
+            .await;
         let mut filters = filters.unwrap_or_default();
         let Some(memory) = self
-            .shared
+            .state
             .tenants
             .known(tenant)
             .filter(|_| !filters.is_empty())
@@ -162,7 +166,7 @@ impl Frontend {
             ControlFlow::Continue(())
         };
         let found = memory.walks().run(tenant, step).await;
-        self.shared.tenants.release(memory);
+        self.state.tenants.release(memory);
         Ok(found.ok_or(ReadError::Closed)?)
     }
 }

@@ -29,13 +29,13 @@ pub(crate) struct DeferredWakeups {
 }
 
 impl Outbox {
-    /// As [`deliver`](Self::deliver), if more messages follow at once. The caller must give `unwoken` to
-    /// [`DeferredWakeups::add`].
+    /// Like [`deliver`](Self::deliver), but defers the wakeup, because more messages follow at once. The caller must
+    /// pass `deferred_wakeups` to [`DeferredWakeups::add`].
     pub(crate) fn deliver_in_burst(
         self: &Arc<Self>,
         (message, grant): (&Message, &Grant<'_>),
         now: Duration,
-        unwoken: &mut Vec<Arc<Self>>,
+        deferred_wakeups: &mut Vec<Arc<Self>>,
     ) -> Delivery {
         let mut state = self.state.lock();
         let delivery = self.encode_live(&mut state, (message, grant), None, now);
@@ -45,7 +45,7 @@ impl Outbox {
             } else if state.delivered == 1 {
                 // If the client sends something meanwhile, it gets these messages before the answer.
                 self.wake.set_for_next_poll();
-                unwoken.push(Arc::clone(self));
+                deferred_wakeups.push(Arc::clone(self));
             }
         }
         delivery

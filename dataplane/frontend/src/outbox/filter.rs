@@ -12,7 +12,7 @@ use tessera_tenancy::{Action, Policy, Statements};
 
 use super::{Outbox, State};
 
-/// See the module.
+/// Checks each live message for one client against the client's current policy.
 #[derive(Debug)]
 pub(super) struct PolicyFilter {
     login: Arc<Login>,

@@ -46,7 +46,7 @@ pub(crate) enum HeldOutcome {
     Refused(Full),
 }
 
-/// The publishers that wait for one client. Without memory until there is one.
+/// The publishers that wait for one client. It allocates nothing until there is one.
 #[derive(Debug, Default)]
 pub(super) struct HeldPublishers(Option<Box<Held>>);
 
@@ -86,7 +86,10 @@ impl HeldPublishers {
     /// Tells the publishers whose messages are in the queue now.
     pub(super) fn settle(&mut self, outbound: &Outbound) {
         let accepted_below = outbound.accepted_below();
-        while self.first().is_some_and(|place| place < accepted_below) {
+        while self
+            .first()
+            .is_some_and(|position| position < accepted_below)
+        {
             self.tell_first(HeldOutcome::Queued);
         }
     }
@@ -102,10 +105,10 @@ impl HeldPublishers {
         }
     }
 
-    /// The place of the message whose publisher has waited longest.
+    /// The position of the message whose publisher has waited longest.
     fn first(&self) -> Option<QueuePosition> {
-        let (place, _) = self.0.as_ref()?.publishers.front()?;
-        Some(*place)
+        let (position, _) = self.0.as_ref()?.publishers.front()?;
+        Some(*position)
     }
 
     /// Makes it if there is none.
@@ -144,8 +147,8 @@ impl Outbox {
         if state.ended {
             return outcome;
         }
-        if let Some(place) = self.place(&mut state, copy, overflow) {
-            state.held.get_mut().publishers.push_back((place, told));
+        if let Some(position) = self.enqueue_held(&mut state, copy, overflow) {
+            state.held.get_mut().publishers.push_back((position, told));
         } else {
             self.counts.add_dropped(DropReason::QueueFull, 1);
             let refused = overflow == OverflowPolicy::RefusePublisher;
@@ -174,17 +177,17 @@ impl Outbox {
     }
 
     /// Puts a message behind the queue. `None`: too many messages wait there, and this one must be dropped.
-    fn place(
+    fn enqueue_held(
         &self,
         state: &mut State,
         copy: &HeldMessage<'_>,
         overflow: OverflowPolicy,
     ) -> Option<QueuePosition> {
         loop {
-            let place = state.outbound.hold(copy.message, &copy.grant, copy.loan);
+            let position = state.outbound.hold(copy.message, &copy.grant, copy.loan);
             let drops_first = overflow == OverflowPolicy::DropOldest;
-            if place.is_some() || !drops_first || !state.outbound.drop_first() {
-                return place;
+            if position.is_some() || !drops_first || !state.outbound.drop_first() {
+                return position;
             }
             self.counts.add_dropped(DropReason::QueueFull, 1);
         }

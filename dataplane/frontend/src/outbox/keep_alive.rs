@@ -104,7 +104,8 @@ struct Entry<W> {
     watched: Weak<W>,
 }
 
-/// See the module. Its time is the number of [`turn`](Self::turn) calls.
+/// A timing wheel that ends connections whose keep alive has run out. Its time is the number of [`turn`](Self::turn)
+/// calls.
 pub(crate) struct Wheel<W> {
     tick: AtomicU32,
     slots: Box<[Mutex<Vec<Entry<W>>>]>,

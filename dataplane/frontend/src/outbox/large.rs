@@ -28,8 +28,8 @@ impl Outbox {
                 .store(false, Ordering::Relaxed);
             return None;
         };
-        let unsent = if head.is_empty() { payload } else { head };
-        Some(unsent.slice(..unsent.len().min(PART_BYTES)))
+        let remaining = if head.is_empty() { payload } else { head };
+        Some(remaining.slice(..remaining.len().min(PART_BYTES)))
     }
 
     /// So many bytes of [`next_part`](Self::next_part) were written. `true`: the packet is complete.
@@ -52,8 +52,8 @@ impl Outbox {
         if self.is_large_packet_due() || !state.buffer.is_empty() || state.ended {
             return;
         }
-        let unsent = state.outbound.large_packet().into_iter().flatten();
-        let bytes = unsent.map(Bytes::len).sum();
+        let remaining = state.outbound.large_packet().into_iter().flatten();
+        let bytes = remaining.map(Bytes::len).sum();
         if !self.counts.limits.limits_sending() || self.charge_within_rates(state, bytes) {
             self.wake.is_large_packet_due.store(true, Ordering::Relaxed);
         }

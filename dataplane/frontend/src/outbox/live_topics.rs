@@ -44,7 +44,7 @@ pub(crate) enum Superseded {
     Possibly,
 }
 
-/// See the module.
+/// Records the topics of the live messages that a client got, so that no older retained message follows them.
 #[derive(Debug, Default)]
 pub(super) struct LiveTopics {
     subscribes: u32,

@@ -1,4 +1,4 @@
-//! Connections of tenants that other nodes serve. This node only passes their bytes on, in both directions.
+//! Forwards the connections of tenants that other nodes serve. This node only copies their bytes, in both directions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,14 +10,14 @@ use tessera_tenancy::TenantId;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, split};
 use tokio::time::timeout;
 
-/// Bytes that are passed on at once, in each direction. Every such connection holds both buffers.
+/// The size of the buffer for each direction. Every forwarded connection holds two.
 const BUFFER_BYTES: usize = 4 * 1024;
 /// The connection is closed if the device takes no bytes for this long. Its node has given up by then.
 const DEVICE_WRITE_MAX: Duration = Duration::from_mins(1);
 /// After one side has closed, the other one has this time to do the same.
 const CLOSE_MAX: Duration = Duration::from_secs(5);
 
-/// The nodes of the cluster that serve the tenants which this one does not.
+/// Connects devices to the nodes that serve their tenants, for the tenants that this node does not serve.
 pub trait Forwarder: fmt::Debug + Send + Sync {
     /// Whether this node takes new connections of a tenant itself.
     fn is_served_here(&self, tenant: TenantId) -> bool;
@@ -50,7 +50,7 @@ impl fmt::Debug for ForwardedConnection {
 }
 
 impl ForwardedConnection {
-    /// Passes bytes on until one side closes. `received` is what the device has sent so far.
+    /// Forwards bytes until one side closes. `received` is what the device has sent so far.
     pub(crate) async fn run(self, device: impl Duplex, received: &[u8]) {
         let ((from_device, to_device), (from_node, to_node)) = (split(device), split(self.stream));
         // The node may rightly read nothing for a long time: that is how it slows a publisher down.
@@ -97,11 +97,11 @@ mod tests {
     /// Returns the ends of the device and of the other node.
     fn start() -> (DuplexStream, DuplexStream, JoinHandle<()>) {
         let ((device, here), (stream, node)) = (duplex(16), duplex(16));
-        let passage = ForwardedConnection {
+        let forwarded = ForwardedConnection {
             stream: Box::new(stream),
             over: std::future::pending().boxed(),
         };
-        (device, node, tokio::spawn(passage.run(here, b"connect ")))
+        (device, node, tokio::spawn(forwarded.run(here, b"connect ")))
     }
 
     async fn read_all(stream: &mut DuplexStream) -> String {

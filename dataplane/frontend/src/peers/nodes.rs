@@ -48,8 +48,8 @@ impl Nodes for ClusterNodes {
                 client: client.as_bytes().to_vec(),
                 registration: registration.0,
             };
-            let answer = peers.call(owner.node, &request).await;
-            matches!(answer, Some(Response::Done))
+            let response = peers.call(owner.node, &request).await;
+            matches!(response, Some(Response::Done))
         })
     }
 }

@@ -46,7 +46,7 @@ impl Request {
     }
 }
 
-/// The answer to a [`Request`].
+/// The response to a [`Request`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum Response {
     /// In the order of the sessions.

@@ -10,9 +10,9 @@ mod share;
 mod stored;
 
 pub(crate) use share::return_loan;
-pub(crate) use stored::submit_unsent;
+pub(crate) use stored::submit_batches;
 
-pub(crate) use crate::tenant::store_future::{DurableError, StoreFuture};
+pub(crate) use crate::tenant::store_future::{DeliveryError, StoreFuture};
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,7 +41,7 @@ const QUEUES_PER_INSERT: usize = 240;
 #[derive(Default)]
 pub(crate) struct Routed {
     /// The publisher is acknowledged when all of these have finished.
-    pub(crate) durable: Vec<StoreFuture>,
+    pub(crate) store_futures: Vec<StoreFuture>,
     /// How many stored queues get the message, and 1 more if it is retained.
     pub(crate) stored_copies: usize,
 }
@@ -63,15 +63,15 @@ pub(crate) struct Publication {
 /// Hands a message to all `targets` at once. `retained`: the message is retained too; this must have been created
 /// before the targets were searched.
 pub(crate) fn route(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     publication: &Publication,
     targets: &Targets,
     retained: Option<RetainedPublish>,
 ) -> Routed {
     let mut fan_out = FanOut::new(retained);
-    while !fan_out.turn(shared, tenant, publication, targets, shared.clock.now()) {}
-    submit_unsent(shared, tenant);
+    while !fan_out.turn(state, tenant, publication, targets, state.clock.now()) {}
+    submit_batches(state, tenant);
     fan_out.routed
 }
 
@@ -89,7 +89,7 @@ pub(crate) struct FanOut {
     /// Whether stored queues had the publish before this fan-out. `None`: nobody has asked yet.
     is_known: Option<bool>,
     /// More messages follow at once, so sessions of this node are woken later. The publisher must call
-    /// [`DeferredWakeups::end_burst`](crate::outbox::Unwoken::end_burst).
+    /// [`DeferredWakeups::end_burst`](crate::outbox::DeferredWakeups::end_burst).
     pub(crate) is_in_burst: bool,
 }
 
@@ -103,32 +103,34 @@ impl FanOut {
     }
 
     /// Hands the message to the next [`RECEIVERS_PER_TURN`] of `targets`, and in the first turn to the retained
-    /// store. `true`: all receivers have had their turn. Then call [`submit_unsent`] before
+    /// store. `true`: all receivers have had their turn. Then call [`submit_batches`] before
     /// waiting for anything.
     pub(crate) fn turn(
         &mut self,
-        shared: &Arc<FrontendState>,
+        state: &Arc<FrontendState>,
         tenant: &Arc<Tenant>,
         publication: &Publication,
         targets: &Targets,
         now: Duration,
     ) -> bool {
-        if self.done == 0 && !shared.dist.holds_lease(tenant.id) {
+        if self.done == 0 && !state.dist.holds_lease(tenant.id) {
             self.routed = without_lease(publication.message.qos);
             return true;
         }
         let mut walk = Walk {
-            shared,
+            state,
             tenant,
             publication,
             now,
             is_large: targets.len() > RECEIVERS_PER_TURN,
-            unwoken: Vec::new(),
+            deferred_wakeups: Vec::new(),
             fan_out: self,
         };
         let is_over = walk.turn(targets);
-        if !walk.unwoken.is_empty() {
-            tenant.unwoken.add(walk.unwoken, &shared.tasks);
+        if !walk.deferred_wakeups.is_empty() {
+            tenant
+                .deferred_wakeups
+                .add(walk.deferred_wakeups, &state.tasks);
         }
         is_over
     }
@@ -138,20 +140,20 @@ impl FanOut {
 fn without_lease(qos: Qos) -> Routed {
     let mut routed = Routed::default();
     if qos > Qos::AtMostOnce {
-        let refused = std::future::ready(Err(DurableError::NoLease));
-        routed.durable.push(Box::pin(refused));
+        let refused = std::future::ready(Err(DeliveryError::NoLease));
+        routed.store_futures.push(Box::pin(refused));
     }
     routed
 }
 
 struct Walk<'a> {
-    shared: &'a Arc<FrontendState>,
+    state: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
     now: Duration,
     /// There are more receivers than one turn reaches.
     is_large: bool,
-    unwoken: Vec<Arc<Outbox>>,
+    deferred_wakeups: Vec<Arc<Outbox>>,
     fan_out: &'a mut FanOut,
 }
 
@@ -223,7 +225,7 @@ impl Walk<'_> {
         let delivery = if self.fan_out.is_in_burst && target.loan.is_none() {
             let copy = (message, &target.grant(message, *expires_at));
             let outbox = &target.outbox;
-            outbox.deliver_in_burst(copy, self.now, &mut self.unwoken)
+            outbox.deliver_in_burst(copy, self.now, &mut self.deferred_wakeups)
         } else {
             target.deliver(message, *expires_at, self.now)
         };
@@ -251,13 +253,13 @@ impl Walk<'_> {
             ..
         } = self.publication;
         let limits = &self.tenant.limits;
-        let outcome = target.hold(self.shared, limits, message, *expires_at, *refusable);
+        let outcome = target.hold(self.state, limits, message, *expires_at, *refusable);
         if !refusable {
             return;
         }
-        self.fan_out.routed.durable.push(Box::pin(async move {
+        self.fan_out.routed.store_futures.push(Box::pin(async move {
             match outcome.await {
-                Ok(HeldOutcome::Refused(full)) => Err(DurableError::QueueFull(full)),
+                Ok(HeldOutcome::Refused(full)) => Err(DeliveryError::QueueFull(full)),
                 // An error means that the receiver's connection has ended.
                 Ok(HeldOutcome::Queued) | Err(_) => Ok(()),
             }
@@ -279,7 +281,7 @@ impl Walk<'_> {
                 subscription_ids: &target.terms.subscription_ids,
                 expires_at: self.publication.expires_at,
             };
-            let outcome = self.shared.inbox.deliver_live(
+            let outcome = self.state.inbox.deliver_live(
                 self.tenant.id,
                 &target.client,
                 target.incarnation,
@@ -313,9 +315,14 @@ impl Walk<'_> {
             return false;
         }
         let (tenant, topic) = (self.tenant.id, &self.publication.message.topic);
-        let FrontendState { inbox, writers, .. } = &**self.shared;
+        let FrontendState {
+            inbox,
+            publisher_rights,
+            ..
+        } = &**self.state;
         let principal = inbox.principal_of(tenant, &target.client, target.incarnation);
-        let is_denied = |reader| writers.is_denied_reading(tenant, reader, &target.client, topic);
+        let is_denied =
+            |reader| publisher_rights.is_denied_reading(tenant, reader, &target.client, topic);
         principal.ok().flatten().is_some_and(is_denied)
     }
 
@@ -325,7 +332,7 @@ impl Walk<'_> {
         let Some(origin) = &self.publication.origin else {
             return false;
         };
-        let (inbox, tenant) = (&self.shared.inbox, self.tenant.id);
+        let (inbox, tenant) = (&self.state.inbox, self.tenant.id);
         let is_known = self.fan_out.is_known.get_or_insert_with(|| {
             // If the store cannot be read, the publish fails there too.
             inbox.is_publish_known(tenant, origin).unwrap_or(true)
@@ -335,7 +342,7 @@ impl Walk<'_> {
 
     /// Whether a persistent session that is connected here got this publish before, at QoS 0.
     fn had_qos0(&self, client: &ClientId) -> bool {
-        let is_here = || self.shared.inbox.has_room(self.tenant.id, client).is_some();
+        let is_here = || self.state.inbox.has_room(self.tenant.id, client).is_some();
         self.publication.origin.is_some()
             && is_here()
             && !self.is_first(|| Receivers::Owner(client.clone()))
@@ -375,7 +382,7 @@ impl LocalTarget {
     /// Holds the message until the session's queue has room. The publisher may have to wait for the result.
     pub(crate) fn hold(
         &self,
-        shared: &FrontendState,
+        state: &FrontendState,
         limits: &Arc<TenantLimits>,
         message: &Message,
         expires_at: Option<Duration>,
@@ -386,7 +393,7 @@ impl LocalTarget {
             grant: self.grant(message, expires_at),
             loan: self.loan.as_ref(),
         };
-        self.outbox.hold(&shared.tasks, limits, &copy, refusable)
+        self.outbox.hold(&state.tasks, limits, &copy, refusable)
     }
 
     fn grant(&self, message: &Message, expires_at: Option<Duration>) -> Grant<'_> {

@@ -88,15 +88,15 @@ struct Figures {
 }
 
 impl Figures {
-    fn read(shared: &FrontendState, tenant: &Tenant) -> Self {
+    fn read(state: &FrontendState, tenant: &Tenant) -> Self {
         // If a store does not answer, its figures are 0.
-        let inbox = shared.inbox.figures(tenant.id).unwrap_or_default();
-        let retain = shared.retain.figures(tenant.id).unwrap_or_default();
+        let inbox = state.inbox.figures(tenant.id).unwrap_or_default();
+        let retain = state.retain.figures(tenant.id).unwrap_or_default();
         let stored_online = u64::try_from(tenant.stored_online.get()).unwrap_or(0);
         let counts = &tenant.counts;
         let dropped = DropReason::ALL.map(|reason| counts.dropped(reason));
         Self {
-            uptime_seconds: shared.clock.now().as_secs(),
+            uptime_seconds: state.clock.now().as_secs(),
             connected: tenant.limits.connections(),
             disconnected: inbox.sessions.saturating_sub(stored_online),
             messages_received: counts.received(),
@@ -139,7 +139,7 @@ impl SystemSubscription {
         })
     }
 
-    fn send(&self, figures: &Figures, shared: &FrontendState, to: &Outbox) {
+    fn send(&self, figures: &Figures, state: &FrontendState, to: &Outbox) {
         let ids: Vec<SubscriptionId> = self.subscription_id.into_iter().collect();
         let grant = Grant {
             qos: Qos::AtMostOnce,
@@ -152,7 +152,7 @@ impl SystemSubscription {
         for (topic, value) in TOPICS.iter() {
             if self.filter.filter.matches(topic) {
                 let message = Message::new(topic.clone(), value(figures));
-                to.deliver(&message, &grant, None, shared.clock.now());
+                to.deliver(&message, &grant, None, state.clock.now());
             }
         }
     }
@@ -160,19 +160,19 @@ impl SystemSubscription {
 
 /// Sends the current values to new subscriptions, as retained messages.
 pub(crate) fn send_current_values(
-    shared: &FrontendState,
+    state: &FrontendState,
     tenant: &Tenant,
     to: &Outbox,
     new: &[SystemSubscription],
 ) {
-    let figures = Figures::read(shared, tenant);
+    let figures = Figures::read(state, tenant);
     for subscription in new {
-        subscription.send(&figures, shared, to);
+        subscription.send(&figures, state, to);
     }
 }
 
 /// Sends new values to the subscribers of all tenants every [`INTERVAL`], until the front end shuts down.
-pub(crate) async fn publish(shared: Arc<FrontendState>) {
+pub(crate) async fn publish(state: Arc<FrontendState>) {
     let Ok(client) = ClientId::try_from(CLIENT) else {
         return;
     };
@@ -183,18 +183,18 @@ pub(crate) async fn publish(shared: Arc<FrontendState>) {
     loop {
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
+            () = state.shutdown.cancelled() => return,
             () = tokio::time::sleep(INTERVAL) => {}
         }
-        for tenant in shared.tenants.all() {
-            publish_to(&shared, &tenant, origin);
-            shared.tenants.release(tenant);
+        for tenant in state.tenants.all() {
+            publish_to(&state, &tenant, origin);
+            state.tenants.release(tenant);
             tokio::task::yield_now().await;
         }
     }
 }
 
-fn publish_to(shared: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
+fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
     let mut figures = None;
     for (topic, value) in TOPICS.iter() {
         let mut targets = Targets::resolve(tenant, topic, origin);
@@ -203,7 +203,7 @@ fn publish_to(shared: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<
         if targets.is_empty() {
             continue;
         }
-        let figures = figures.get_or_insert_with(|| Figures::read(shared, tenant));
+        let figures = figures.get_or_insert_with(|| Figures::read(state, tenant));
         let publication = Publication {
             message: Message::new(topic.clone(), value(figures)),
             expires_at: None,
@@ -212,7 +212,7 @@ fn publish_to(shared: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<
             refusable: false,
         };
         // QoS 0: there is nothing to wait for.
-        drop(route(shared, tenant, &publication, &targets, None));
+        drop(route(state, tenant, &publication, &targets, None));
     }
 }
 

@@ -1,8 +1,8 @@
-//! Who receives a topic's messages from one publisher, and the memo that keeps the answer.
+//! Finds the receivers of a topic's messages from one publisher, and caches them.
 //!
-//! A connection asks once per topic and generation (PROTOCOLS.md, Work per message): the memo is guarded
-//! by the generations of the tenant's routes and of its local members, and by how its groups share, all
-//! read before the match.
+//! A connection matches a topic once, and reuses the result while nothing has changed (PROTOCOLS.md, Work per message).
+//! Its [`TargetCache`] notices a change by the generations of the tenant's routes, local members and node sessions, and by
+//! the strategy for shared subscriptions. All of these are read before the match.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ use crate::outbox::{ConnectionId, Outbox};
 use crate::tenant::local::Member;
 use crate::tenant::{Spread, Tenant};
 
-/// Subscriptions that are looked through on a thread that serves sockets; more are, elsewhere.
+/// The most subscriptions that are matched on a thread that serves sockets. A larger match runs on another thread.
 const MATCHES_MAX: usize = 1_024;
 
 /// What the subscriptions of one receiver add up to: the highest QoS, every identifier, RETAIN kept
@@ -79,8 +79,8 @@ pub(crate) struct Group {
     pub(crate) filter: FilterSpec,
     /// Those with an inbox.
     pub(crate) stored: Vec<InboxTarget>,
-    /// Those in this node's memory. Beside stored ones they get nothing, and are about to be stored too:
-    /// what they had would be lost with this process, and is not theirs alone.
+    /// Those in this node's memory. They get nothing while the group has stored members, because their messages would
+    /// be lost with this process. They are asked to become stored members too.
     pub(crate) local: Vec<LocalTarget>,
     pub(crate) spread: Spread,
 }
@@ -129,8 +129,8 @@ impl Targets {
         self.len() == 0
     }
 
-    /// This node's transient sessions that a message of another node's publisher is for. It is named if
-    /// it may be connected here by now.
+    /// The transient sessions of this node that receive a message from another node. `publisher` is given if that
+    /// client may have connected to this node meanwhile, so that its No Local subscriptions do not match.
     pub(crate) fn of_members(
         tenant: &Tenant,
         topic: &TopicName,
@@ -262,7 +262,7 @@ impl Collector<'_> {
             return ControlFlow::Continue(());
         }
         let found = &mut self.found;
-        if let Some(filter) = &member.shared {
+        if let Some(filter) = &member.shared_filter {
             // Among several nodes all members of shared subscriptions are stored.
             if let Some(origin) = self.origin {
                 let target = shared_target(member, filter, origin.principal);
@@ -314,8 +314,8 @@ impl Collector<'_> {
             stored.push(target);
             return;
         }
-        // A route of a session that is no more may still be there beside that of the next one: each gets
-        // the message, and the dead one is found out.
+        // The route of an ended session may still exist beside that of the client's next session. Both get the message,
+        // and the inbox reports which one has ended.
         self.found
             .inboxes
             .entry((client.clone(), incarnation))
@@ -359,7 +359,7 @@ fn terms_of(member: &Member) -> Terms {
     terms
 }
 
-/// The targets of the topic that a connection published to last.
+/// Caches the targets of the topic that a connection published to last.
 #[derive(Debug, Default)]
 pub(crate) struct TargetCache {
     /// Boxed: many connections never publish.
@@ -370,12 +370,12 @@ pub(crate) struct TargetCache {
 struct Entry {
     topic: TopicName,
     generations: Generations,
-    /// How its groups share, if it has any.
+    /// The tenant's strategy for shared subscriptions at the time of the match. It matters only if there are groups.
     strategy: SharedSubscriptionStrategy,
     targets: Arc<Targets>,
 }
 
-/// What the targets of a topic hang on.
+/// The generations of everything that the targets of a topic depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Generations {
     routes: u64,
@@ -394,8 +394,8 @@ impl Generations {
 }
 
 impl TargetCache {
-    /// The targets of `topic`, matched anew only if the topic or a generation changed. `None`: they are many,
-    /// and to be [searched](Self::search) for.
+    /// The targets of `topic`, matched anew only if the topic or a generation changed. Returns `None` if there are too
+    /// many to match on this thread: then call [`search`](Self::search).
     pub(crate) fn targets(
         &mut self,
         tenant: &Tenant,

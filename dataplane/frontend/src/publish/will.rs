@@ -14,7 +14,7 @@ use tessera_inbox::{DueWill, SessionRef};
 use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
-use crate::publish::route::{DurableError, Publication, Routed, route};
+use crate::publish::route::{DeliveryError, Publication, Routed, route};
 use crate::publish::targets::{Origin, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -28,93 +28,91 @@ const RETRY_PAUSE_MS: u64 = 1_000;
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// Publishes due wills until the front end shuts down.
-pub(crate) async fn publish_due(shared: Arc<FrontendState>) {
+pub(crate) async fn publish_due(state: Arc<FrontendState>) {
     loop {
-        let wait = shared.inbox.next_will_due().map_or(WAIT_MAX, |due_ms| {
-            Duration::from_millis(due_ms.saturating_sub(shared.environment.now_ms())).min(WAIT_MAX)
+        let wait = state.inbox.next_will_due().map_or(WAIT_MAX, |due_ms| {
+            Duration::from_millis(due_ms.saturating_sub(state.environment.now_ms())).min(WAIT_MAX)
         });
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
+            () = state.shutdown.cancelled() => return,
             () = tokio::time::sleep(wait) => {}
-            () = shared.inbox.next_will_due_changed() => continue,
+            () = state.inbox.next_will_due_changed() => continue,
         }
         let mut tenants = VecDeque::from(
-            shared
+            state
                 .inbox
-                .take_tenants_with_wills(shared.environment.now_ms()),
+                .take_tenants_with_wills(state.environment.now_ms()),
         );
         while let Some(tenant) = tenants.pop_front() {
-            if shared.shutdown.is_cancelled() {
+            if state.shutdown.is_cancelled() {
                 return;
             }
-            match turn(&shared, tenant).await {
-                Turn::More => tenants.push_back(tenant),
-                Turn::Done => {}
+            match turn(&state, tenant).await {
+                TurnOutcome::More => tenants.push_back(tenant),
+                TurnOutcome::Done => {}
             }
         }
     }
 }
 
 /// Whether a tenant may have more due wills.
-enum Turn {
+enum TurnOutcome {
     More,
     Done,
 }
 
-async fn turn(shared: &Arc<FrontendState>, tenant: TenantId) -> Turn {
-    let now_ms = shared.environment.now_ms();
-    let wills = shared.inbox.due_wills(tenant, now_ms, WILLS_PER_TURN).await;
+async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
+    let now_ms = state.environment.now_ms();
+    let wills = state.inbox.due_wills(tenant, now_ms, WILLS_PER_TURN).await;
     let wills = match wills {
         Ok(wills) => wills,
         Err(error) => {
             tracing::warn!(%tenant, %error, "wills not read");
-            check_again(shared, tenant, now_ms.saturating_add(RETRY_PAUSE_MS));
-            return Turn::Done;
+            check_again(state, tenant, now_ms.saturating_add(RETRY_PAUSE_MS));
+            return TurnOutcome::Done;
         }
     };
     let is_full = wills.len() >= WILLS_PER_TURN;
-    let published: FuturesUnordered<_> = wills
-        .into_iter()
-        .map(|will| publish(shared, will))
-        .collect();
+    let published: FuturesUnordered<_> =
+        wills.into_iter().map(|will| publish(state, will)).collect();
     let failed = published.filter(|outcome| std::future::ready(outcome.is_err()));
     let failed = failed.count().await;
     if is_full && failed == 0 {
-        return Turn::More;
+        return TurnOutcome::More;
     }
     let earliest_ms = if failed > 0 {
         now_ms.saturating_add(RETRY_PAUSE_MS)
     } else {
         0
     };
-    check_again(shared, tenant, earliest_ms);
-    Turn::Done
+    check_again(state, tenant, earliest_ms);
+    TurnOutcome::Done
 }
 
-fn check_again(shared: &FrontendState, tenant: TenantId, earliest_ms: u64) {
-    if let Err(error) = shared.inbox.note_next_will(tenant, earliest_ms) {
+fn check_again(state: &FrontendState, tenant: TenantId, earliest_ms: u64) {
+    if let Err(error) = state.inbox.note_next_will(tenant, earliest_ms) {
         tracing::warn!(%tenant, %error, "due wills are published after the next start");
     }
 }
 
 /// Publishes one will, then has the inbox forget it. An error: it must be published again.
-async fn publish(shared: &Arc<FrontendState>, will: DueWill) -> Result<(), ()> {
+async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), ()> {
     let tenant = will.tenant;
-    if is_allowed(shared, &will)
-        && let Err(error) = deliver(shared, &will).await
+    if is_allowed(state, &will)
+        && let Err(error) = deliver(state, &will).await
     {
         tracing::warn!(%tenant, %error, "will not stored yet");
         return Err(());
     }
-    shared.inbox.forget_will(&will).await.map_err(|error| {
+    state.inbox.forget_will(&will).await.map_err(|error| {
         tracing::warn!(%tenant, %error, "a published will could not be removed yet");
     })
 }
 
 /// Whether the tenant is active and the credential may publish the will now.
-fn is_allowed(shared: &FrontendState, will: &DueWill) -> bool {
-    let serves = shared
+fn is_allowed(state: &FrontendState, will: &DueWill) -> bool {
+    let serves = state
         .config
         .tenant(will.tenant)
         .is_some_and(|tenant| tenant.status == TenantStatus::Active);
@@ -123,31 +121,31 @@ fn is_allowed(shared: &FrontendState, will: &DueWill) -> bool {
     let is_fit = !will.message.has_disallowed_characters();
     serves
         && is_fit
-        && shared
-            .writers
+        && state
+            .publisher_rights
             .may_publish_will(will.tenant, will.writer, &will.client, topic)
 }
 
-async fn deliver(shared: &Arc<FrontendState>, will: &DueWill) -> Result<(), DurableError> {
-    let unavailable = |error: &dyn std::fmt::Display| DurableError::Store(error.to_string());
+async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {
+    let unavailable = |error: &dyn std::fmt::Display| DeliveryError::Store(error.to_string());
     // The tenant was deleted: its wills have no receivers.
-    let Some(limits) = shared.limits.tenant(will.tenant) else {
+    let Some(limits) = state.limits.tenant(will.tenant) else {
         return Ok(());
     };
-    let tenant = shared
+    let tenant = state
         .tenant(will.tenant, limits)
         .await
         .map_err(|error| unavailable(&error))?;
-    let routed = publish_to_receivers(shared, &tenant, will);
-    shared.tenants.release(tenant);
+    let routed = publish_to_receivers(state, &tenant, will);
+    state.tenants.release(tenant);
     let mut outcome = Ok(());
-    for pending in routed.durable {
+    for pending in routed.store_futures {
         // Waits for all of them, also if one fails.
         outcome = pending.await.and(outcome);
     }
     match outcome {
         // The tenant has too many retained messages. Nobody can be told, so the will is dropped.
-        Err(DurableError::RetainedFull(_)) => Ok(()),
+        Err(DeliveryError::RetainedFull(_)) => Ok(()),
         other => other,
     }
 }
@@ -155,21 +153,21 @@ async fn deliver(shared: &Arc<FrontendState>, will: &DueWill) -> Result<(), Dura
 /// Publishes the wills of a client's earlier connections before its new messages. Each is published again when it
 /// is due, and forgotten then. Receivers take it only once.
 pub(crate) fn publish_earlier(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     session: &SessionRef,
 ) {
-    let wills = match shared.inbox.earlier_wills(session) {
+    let wills = match state.inbox.earlier_wills(session) {
         Ok(wills) => wills,
         Err(error) => {
             tracing::warn!(tenant = %tenant.id, %error, "wills not read: they may be published late");
             return;
         }
     };
-    for will in wills.iter().filter(|will| is_allowed(shared, will)) {
-        let routed = publish_to_receivers(shared, tenant, will);
-        shared.detach(async move {
-            for pending in routed.durable {
+    for will in wills.iter().filter(|will| is_allowed(state, will)) {
+        let routed = publish_to_receivers(state, tenant, will);
+        state.detach(async move {
+            for pending in routed.store_futures {
                 if let Err(error) = pending.await {
                     tracing::debug!(%error, "will not stored yet");
                 }
@@ -180,7 +178,7 @@ pub(crate) fn publish_earlier(
 
 /// Hands the will to its receivers. Stores get it in the order of the calls.
 fn publish_to_receivers(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     will: &DueWill,
 ) -> Routed {
@@ -188,14 +186,14 @@ fn publish_to_receivers(
         client: &will.client,
         principal: will.writer,
     };
-    let retained = RetainedPublish::begin(&tenant.retaining, &will.message);
+    let retained = RetainedPublish::begin(&tenant.retained_in_flight, &will.message);
     let targets = Targets::resolve(tenant, &will.message.topic, origin);
     let publication = Publication {
         message: will.message.clone(),
-        expires_at: expiry_of(&will.message, shared.clock.now()),
+        expires_at: expiry_of(&will.message, state.clock.now()),
         writer: will.writer,
         origin: Some(will.origin()),
         refusable: false,
     };
-    route(shared, tenant, &publication, &targets, retained)
+    route(state, tenant, &publication, &targets, retained)
 }

@@ -23,7 +23,7 @@ use crate::outbox::{ConnectionId, Outbox};
 pub(crate) struct Member {
     pub(crate) outbox: Arc<Outbox>,
     /// `None`: this is no shared subscription.
-    pub(crate) shared: Option<Arc<FilterSpec>>,
+    pub(crate) shared_filter: Option<Arc<FilterSpec>>,
     pub(crate) options: SubscriptionOptions,
     pub(crate) subscription_id: Option<SubscriptionId>,
 }
@@ -65,7 +65,7 @@ impl LocalMembers {
         let mut shares = self.shares.lock();
         for (filter, member) in members {
             let name = name_of(filter.share.as_ref(), member.outbox.id());
-            let share = member.shared.clone();
+            let share = member.shared_filter.clone();
             let full = if all.len() as u64 >= all_max {
                 Some(LimitCode::TransientSubscriptions)
             } else if share.is_some() && shares.get(filter).copied().unwrap_or(0) >= share_max {
@@ -94,7 +94,7 @@ impl LocalMembers {
         let mut all = self.members.write();
         for filter in filters {
             let member = all.remove(&filter.filter, &name_of(filter.share.as_ref(), connection));
-            if let Some(share) = member.and_then(|member| member.shared) {
+            if let Some(share) = member.and_then(|member| member.shared_filter) {
                 let mut shares = self.shares.lock();
                 if let Some(count @ 2..) = shares.remove(&share) {
                     shares.insert(share, count - 1);

@@ -11,14 +11,14 @@ use tessera_mqtt::FilterSpec;
 /// What `dist` was told about one tenant's clients on this node. Empty if the node is alone.
 #[derive(Debug, Default)]
 pub(crate) struct NodeRoutes {
-    routes: HashMap<FilterSpec, ToldRoute>,
+    routes: HashMap<FilterSpec, AnnouncedRoute>,
     /// The routes carry this node session, and are gone when it has ended.
     session: Option<NodeSession>,
     next_number: u64,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct ToldRoute {
+struct AnnouncedRoute {
     /// If the route is removed and added again, it gets another number.
     number: u64,
     /// The route is known to exist. Until then, each new member has it added again, which does no harm.
@@ -54,7 +54,7 @@ impl NodeRoutes {
                 continue;
             }
             let number = self.next_number;
-            let route = self.routes.entry(filter.clone()).or_insert(ToldRoute {
+            let route = self.routes.entry(filter.clone()).or_insert(AnnouncedRoute {
                 number,
                 is_stored: false,
             });

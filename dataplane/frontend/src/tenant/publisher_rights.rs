@@ -1,5 +1,5 @@
-//! Whether what a device left may still be delivered: its stored messages and its will are judged by what it may do now
-//! (PROTOCOLS.md, Rights of stored messages).
+//! Checks a device's stored messages and its will against what the device may do now (PROTOCOLS.md, Rights of stored
+//! messages).
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,28 +12,28 @@ use tessera_tenancy::{
     Action, CredentialId, CredentialRecord, DeviceUsername, Policy, PrincipalId, TenantId,
 };
 
-/// See the module.
+/// Decides by the current policies whether a stored message or will may still be delivered, and caches these policies.
 #[derive(Debug)]
 pub(crate) struct PublisherRights {
     config: Config,
-    /// Recently used writers, each with the generation in which it was read.
-    cache: Cache<(TenantId, PrincipalId), (u64, Writer)>,
+    /// Recently used publishers, each with the generation in which it was read.
+    cache: Cache<(TenantId, PrincipalId), (u64, CachedPublisher)>,
     /// Increased with each change of a credential, an object or a tenant.
     generation: AtomicU64,
 }
 
-/// Writers that are cached. Each takes about 150 bytes, and up to 6,000 more if its policy has statements.
-const WRITERS_MAX: u64 = 65_536;
+/// Publishers that are cached. Each takes about 150 bytes, and up to 6,000 more if its policy has statements.
+const CACHED_PUBLISHERS_MAX: u64 = 65_536;
 
-/// Who published a stored message or will.
+/// What the configuration says about the publisher of a stored message or will.
 #[derive(Debug, Clone)]
-struct Writer {
+struct CachedPublisher {
     /// Whether its devices can still log in.
     is_present: bool,
     rights: Rights,
 }
 
-/// What a writer may publish.
+/// What a publisher may publish.
 #[derive(Debug, Clone)]
 enum Rights {
     /// Nothing: its tenant was deleted.
@@ -41,19 +41,19 @@ enum Rights {
     /// Everything.
     All,
     /// What its policy allows.
-    Policy(Arc<Named>),
+    Policy(Arc<BoundPolicy>),
 }
 
 /// A policy, and what `{username}` stands for in it.
 #[derive(Debug)]
-struct Named {
+struct BoundPolicy {
     policy: Policy,
     /// `None`: the device has no credential, but a token issuer or a certificate authority that names it. Its name is not
     /// stored, so it is enough if any name would be allowed.
     username: Option<DeviceUsername>,
 }
 
-impl Named {
+impl BoundPolicy {
     fn allows(&self, action: Action, client: &ClientId, topic: &TopicName) -> bool {
         let (client, topic) = (client.as_bytes(), topic.as_bytes());
         match &self.username {
@@ -67,12 +67,12 @@ impl PublisherRights {
     pub(crate) fn new(config: Config) -> Self {
         Self {
             config,
-            cache: Cache::new(WRITERS_MAX),
+            cache: Cache::new(CACHED_PUBLISHERS_MAX),
             generation: AtomicU64::new(0),
         }
     }
 
-    /// The configuration has changed: cached writers must be read again.
+    /// The configuration has changed: cached publishers must be read again.
     pub(crate) fn forget(&self) {
         self.generation.fetch_add(1, Ordering::AcqRel);
     }
@@ -83,35 +83,35 @@ impl PublisherRights {
     pub(crate) fn may_deliver(
         &self,
         tenant: TenantId,
-        writer: PrincipalId,
+        publisher: PrincipalId,
         topic: &TopicName,
     ) -> bool {
         let ways = [Action::Publish, Action::PublishRetained, Action::Will];
-        self.may_deliver_published(tenant, writer, &ways, topic)
+        self.may_deliver_published(tenant, publisher, &ways, topic)
     }
 
     /// The same for a retained message.
     pub(crate) fn may_deliver_retained(
         &self,
         tenant: TenantId,
-        writer: PrincipalId,
+        publisher: PrincipalId,
         topic: &TopicName,
     ) -> bool {
-        self.may_deliver_published(tenant, writer, &[Action::PublishRetained], topic)
+        self.may_deliver_published(tenant, publisher, &[Action::PublishRetained], topic)
     }
 
     fn may_deliver_published(
         &self,
         tenant: TenantId,
-        writer: PrincipalId,
+        publisher: PrincipalId,
         ways: &[Action],
         topic: &TopicName,
     ) -> bool {
-        match self.known(tenant, writer).rights {
+        match self.known(tenant, publisher).rights {
             Rights::None => false,
             Rights::All => true,
-            Rights::Policy(named) => {
-                let Named { policy, username } = &*named;
+            Rights::Policy(bound) => {
+                let BoundPolicy { policy, username } = &*bound;
                 let topic = topic.as_bytes();
                 let mut ways = ways.iter();
                 ways.any(|action| policy.allows_publisher(*action, username.as_ref(), topic))
@@ -123,16 +123,16 @@ impl PublisherRights {
     pub(crate) fn may_publish_will(
         &self,
         tenant: TenantId,
-        writer: PrincipalId,
+        publisher: PrincipalId,
         client: &ClientId,
         topic: &TopicName,
     ) -> bool {
-        let writer = self.known(tenant, writer);
-        writer.is_present
-            && match writer.rights {
+        let publisher = self.known(tenant, publisher);
+        publisher.is_present
+            && match publisher.rights {
                 Rights::None => false,
                 Rights::All => true,
-                Rights::Policy(named) => named.allows(Action::Will, client, topic),
+                Rights::Policy(bound) => bound.allows(Action::Will, client, topic),
             }
     }
 
@@ -148,29 +148,29 @@ impl PublisherRights {
         let owner = self.known(tenant, owner);
         match owner.rights {
             Rights::None | Rights::All => false,
-            Rights::Policy(named) => {
-                owner.is_present && !named.allows(Action::Subscribe, client, topic)
+            Rights::Policy(bound) => {
+                owner.is_present && !bound.allows(Action::Subscribe, client, topic)
             }
         }
     }
 
-    /// Reads each writer once after a change of the configuration.
-    fn known(&self, tenant: TenantId, writer: PrincipalId) -> Writer {
-        // Before the configuration is read: if it changes in between, the writer is only read again sooner.
+    /// Reads each publisher once after a change of the configuration.
+    fn known(&self, tenant: TenantId, publisher: PrincipalId) -> CachedPublisher {
+        // Before the configuration is read: if it changes in between, the publisher is only read again sooner.
         let generation = self.generation.load(Ordering::Acquire);
-        match self.cache.get(&(tenant, writer)) {
+        match self.cache.get(&(tenant, publisher)) {
             Some((of, known)) if of == generation => known,
             Some(_) | None => {
-                let found = self.read(tenant, writer);
+                let found = self.read(tenant, publisher);
                 let remembered = (generation, found.clone());
-                self.cache.insert((tenant, writer), remembered);
+                self.cache.insert((tenant, publisher), remembered);
                 found
             }
         }
     }
 
-    fn read(&self, tenant: TenantId, writer: PrincipalId) -> Writer {
-        let credential = CredentialId::from_bytes(*writer.as_bytes());
+    fn read(&self, tenant: TenantId, publisher: PrincipalId) -> CachedPublisher {
+        let credential = CredentialId::from_bytes(*publisher.as_bytes());
         let rights = |record: Arc<CredentialRecord>| {
             let username = Some(record.username.clone());
             self.rights(tenant, &record.policy, username)
@@ -179,20 +179,20 @@ impl PublisherRights {
             None => (false, Rights::None),
             Some(MessageWriter::Present(record)) => (true, rights(record)),
             Some(MessageWriter::Deleted(Some(former))) => (false, rights(former)),
-            Some(MessageWriter::Deleted(None)) => match self.rights_of_object(tenant, writer) {
+            Some(MessageWriter::Deleted(None)) => match self.rights_of_object(tenant, publisher) {
                 Some(rights) => (true, rights),
                 None => (false, Rights::All),
             },
         };
-        Writer { is_present, rights }
+        CachedPublisher { is_present, rights }
     }
 
-    /// What the devices of a token issuer or a certificate authority may do, if the writer is one of them.
-    fn rights_of_object(&self, tenant: TenantId, writer: PrincipalId) -> Option<Rights> {
+    /// What the devices of a token issuer or a certificate authority may do, if the publisher is one of them.
+    fn rights_of_object(&self, tenant: TenantId, publisher: PrincipalId) -> Option<Rights> {
         let objects = self.config.objects(tenant);
         let mut objects = objects.iter();
         let policy = objects.find_map(|(id, object)| {
-            let is_its = is_device_of(writer, id);
+            let is_its = is_device_of(publisher, id);
             is_its.then(|| object.policy_of_devices()).flatten()
         })?;
         Some(self.rights(tenant, policy, None))
@@ -208,7 +208,7 @@ impl PublisherRights {
         match policy {
             Policy::AllowAll => Rights::All,
             Policy::Statements(_) | Policy::Shared(_) => {
-                Rights::Policy(Arc::new(Named { policy, username }))
+                Rights::Policy(Arc::new(BoundPolicy { policy, username }))
             }
         }
     }

@@ -22,7 +22,7 @@ use tokio::sync::Notify;
 /// Topics that are remembered for subscribers. If more topics get messages, some are read again without need.
 const TOPICS_MAX: usize = 8_192;
 
-/// See the module.
+/// Tracks one tenant's retained publishes from their start until the store has them.
 #[derive(Debug, Default)]
 pub(crate) struct RetainedInFlight {
     begun: Mutex<Begun>,
@@ -120,55 +120,55 @@ impl Begun {
 /// A point between two retained publishes of a tenant.
 #[derive(Debug)]
 pub(crate) struct Mark {
-    retaining: Arc<RetainedInFlight>,
+    in_flight: Arc<RetainedInFlight>,
     number: u64,
 }
 
 impl Mark {
-    pub(crate) fn now(retaining: &Arc<RetainedInFlight>) -> Self {
+    pub(crate) fn now(in_flight: &Arc<RetainedInFlight>) -> Self {
         Self {
-            number: retaining.add_mark(),
-            retaining: Arc::clone(retaining),
+            number: in_flight.add_mark(),
+            in_flight: Arc::clone(in_flight),
         }
     }
 
     /// Whether all publishes before the mark are stored.
     pub(crate) fn is_settled(&self) -> bool {
-        self.retaining.is_settled(self.number)
+        self.in_flight.is_settled(self.number)
     }
 
     /// Waits until all publishes before the mark are stored.
     pub(crate) async fn settled(&self) {
-        self.retaining.settled(self.number).await;
+        self.in_flight.settled(self.number).await;
     }
 
     /// Calls `deliver` for a message that was read after the mark. `false`: the topic may have a newer message. No
     /// other publish can begin while `deliver` runs.
     pub(crate) fn deliver_latest(&self, topic: &TopicName, deliver: impl FnOnce()) -> bool {
-        self.retaining.deliver_latest(self.number, topic, deliver)
+        self.in_flight.deliver_latest(self.number, topic, deliver)
     }
 }
 
 impl Drop for Mark {
     fn drop(&mut self) {
-        self.retaining.remove_mark();
+        self.in_flight.remove_mark();
     }
 }
 
 /// One retained publish, from before its receivers are searched until it is stored.
 #[derive(Debug)]
 pub(crate) struct RetainedPublish {
-    retaining: Arc<RetainedInFlight>,
+    in_flight: Arc<RetainedInFlight>,
     topic: TopicName,
     number: u64,
 }
 
 impl RetainedPublish {
     /// Must be called before the receivers are searched. `None`: the message is not to be retained.
-    pub(crate) fn begin(retaining: &Arc<RetainedInFlight>, message: &Message) -> Option<Self> {
+    pub(crate) fn begin(in_flight: &Arc<RetainedInFlight>, message: &Message) -> Option<Self> {
         message.retain.then(|| Self {
-            number: retaining.begin(&message.topic),
-            retaining: Arc::clone(retaining),
+            number: in_flight.begin(&message.topic),
+            in_flight: Arc::clone(in_flight),
             topic: message.topic.clone(),
         })
     }
@@ -183,7 +183,7 @@ pub(crate) struct RetainedPut {
 
 impl Drop for RetainedPublish {
     fn drop(&mut self) {
-        self.retaining.end(self.number, &self.topic);
+        self.in_flight.end(self.number, &self.topic);
     }
 }
 
@@ -197,49 +197,49 @@ mod tests {
         TopicName::try_from(text).unwrap()
     }
 
-    fn is_latest(retaining: &RetainedInFlight, mark: u64, of: &str) -> bool {
-        retaining.deliver_latest(mark, &topic(of), || {})
+    fn is_latest(in_flight: &RetainedInFlight, mark: u64, of: &str) -> bool {
+        in_flight.deliver_latest(mark, &topic(of), || {})
     }
 
     #[tokio::test]
     async fn a_reader_waits_for_what_began_before_it_and_for_nothing_else() {
-        let retaining = RetainedInFlight::default();
-        let first = retaining.begin(&topic("a"));
-        let mark = retaining.add_mark();
-        let mut settled = Box::pin(retaining.settled(mark));
+        let in_flight = RetainedInFlight::default();
+        let first = in_flight.begin(&topic("a"));
+        let mark = in_flight.add_mark();
+        let mut settled = Box::pin(in_flight.settled(mark));
         assert_eq!(settled.as_mut().now_or_never(), None);
-        retaining.begin(&topic("b"));
-        retaining.end(first, &topic("a"));
+        in_flight.begin(&topic("b"));
+        in_flight.end(first, &topic("a"));
         settled.await;
     }
 
     #[test]
     fn a_message_is_the_latest_until_another_one_of_its_topic_begins() {
-        let retaining = RetainedInFlight::default();
-        let before = retaining.begin(&topic("a"));
-        let mark = retaining.add_mark();
-        retaining.end(before, &topic("a"));
-        assert!(is_latest(&retaining, mark, "a"));
-        let after = retaining.begin(&topic("a"));
-        assert!(!is_latest(&retaining, mark, "a"), "one is on its way");
-        retaining.end(after, &topic("a"));
-        assert!(!is_latest(&retaining, mark, "a"), "it is stored");
-        assert!(is_latest(&retaining, mark, "b"));
-        assert!(is_latest(&retaining, retaining.add_mark(), "a"));
-        retaining.remove_mark();
-        retaining.remove_mark();
-        assert!(retaining.begun.lock().latest.is_empty(), "nothing is kept");
+        let in_flight = RetainedInFlight::default();
+        let before = in_flight.begin(&topic("a"));
+        let mark = in_flight.add_mark();
+        in_flight.end(before, &topic("a"));
+        assert!(is_latest(&in_flight, mark, "a"));
+        let after = in_flight.begin(&topic("a"));
+        assert!(!is_latest(&in_flight, mark, "a"), "one is on its way");
+        in_flight.end(after, &topic("a"));
+        assert!(!is_latest(&in_flight, mark, "a"), "it is stored");
+        assert!(is_latest(&in_flight, mark, "b"));
+        assert!(is_latest(&in_flight, in_flight.add_mark(), "a"));
+        in_flight.remove_mark();
+        in_flight.remove_mark();
+        assert!(in_flight.begun.lock().latest.is_empty(), "nothing is kept");
     }
 
     #[test]
     fn of_more_topics_than_are_remembered_none_is_taken_for_the_latest_by_mistake() {
-        let retaining = RetainedInFlight::default();
-        let mark = retaining.add_mark();
+        let in_flight = RetainedInFlight::default();
+        let mark = in_flight.add_mark();
         for at in 0..=TOPICS_MAX {
             let topic = topic(&at.to_string());
-            retaining.end(retaining.begin(&topic), &topic);
+            in_flight.end(in_flight.begin(&topic), &topic);
         }
-        assert!(retaining.begun.lock().latest.len() <= TOPICS_MAX);
-        assert!(!is_latest(&retaining, mark, "0"));
+        assert!(in_flight.begun.lock().latest.len() <= TOPICS_MAX);
+        assert!(!is_latest(&in_flight, mark, "0"));
     }
 }

@@ -40,8 +40,8 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_numbers_that_its_authors_published() {
-        let dice = Rng::new(1_234_567);
-        let first = [(); 3].map(|()| dice.next());
+        let rng = Rng::new(1_234_567);
+        let first = [(); 3].map(|()| rng.next());
         let published = [
             6_457_827_717_110_365_317,
             3_203_168_211_198_807_973,
@@ -54,15 +54,15 @@ mod tests {
     fn every_number_below_the_bound_is_as_likely() {
         const BOUND: usize = 7;
         const CASTS: u32 = 70_000;
-        let dice = Rng::new(42);
+        let rng = Rng::new(42);
         let mut counts = [0_u32; BOUND];
         for _ in 0..CASTS {
-            counts[dice.below(BOUND)] += 1;
+            counts[rng.below(BOUND)] += 1;
         }
         // Six standard deviations are 556.
         for count in counts {
             assert!(count.abs_diff(10_000) < 556, "{counts:?}");
         }
-        assert_eq!((dice.below(1), dice.below(0)), (0, 0));
+        assert_eq!((rng.below(1), rng.below(0)), (0, 0));
     }
 }

@@ -19,7 +19,7 @@ const BYTES_MAX: usize = 16 * 1024;
 /// The messages of one tenant that a store does not have yet. `R`: a message, as the store takes it. `O`: what happened
 /// to it.
 pub(crate) struct StoreBatch<R, O> {
-    open: Mutex<Option<Burst<R, O>>>,
+    open: Mutex<Option<OpenBatch<R, O>>>,
     /// Whether `open` has messages. Only changed while it is locked.
     has_some: AtomicBool,
 }
@@ -39,19 +39,19 @@ pub(crate) struct Size {
 /// A message that was added.
 #[derive(Clone)]
 pub(crate) struct Added<O> {
-    place: usize,
+    index: usize,
     outcomes: Shared<Pending<O>>,
 }
 
 impl<O: Clone + Send + Sync + 'static> Added<O> {
     /// Resolves when the store has answered. `None`: the message was never submitted.
     pub(crate) async fn outcome(self) -> Option<O> {
-        self.outcomes.await.get(self.place).cloned()
+        self.outcomes.await.get(self.index).cloned()
     }
 }
 
 /// Messages that will share a command.
-struct Burst<R, O> {
+struct OpenBatch<R, O> {
     messages: Vec<R>,
     parts: usize,
     bytes: usize,
@@ -69,17 +69,17 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
         send: impl FnOnce(Vec<R>) -> Pending<O>,
     ) -> Added<O> {
         let mut open = self.open.lock();
-        if open.as_ref().is_some_and(|burst| !burst.has_room(size)) {
+        if open.as_ref().is_some_and(|batch| !batch.has_room(size)) {
             submit(open.take(), send);
         }
-        let burst = open.get_or_insert_with(Burst::new);
+        let batch = open.get_or_insert_with(OpenBatch::new);
         let added = Added {
-            place: burst.messages.len(),
-            outcomes: burst.outcomes.clone(),
+            index: batch.messages.len(),
+            outcomes: batch.outcomes.clone(),
         };
-        burst.parts += size.parts;
-        burst.bytes += size.bytes;
-        burst.messages.push(message);
+        batch.parts += size.parts;
+        batch.bytes += size.bytes;
+        batch.messages.push(message);
         self.has_some.store(true, Ordering::Relaxed);
         added
     }
@@ -106,14 +106,14 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
 }
 
 /// Must be called while the messages are locked, so that the store gets them in order.
-fn submit<R, O>(burst: Option<Burst<R, O>>, send: impl FnOnce(Vec<R>) -> Pending<O>) {
-    if let Some(burst) = burst {
+fn submit<R, O>(batch: Option<OpenBatch<R, O>>, send: impl FnOnce(Vec<R>) -> Pending<O>) {
+    if let Some(batch) = batch {
         // If this fails, nobody waits for the outcomes.
-        drop(burst.submitted.send(send(burst.messages)));
+        drop(batch.submitted.send(send(batch.messages)));
     }
 }
 
-impl<R, O: Clone + Send + Sync + 'static> Burst<R, O> {
+impl<R, O: Clone + Send + Sync + 'static> OpenBatch<R, O> {
     fn new() -> Self {
         let (submitted, pending) = oneshot::channel::<Pending<O>>();
         let outcomes: Pending<O> = Box::pin(async move {
@@ -165,7 +165,7 @@ mod tests {
 
     #[tokio::test]
     async fn messages_share_a_command_as_far_as_there_is_room_and_keep_their_order() {
-        let (unsent, sent) = (StoreBatch::default(), Mutex::new(Vec::new()));
+        let (batch, sent) = (StoreBatch::default(), Mutex::new(Vec::new()));
         let send = |messages: Vec<u32>| -> Pending<u32> {
             sent.lock().push(messages.clone());
             let outcomes = messages.into_iter().map(|message| message * 10).collect();
@@ -173,10 +173,10 @@ mod tests {
         };
         let large = BYTES_MAX + 1;
         let messages = [(1, 1), (2, 1), (3, 1), (4, 1), (5, large), (6, 1)];
-        let added = messages.map(|(message, bytes)| unsent.add(message, size(bytes), send));
-        unsent.submit(send);
-        unsent.submit(send);
-        unsent.submit_before(send, || sent.lock().push(vec![7]));
+        let added = messages.map(|(message, bytes)| batch.add(message, size(bytes), send));
+        batch.submit(send);
+        batch.submit(send);
+        batch.submit_before(send, || sent.lock().push(vec![7]));
         let expected = [vec![1, 2, 3], vec![4], vec![5], vec![6], vec![7]];
         assert_eq!(*sent.lock(), expected);
         let outcomes = futures_util::future::join_all(added.map(Added::outcome)).await;
@@ -185,9 +185,9 @@ mod tests {
 
     #[tokio::test]
     async fn whoever_waits_for_a_message_that_was_never_submitted_learns_it() {
-        let unsent = StoreBatch::<u32, u32>::default();
-        let added = unsent.add(1, size(1), |_| unreachable!("there is room"));
-        drop(unsent);
+        let batch = StoreBatch::<u32, u32>::default();
+        let added = batch.add(1, size(1), |_| unreachable!("there is room"));
+        drop(batch);
         assert_eq!(added.outcome().await, None);
     }
 }

@@ -1,4 +1,4 @@
-//! What a publisher's acknowledgement waits for.
+//! The futures that a publisher's acknowledgement waits for, and their error.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -9,14 +9,14 @@ use tessera_retain::PutError;
 use tessera_shard::ProposeError;
 
 use crate::outbox::bounds::Full;
-use crate::peers::LinkError;
+use crate::peers::PeerStreamError;
 
 /// How long a message may take to be stored. After this the publisher gets an error.
-const DURABLE_TIMEOUT: Duration = Duration::from_secs(10);
+const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a message was not stored for all receivers.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum DurableError {
+pub(crate) enum DeliveryError {
     /// The tenant has as many retained messages as it may have.
     #[error("the tenant's retained messages are full: {0}")]
     RetainedFull(Full),
@@ -33,17 +33,17 @@ pub(crate) enum DurableError {
     #[error("not stored: the shard does not answer")]
     Unavailable,
     /// A shard did not answer in time.
-    #[error("not stored within {DURABLE_TIMEOUT:?}")]
+    #[error("not stored within {STORE_TIMEOUT:?}")]
     Timeout,
     /// This node has lost its lease, so it may not know all receivers.
     #[error("this node has lost the connection to the others")]
     NoLease,
     /// The message could not be sent to another node.
     #[error(transparent)]
-    Peer(#[from] LinkError),
+    Peer(#[from] PeerStreamError),
 }
 
-impl DurableError {
+impl DeliveryError {
     /// Whether the message was refused because something is full. Then that receiver does not have it.
     pub(crate) const fn is_refusal(&self) -> bool {
         match self {
@@ -60,7 +60,7 @@ impl DurableError {
     }
 }
 
-impl From<InsertError> for DurableError {
+impl From<InsertError> for DeliveryError {
     fn from(error: InsertError) -> Self {
         if error == InsertError::Propose(ProposeError::Unavailable) {
             return Self::Unavailable;
@@ -72,7 +72,7 @@ impl From<InsertError> for DurableError {
     }
 }
 
-impl From<PutError> for DurableError {
+impl From<PutError> for DeliveryError {
     fn from(error: PutError) -> Self {
         if error == PutError::Propose(ProposeError::Unavailable) {
             return Self::Unavailable;
@@ -85,14 +85,14 @@ impl From<PutError> for DurableError {
 }
 
 /// Resolves when one store has the message on disk, or when a receiver that was full has it in its queue.
-pub(crate) type StoreFuture = Pin<Box<dyn Future<Output = Result<(), DurableError>> + Send>>;
+pub(crate) type StoreFuture = Pin<Box<dyn Future<Output = Result<(), DeliveryError>> + Send>>;
 
-pub(crate) async fn within_deadline<T, E: Into<DurableError>>(
+pub(crate) async fn within_deadline<T, E: Into<DeliveryError>>(
     pending: impl Future<Output = Result<T, E>>,
-) -> Result<T, DurableError> {
-    match tokio::time::timeout(DURABLE_TIMEOUT, pending).await {
+) -> Result<T, DeliveryError> {
+    match tokio::time::timeout(STORE_TIMEOUT, pending).await {
         Ok(Ok(outcome)) => Ok(outcome),
         Ok(Err(error)) => Err(error.into()),
-        Err(_elapsed) => Err(DurableError::Timeout),
+        Err(_elapsed) => Err(DeliveryError::Timeout),
     }
 }

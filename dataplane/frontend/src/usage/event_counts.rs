@@ -24,23 +24,23 @@ struct Totals {
 }
 
 /// Works until shutdown.
-pub(crate) async fn report(shared: Arc<FrontendState>) {
+pub(crate) async fn report(state: Arc<FrontendState>) {
     let mut told = HashMap::new();
     loop {
         tokio::select! {
             biased;
-            () = shared.shutdown.cancelled() => return,
-            () = tokio::time::sleep(TOLD_EVERY) => told = report_once(&shared, &told),
+            () = state.shutdown.cancelled() => return,
+            () = tokio::time::sleep(TOLD_EVERY) => told = report_once(&state, &told),
         }
     }
 }
 
 /// Returns the totals of now.
 fn report_once(
-    shared: &FrontendState,
+    state: &FrontendState,
     told: &HashMap<TenantId, Totals>,
 ) -> HashMap<TenantId, Totals> {
-    let all = shared.counts.all().into_iter();
+    let all = state.counts.all().into_iter();
     let now = all.map(|(tenant, counts)| {
         let totals = Totals::of(&counts);
         if counts.events.are_wanted() {
@@ -48,7 +48,7 @@ fn report_once(
             for event in totals.since(&before) {
                 counts
                     .events
-                    .report(|| shared.environment.now_ms(), || event);
+                    .report(|| state.environment.now_ms(), || event);
             }
         }
         (tenant, totals)

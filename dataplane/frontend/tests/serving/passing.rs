@@ -44,7 +44,7 @@ async fn start() -> (Harness, Harness) {
     let (first, second) = (Harness::start().await, Harness::start().await);
     first
         .frontend
-        .pass_on_to(Arc::new(AcmeAt(Some(second.port.address))));
+        .forward_to(Arc::new(AcmeAt(Some(second.port.address))));
     (first, second)
 }
 
@@ -77,7 +77,7 @@ async fn an_exchange_of_scram_runs_on_the_other_node() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_device_with_the_right_secret_learns_that_no_node_serves_it() {
     let harness = Harness::start().await;
-    harness.frontend.pass_on_to(Arc::new(AcmeAt(None)));
+    harness.frontend.forward_to(Arc::new(AcmeAt(None)));
     for hello in Hello::of_every_kind(ACME, "refused") {
         assert_eq!(
             harness.device().await.hello(&hello).await.reason,

@@ -68,7 +68,7 @@ impl ConnectionForwarder {
             metrics,
             turn: AtomicUsize::new(0),
         });
-        frontend.pass_on_to(Arc::<Self>::clone(&forwarder));
+        frontend.forward_to(Arc::<Self>::clone(&forwarder));
         let room = Arc::new(Semaphore::new(OPENING_MAX));
         async move {
             while let (Ok(permit), Some(stream)) = (
@@ -149,7 +149,7 @@ impl ConnectionForwarder {
             .until(|layout| !layout.place(node).is_some_and(|place| place.is_reachable));
         let drained = async {
             self.view.draining.cancelled().await;
-            let connections = u32::try_from(self.metrics.connections_passed_on.get()).unwrap_or(0);
+            let connections = u32::try_from(self.metrics.connections_forwarded.get()).unwrap_or(0);
             sleep(END_EVERY * (u32::from(port) % connections.clamp(1, END_PAUSES_MAX))).await;
         };
         tokio::select! {

@@ -48,6 +48,6 @@ pub(super) async fn until_left(
 
 fn has_work(serving: &Serving) -> bool {
     let metrics = serving.frontend.metrics();
-    let connections = metrics.connections.get() + metrics.connections_passed_on.get();
+    let connections = metrics.connections.get() + metrics.connections_forwarded.get();
     connections > 0 || serving.voting_slots() != Slots::NONE
 }

@@ -158,7 +158,7 @@ impl OperatorRequests {
         let shards = self.serving.engine.shards();
         MemberReport {
             connections: metrics.connections.get().unsigned_abs(),
-            connections_passed_on: metrics.connections_passed_on.get().unsigned_abs(),
+            connections_passed_on: metrics.connections_forwarded.get().unsigned_abs(),
             replicas: shards
                 .iter()
                 .map(|shard| ReplicaReport::new(shard, &layout))

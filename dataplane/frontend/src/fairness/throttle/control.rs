@@ -1,4 +1,4 @@
-//! Decides which tenants are slowed, and how much. It reads no clock.
+//! Decides which tenants are throttled, and how much. It reads no clock.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,10 +26,10 @@ pub(super) struct Check<'a> {
     pub(super) work: &'a [(TenantId, u64)],
 }
 
-/// See the module. All rates are units of work per second.
+/// Computes the bound on the work of busy tenants from a series of checks. All rates are units of work per second.
 #[derive(Debug)]
 pub(super) struct Control {
-    /// No tenant is slowed below this.
+    /// No tenant is throttled below this.
     rate_min: u64,
     /// The bound for each tenant.
     rate_max: Option<u64>,
@@ -54,7 +54,7 @@ impl Control {
         }
     }
 
-    /// `None`: the tenant is not slowed. One that is far below the bound keeps its bursts.
+    /// `None`: the tenant is not throttled. One that is far below the bound keeps its bursts.
     pub(super) fn rate_max_of(&self, tenant: TenantId) -> Option<u64> {
         let rate_max = self.rate_max?;
         (self.active.get(&tenant)?.rate > rate_max / 2).then_some(rate_max)
@@ -64,14 +64,14 @@ impl Control {
         for (tenant, units) in check.work {
             self.active.entry(*tenant).or_default().units += units;
         }
-        self.active.retain(|_, active| active.pass(check.took));
+        self.active.retain(|_, active| active.advance(check.took));
         self.rate_max = self.next_rate_max(check.is_late);
     }
 
     fn next_rate_max(&self, is_late: bool) -> Option<u64> {
         let rates = || self.active.values().map(|active| active.rate);
         let (lowest, highest) = (rates().min()?, rates().max()?);
-        // So the quietest tenant is never slowed, and tenants that are about equally busy are not.
+        // So the quietest tenant is never throttled, and tenants that are about equally busy are not.
         let least = self.rate_min.max(2 * lowest);
         let Some(rate_max) = self.rate_max else {
             // The first late check may have another cause, so the bound begins at what is done now.
@@ -89,7 +89,7 @@ impl Control {
 
 impl Active {
     /// Takes the units of this time into the rate. Returns whether the tenant still counts.
-    fn pass(&mut self, time: Duration) -> bool {
+    fn advance(&mut self, time: Duration) -> bool {
         let units = std::mem::take(&mut self.units);
         self.idle_for = match units {
             0 => self.idle_for + time,
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_slowed_without_a_quiet_tenant_that_has_to_wait() {
+    fn nobody_is_throttled_without_a_quiet_tenant_that_has_to_wait() {
         for (other_rate, capacity) in [(0, 0), (FLOOD_RATE, 0), (QUIET_RATE, u64::MAX)] {
             let mut control = Control::new(RATE_MIN);
             // The flood itself was quiet a moment ago.

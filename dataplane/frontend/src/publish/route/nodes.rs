@@ -5,9 +5,9 @@ use tessera_mqtt::{ClientId, Qos};
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 
-use super::{DurableError, Walk};
+use super::{DeliveryError, Walk};
 use crate::metrics::DropReason;
-use crate::peers::{Item, LinkError};
+use crate::peers::{Item, PeerStreamError};
 use crate::publish::targets::InboxTarget;
 use crate::tenant::store_future::within_deadline;
 
@@ -30,12 +30,12 @@ impl Walk<'_> {
                 .map(|id| id.get())
                 .collect(),
         };
-        self.link(session, item).is_ok()
+        self.send_to_node(session, item).is_ok()
     }
 
     /// The node session of the other node that the client is connected to.
     pub(super) fn elsewhere(&self, client: &ClientId) -> Option<NodeSession> {
-        let owner = self.shared.inbox.owner_node(self.tenant.id, client);
+        let owner = self.state.inbox.owner_node(self.tenant.id, client);
         let session = owner.ok()??;
         (!self.tenant.is_own(session) && self.tenant.is_live(session)).then_some(session)
     }
@@ -46,33 +46,40 @@ impl Walk<'_> {
             message: self.publication.encoded(),
             origin: self.publication.origin.as_ref().map(Into::into),
         };
-        match self.link(session, item) {
-            Ok(told) if self.publication.message.qos > Qos::AtMostOnce => {
-                // The link ends only when this node shuts down.
-                let ended = |error: RecvError| DurableError::Store(error.to_string());
-                let told = async move { told.await.map_err(ended) };
+        match self.send_to_node(session, item) {
+            Ok(delivered) if self.publication.message.qos > Qos::AtMostOnce => {
+                // The stream ends only when this node shuts down.
+                let ended = |error: RecvError| DeliveryError::Store(error.to_string());
+                let delivered = async move { delivered.await.map_err(ended) };
                 self.fan_out
                     .routed
-                    .durable
-                    .push(Box::pin(within_deadline(told)));
+                    .store_futures
+                    .push(Box::pin(within_deadline(delivered)));
             }
             Ok(_) => {}
             Err(error) => self.note_not_sent(error),
         }
     }
 
-    fn note_not_sent(&mut self, error: LinkError) {
+    fn note_not_sent(&mut self, error: PeerStreamError) {
         if self.publication.message.qos > Qos::AtMostOnce {
             let refused = std::future::ready(Err(error.into()));
-            self.fan_out.routed.durable.push(Box::pin(refused));
+            self.fan_out.routed.store_futures.push(Box::pin(refused));
         } else {
             self.tenant.counts.add_dropped(DropReason::OutboxFull, 1);
         }
     }
 
-    fn link(&self, to: NodeSession, item: Item) -> Result<oneshot::Receiver<()>, LinkError> {
-        let begin = || self.shared.begin_link(self.tenant.id, to);
-        let link = self.tenant.link(to, begin).ok_or(LinkError::Ended)?;
-        link.send(item)
+    fn send_to_node(
+        &self,
+        to: NodeSession,
+        item: Item,
+    ) -> Result<oneshot::Receiver<()>, PeerStreamError> {
+        let begin = || self.state.open_peer_stream(self.tenant.id, to);
+        let stream = self
+            .tenant
+            .peer_stream(to, begin)
+            .ok_or(PeerStreamError::Ended)?;
+        stream.send(item)
     }
 }

@@ -23,7 +23,7 @@ use std::sync::Arc;
 
 use self::in_memory::InMemory;
 use self::stored::Stored;
-use super::{DurableError, Publication, Walk, route};
+use super::{DeliveryError, Publication, Walk, route};
 use crate::publish::targets::{Group, Targets};
 use crate::state::FrontendState;
 use crate::tenant::deduplication::Receivers;
@@ -89,10 +89,10 @@ impl Walk<'_> {
 
     /// Any member that is ready. Simply taking the next one after a busy one would favour it.
     fn draw(&self, members: &impl Members) -> usize {
-        let (dice, len) = (&self.tenant.dice, members.len());
-        let mut draws = (0..DRAWS_MAX).map(|_| dice.below(len));
+        let (rng, len) = (&self.tenant.rng, members.len());
+        let mut draws = (0..DRAWS_MAX).map(|_| rng.below(len));
         let ready = draws.find(|at| members.has_room(self, *at) == Some(true));
-        ready.unwrap_or_else(|| dice.below(len))
+        ready.unwrap_or_else(|| rng.below(len))
     }
 
     fn readiness(&self, spread: Spread, members: &impl Members, at: usize) -> Readiness {
@@ -108,18 +108,18 @@ impl Walk<'_> {
 
 /// One member of a group has the message when this is done, if there is any.
 pub(super) fn give_to_group<'a>(
-    shared: &'a Arc<FrontendState>,
+    state: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
     group: Group,
-) -> Pin<Box<dyn Future<Output = Result<(), DurableError>> + Send + 'a>> {
+) -> Pin<Box<dyn Future<Output = Result<(), DeliveryError>> + Send + 'a>> {
     Box::pin(async move {
         let targets = Targets {
             groups: vec![group],
             ..Targets::default()
         };
-        let routed = route(shared, tenant, publication, &targets, None);
-        for pending in routed.durable {
+        let routed = route(state, tenant, publication, &targets, None);
+        for pending in routed.store_futures {
             pending.await?;
         }
         Ok(())

@@ -18,14 +18,14 @@ use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Added, Pending, Size};
-use crate::tenant::store_future::{DurableError, within_deadline};
+use crate::tenant::store_future::{DeliveryError, within_deadline};
 
-/// Gives the stores the messages that were collected for them.
-pub(crate) fn submit_unsent(shared: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
+/// Submits the tenant's open batches to the inbox and to the store of retained messages.
+pub(crate) fn submit_batches(state: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
     tenant
         .inserts
-        .submit(|requests| send_inserts(shared, tenant, requests));
-    tenant.puts.submit(|puts| send_puts(shared, tenant, puts));
+        .submit(|requests| send_inserts(state, tenant, requests));
+    tenant.puts.submit(|puts| send_puts(state, tenant, puts));
 }
 
 impl Walk<'_> {
@@ -35,10 +35,10 @@ impl Walk<'_> {
         if self.fan_out.inboxes.is_empty() {
             return;
         }
-        let (shared, tenant) = (self.shared, self.tenant);
+        let (state, tenant) = (self.state, self.tenant);
         let request = self.insert_request();
         let fallbacks = std::mem::take(&mut self.fan_out.fallbacks);
-        let send = |requests| send_inserts(shared, tenant, requests);
+        let send = |requests| send_inserts(state, tenant, requests);
         if fallbacks.is_empty() && !self.is_large && request.can_share_a_command() {
             let size = Size {
                 parts: request.targets.len(),
@@ -46,24 +46,27 @@ impl Walk<'_> {
                 bytes: request.message.body_bytes(),
             };
             let stored = tenant.inserts.add(request, size, send);
-            self.fan_out.routed.durable.push(Box::pin(result(stored)));
+            self.fan_out
+                .routed
+                .store_futures
+                .push(Box::pin(result(stored)));
             return;
         }
-        let submit = || shared.inbox.submit_insert(tenant.id, &request);
+        let submit = || state.inbox.submit_insert(tenant.id, &request);
         let submitted = tenant.inserts.submit_before(send, submit);
-        let (shared, tenant) = (Arc::clone(shared), Arc::clone(tenant));
+        let (state, tenant) = (Arc::clone(state), Arc::clone(tenant));
         let publication = (!fallbacks.is_empty()).then(|| self.publication.for_one_receiver());
-        self.fan_out.routed.durable.push(Box::pin(async move {
+        self.fan_out.routed.store_futures.push(Box::pin(async move {
             let pending = submitted?;
             let outcomes = within_deadline(pending).await?;
-            shared.observe(&tenant.limits, LimitCode::SessionBytes);
-            for (place, others) in fallbacks {
-                let is_gone = outcomes.get(place) == Some(&InsertOutcome::NoSubscription);
+            state.observe(&tenant.limits, LimitCode::SessionBytes);
+            for (index, others) in fallbacks {
+                let is_gone = outcomes.get(index) == Some(&InsertOutcome::NoSubscription);
                 if let Some(publication) = publication.as_ref().filter(|_| is_gone) {
-                    give_to_group(&shared, &tenant, publication, others).await?;
+                    give_to_group(&state, &tenant, publication, others).await?;
                 }
             }
-            check_outcomes(&shared, &tenant, &request, &outcomes)
+            check_outcomes(&state, &tenant, &request, &outcomes)
         }));
     }
 
@@ -72,7 +75,7 @@ impl Walk<'_> {
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         InsertRequest {
             message: Arc::new(publication.message.clone()),
-            now_ms: self.shared.environment.now_ms(),
+            now_ms: self.state.environment.now_ms(),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
             bounds: queue_bounds(&self.tenant.limits, publication.refusable),
@@ -84,7 +87,7 @@ impl Walk<'_> {
     /// Stores the message as retained. This continues if the publisher's connection ends, because new subscribers
     /// wait for it.
     pub(super) fn retain(&mut self, publish: RetainedPublish) {
-        let (shared, tenant, publication) = (self.shared, self.tenant, self.publication);
+        let (state, tenant, publication) = (self.state, self.tenant, self.publication);
         self.fan_out.routed.stored_copies += 1;
         let request = PutRequest {
             message: Arc::new(publication.message.clone()),
@@ -100,14 +103,17 @@ impl Walk<'_> {
         };
         let can_share = request.can_share_a_command();
         let put = RetainedPut { request, publish };
-        let send = |puts| send_puts(shared, tenant, puts);
+        let send = |puts| send_puts(state, tenant, puts);
         if can_share {
             let stored = tenant.puts.add(put, size, send);
-            self.fan_out.routed.durable.push(Box::pin(result(stored)));
+            self.fan_out
+                .routed
+                .store_futures
+                .push(Box::pin(result(stored)));
             return;
         }
         let stored = tenant.puts.submit_before(send, || send(vec![put]));
-        self.fan_out.routed.durable.push(Box::pin(async move {
+        self.fan_out.routed.store_futures.push(Box::pin(async move {
             let outcomes = stored.await;
             outcomes.first().cloned().unwrap_or(Ok(()))
         }));
@@ -115,30 +121,30 @@ impl Walk<'_> {
 }
 
 /// Whether a message is stored that was submitted with others.
-async fn result(stored: Added<Result<(), DurableError>>) -> Result<(), DurableError> {
-    let never_submitted = || Err(DurableError::Timeout);
+async fn result(stored: Added<Result<(), DeliveryError>>) -> Result<(), DeliveryError> {
+    let never_submitted = || Err(DeliveryError::Timeout);
     stored.outcome().await.unwrap_or_else(never_submitted)
 }
 
 /// Puts messages into stored queues with one command.
 fn send_inserts(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     requests: Vec<InsertRequest>,
-) -> Pending<Result<(), DurableError>> {
-    let pending = shared.inbox.submit_inserts(tenant.id, &requests);
-    let (shared, tenant) = (Arc::clone(shared), Arc::clone(tenant));
+) -> Pending<Result<(), DeliveryError>> {
+    let pending = state.inbox.submit_inserts(tenant.id, &requests);
+    let (state, tenant) = (Arc::clone(state), Arc::clone(tenant));
     Box::pin(async move {
         let outcomes = match within_deadline(pending).await {
             Ok(outcomes) => outcomes,
             Err(error) => return requests.iter().map(|_| Err(error.clone())).collect(),
         };
-        shared.observe(&tenant.limits, LimitCode::SessionBytes);
+        state.observe(&tenant.limits, LimitCode::SessionBytes);
         let mut rest = &outcomes[..];
         let stored = requests.iter().map(|request| {
             let (own, others) = rest.split_at(request.targets.len().min(rest.len()));
             rest = others;
-            check_outcomes(&shared, &tenant, request, own)
+            check_outcomes(&state, &tenant, request, own)
         });
         stored.collect()
     })
@@ -146,17 +152,17 @@ fn send_inserts(
 
 /// Stores retained messages with one command.
 fn send_puts(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     puts: Vec<RetainedPut>,
-) -> Pending<Result<(), DurableError>> {
+) -> Pending<Result<(), DeliveryError>> {
     let puts = puts.into_iter().map(|put| (put.request, put.publish));
     let (requests, publishes): (Vec<_>, Vec<_>) = puts.unzip();
-    let pending = shared.retain.submit_puts(tenant.id, &requests);
+    let pending = state.retain.submit_puts(tenant.id, &requests);
     let (told, stored) = oneshot::channel();
     let count = requests.len();
-    let (task_shared, tenant) = (Arc::clone(shared), Arc::clone(tenant));
-    shared.detach(async move {
+    let (task_state, tenant) = (Arc::clone(state), Arc::clone(tenant));
+    state.detach(async move {
         let outcomes = pending.await;
         drop(publishes);
         let changed = outcomes.iter().flatten().filter(|outcome| {
@@ -167,16 +173,16 @@ fn send_puts(
         });
         let changed = u64::try_from(changed.count()).unwrap_or(u64::MAX);
         tenant.counts.add_retained(changed);
-        task_shared.observe(&tenant.limits, LimitCode::RetainedMessages);
-        task_shared.observe(&tenant.limits, LimitCode::RetainedBytes);
+        task_state.observe(&tenant.limits, LimitCode::RetainedMessages);
+        task_state.observe(&tenant.limits, LimitCode::RetainedBytes);
         let outcomes: Result<Arc<[_]>, _> = outcomes.map(|outcomes| {
             let each = requests.iter().zip(outcomes);
-            each.map(|(request, outcome)| check_put(&task_shared, &tenant, request, outcome))
+            each.map(|(request, outcome)| check_put(&task_state, &tenant, request, outcome))
                 .collect()
         });
-        // Only now may the tenant's memory be freed: new subscribers must find the entry in `retaining` until
-        // here.
-        task_shared.tenants.release(tenant);
+        // The tenant is released only now, because new subscribers must find the publish in its `retained_in_flight`
+        // until it is stored.
+        task_state.tenants.release(tenant);
         // The publisher's connection may have ended.
         told.send(outcomes).unwrap_or_default();
     });
@@ -190,19 +196,19 @@ fn send_puts(
 }
 
 fn check_put(
-    shared: &FrontendState,
+    state: &FrontendState,
     tenant: &Tenant,
     request: &PutRequest,
     outcome: PutOutcome,
-) -> Result<(), DurableError> {
+) -> Result<(), DeliveryError> {
     match outcome {
         PutOutcome::Full => {
-            let has = shared.retain.figures(tenant.id).unwrap_or_default();
+            let has = state.retain.figures(tenant.id).unwrap_or_default();
             let bytes = request.message.body_bytes() as u64;
             let with_it = (has.messages + 1, has.bytes.saturating_add(bytes));
             let full = Full::retained(&tenant.limits, with_it, request.bounds);
             // Only a publisher of MQTT 5 at QoS 1 or 2 can be told, so the tenant is.
-            let now = (shared.clock.now(), || shared.environment.now_ms());
+            let now = (state.clock.now(), || state.environment.now_ms());
             let event = |count| Event::LimitReached {
                 limit: full.of.name(),
                 value: full.max,
@@ -210,7 +216,7 @@ fn check_put(
             };
             let events = &tenant.counts.events;
             events.report_sample(Sampled::LimitReached, now, event);
-            Err(DurableError::RetainedFull(full))
+            Err(DeliveryError::RetainedFull(full))
         }
         PutOutcome::Stored { .. }
         | PutOutcome::Cleared { .. }
@@ -222,11 +228,11 @@ fn check_put(
 /// Counts dropped messages, and removes routes of ended sessions. An error: a queue is full, and the publisher is
 /// refused.
 fn check_outcomes(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Tenant,
     request: &InsertRequest,
     outcomes: &[InsertOutcome],
-) -> Result<(), DurableError> {
+) -> Result<(), DeliveryError> {
     let (counts, mut ended) = (&tenant.counts, Vec::new());
     let mut outcome_of_all = Ok(());
     for (target, outcome) in request.targets.iter().zip(outcomes) {
@@ -240,12 +246,15 @@ fn check_outcomes(
             InsertOutcome::Expired => counts.add_dropped(DropReason::Expired, 1),
             InsertOutcome::Refused { full } => {
                 counts.add_dropped(DropReason::QueueFull, 1);
-                outcome_of_all = Err(DurableError::QueueFull(Full::stored(&tenant.limits, *full)));
+                outcome_of_all = Err(DeliveryError::QueueFull(Full::stored(
+                    &tenant.limits,
+                    *full,
+                )));
             }
             InsertOutcome::Withheld => {
                 outcome_of_all = outcome_of_all.and_then(|()| {
                     let text = "not all of the publish was stored";
-                    Err(DurableError::Store(text.to_owned()))
+                    Err(DeliveryError::Store(text.to_owned()))
                 });
             }
             InsertOutcome::Stored | InsertOutcome::Duplicate => {}
@@ -253,7 +262,7 @@ fn check_outcomes(
     }
     if !ended.is_empty() {
         let topic = request.message.topic.clone();
-        shared.remove_dead_routes(tenant.id, topic, ended);
+        state.remove_dead_routes(tenant.id, topic, ended);
     }
     outcome_of_all
 }

@@ -11,7 +11,7 @@ use crate::publish::targets::{LocalTarget, Origin, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
-/// See the module.
+/// The members of a shared subscription whose sessions are only in this node's memory.
 pub(super) struct InMemory<'a>(pub(super) &'a [LocalTarget]);
 
 impl Members for InMemory<'_> {
@@ -31,7 +31,7 @@ impl Members for InMemory<'_> {
 /// Gives a message that `client` did not acknowledge, and which has left, to another member of the shared
 /// subscription. Without another member the subscription has ended, and the message is dropped.
 pub(crate) async fn return_loan(
-    shared: &Arc<FrontendState>,
+    state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     client: ClientId,
     loan: Loan,
@@ -59,7 +59,7 @@ pub(crate) async fn return_loan(
         refusable: false,
     };
     for group in groups {
-        if let Err(error) = give_to_group(shared, tenant, &publication, group).await {
+        if let Err(error) = give_to_group(state, tenant, &publication, group).await {
             tracing::warn!(tenant = %tenant.id, %error, "a message that a member of a shared subscription \
                 did not acknowledge reaches no other member");
         }

@@ -18,7 +18,7 @@ impl Members for Stored<'_> {
     /// Of a client of another node only the length of its queue is known, not its window.
     fn has_room(&self, walk: &Walk<'_>, at: usize) -> Option<bool> {
         let client = &self.0.stored[at].client;
-        let (inbox, tenant) = (&walk.shared.inbox, walk.tenant.id);
+        let (inbox, tenant) = (&walk.state.inbox, walk.tenant.id);
         let here = inbox.has_room(tenant, client);
         here.or_else(|| {
             walk.elsewhere(client)?;
@@ -34,16 +34,16 @@ impl Members for Stored<'_> {
             filter: group.filter.clone(),
             has_room: readiness == Readiness::Ready,
         };
-        let place = walk.fan_out.inboxes.len();
+        let index = walk.fan_out.inboxes.len();
         let is_given = walk.inbox(&group.stored[at], Some(turn));
-        let is_submitted = walk.fan_out.inboxes.len() > place;
+        let is_submitted = walk.fan_out.inboxes.len() > index;
         if is_submitted && !group.local.is_empty() {
             // The inbox may answer that the last stored member is gone.
             let in_memory = Group {
                 stored: Vec::new(),
                 ..group.clone()
             };
-            walk.fan_out.fallbacks.push((place, in_memory));
+            walk.fan_out.fallbacks.push((index, in_memory));
         }
         is_given
     }

@@ -1,33 +1,33 @@
-//! What others have ordered: see [`crate::connected::mailboxes`].
+//! Carries out the requests that other tasks have left for this connection in [`crate::connected::mailboxes`].
 
 use tessera_mqtt::{FilterSpec, ReasonCode, SubscribeFilter};
 use tessera_session::SubscribeOutcome;
 
 use super::{Connection, End};
-use crate::connected::mailboxes::Order;
+use crate::connected::mailboxes::MailboxRequest;
 
 impl Connection {
-    pub(super) fn has_orders(&self) -> bool {
+    pub(super) fn has_mailbox_requests(&self) -> bool {
         let session = self.session.as_ref();
-        session.is_some_and(|session| self.shared.orders.has_any(session.outbox.id()))
+        session.is_some_and(|session| self.state.mailboxes.has_any(session.outbox.id()))
     }
 
-    /// Whoever ordered something may have stopped waiting for the result.
-    pub(super) async fn follow_orders(&mut self) -> Result<(), End> {
+    /// Carries out all waiting requests. A reply that cannot be sent is no error: its caller has stopped waiting.
+    pub(super) async fn handle_mailbox_requests(&mut self) -> Result<(), End> {
         let Some(session) = &self.session else {
             return Ok(());
         };
-        for order in self.shared.orders.take(session.outbox.id()) {
-            match order {
-                Order::Filters(told) => {
-                    let _gone = told.send(self.transient_filters());
+        for request in self.state.mailboxes.take(session.outbox.id()) {
+            match request {
+                MailboxRequest::Filters(reply) => {
+                    let _gone = reply.send(self.transient_filters());
                 }
-                Order::Subscribe(filter, told) => {
-                    let _gone = told.send(self.subscribe_for_client(filter).await?);
+                MailboxRequest::Subscribe(filter, reply) => {
+                    let _gone = reply.send(self.subscribe_for_client(filter).await?);
                     self.send_first_retained().await?;
                 }
-                Order::Unsubscribe(filter, told) => {
-                    let _gone = told.send(self.unsubscribe_for_client(filter).await?);
+                MailboxRequest::Unsubscribe(filter, reply) => {
+                    let _gone = reply.send(self.unsubscribe_for_client(filter).await?);
                 }
             }
         }

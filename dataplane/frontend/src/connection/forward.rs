@@ -1,4 +1,4 @@
-//! Hands a connection to another node, if this one does not serve its tenant.
+//! Forwards a connection to another node, if this one does not serve its tenant.
 //!
 //! The other node gets all bytes from the first one on, and logs the device in again. A device with a wrong secret is
 //! refused here, so that the time of the answer tells nothing.
@@ -16,34 +16,35 @@ use crate::peers::forward::Forwarder;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Served {
     Here,
-    /// One that has this tenant.
+    /// Another node, which serves this tenant.
     Elsewhere(TenantId),
 }
 
 impl Connection {
-    /// `None`: this connection cannot be passed on. None is passed on twice.
-    pub(super) fn other_servers(&self) -> Option<&Arc<dyn Forwarder>> {
-        self.shared
-            .other_servers
+    /// The forwarder, if this connection may be forwarded. A connection that another node has forwarded is not
+    /// forwarded again.
+    pub(super) fn forwarder(&self) -> Option<&Arc<dyn Forwarder>> {
+        self.state
+            .forwarder
             .get()
             .filter(|_| !self.peer.is_passed_on())
     }
 
     pub(super) fn is_served_elsewhere(&self, tenant: TenantId) -> bool {
-        self.other_servers()
-            .is_some_and(|others| !others.is_served_here(tenant))
+        self.forwarder()
+            .is_some_and(|forwarder| !forwarder.is_served_here(tenant))
     }
 
-    /// Passes the connection on, until it ends. `received` has its CONNECT.
-    pub(super) async fn pass_on(
+    /// Forwards the connection until it ends. `received` holds the bytes of its CONNECT.
+    pub(super) async fn forward(
         &mut self,
         tenant: TenantId,
         mut received: Vec<u8>,
     ) -> Result<(), End> {
         // The other node sends a challenge of its own.
         self.unwritten.clear();
-        let others = self.other_servers().cloned().ok_or(End::Lost)?;
-        let passage = others
+        let forwarder = self.forwarder().cloned().ok_or(End::Lost)?;
+        let forwarded = forwarder
             .connect(tenant, self.peer.clone())
             .await
             .map_err(|error| {
@@ -52,12 +53,12 @@ impl Connection {
                 Refusal::new(ReasonCode::ServerUnavailable, text)
             })?;
         received.extend_from_slice(&std::mem::take(&mut self.unread));
-        let (metrics, shutdown) = (&self.shared.metrics, &self.shared.shutdown);
-        metrics.connections_passed_on.add(1);
+        let (metrics, shutdown) = (&self.state.metrics, &self.state.shutdown);
+        metrics.connections_forwarded.add(1);
         shutdown
-            .run_until_cancelled(passage.run(&mut self.stream, &received))
+            .run_until_cancelled(forwarded.run(&mut self.stream, &received))
             .await;
-        metrics.connections_passed_on.add(-1);
+        metrics.connections_forwarded.add(-1);
         Ok(())
     }
 }

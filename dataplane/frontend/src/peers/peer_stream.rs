@@ -18,9 +18,9 @@ use super::wire::{Batch, Copies, Item, Request, Response};
 use crate::clock::Clock;
 
 /// Messages that may wait for one node.
-const LINK_MESSAGES_MAX: usize = 4_096;
+const STREAM_MESSAGES_MAX: usize = 4_096;
 /// Bytes of those messages, without large payloads: those have a permit for their memory already.
-const LINK_BYTES_MAX: usize = 16 * 1024 * 1024;
+const STREAM_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Messages of one batch.
 const BATCH_MESSAGES_MAX: usize = 1_024;
 /// Bytes of one batch; a larger message goes alone.
@@ -30,9 +30,9 @@ const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// Why a message was not sent to another node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum LinkError {
+pub(crate) enum PeerStreamError {
     /// Too much waits for the node already.
-    #[error("{LINK_MESSAGES_MAX} messages or {LINK_BYTES_MAX} bytes wait for another node")]
+    #[error("{STREAM_MESSAGES_MAX} messages or {STREAM_BYTES_MAX} bytes wait for another node")]
     Full,
     /// This node is shutting down.
     #[error("this node is shutting down")]
@@ -59,23 +59,23 @@ type SplitItem = (Item, Option<Bytes>);
 
 impl PeerStream {
     /// Starts the task that sends.
-    pub(crate) fn begin(tasks: &TaskTracker, sender: LinkSender) -> Self {
-        let (queue, outgoing) = mpsc::channel(LINK_MESSAGES_MAX);
+    pub(crate) fn begin(tasks: &TaskTracker, sender: BatchSender) -> Self {
+        let (queue, outgoing) = mpsc::channel(STREAM_MESSAGES_MAX);
         tasks.spawn(sender.run(outgoing));
         Self {
             queue,
-            room: Arc::new(Semaphore::new(LINK_BYTES_MAX)),
+            room: Arc::new(Semaphore::new(STREAM_BYTES_MAX)),
         }
     }
 
     /// Queues a message, in the order of the calls. The returned receiver resolves when the node has delivered it,
     /// or its session has ended.
-    pub(crate) fn send(&self, mut item: Item) -> Result<oneshot::Receiver<()>, LinkError> {
+    pub(crate) fn send(&self, mut item: Item) -> Result<oneshot::Receiver<()>, PeerStreamError> {
         let large_payload = take_large_payload(&mut item);
-        let bytes = item.bytes().min(LINK_BYTES_MAX);
+        let bytes = item.bytes().min(STREAM_BYTES_MAX);
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let room = Arc::clone(&self.room).try_acquire_many_owned(permits);
-        let _room = room.map_err(|_full| LinkError::Full)?;
+        let _room = room.map_err(|_full| PeerStreamError::Full)?;
         let (delivered, outcome) = oneshot::channel();
         let outgoing = Outgoing {
             item,
@@ -84,8 +84,8 @@ impl PeerStream {
             _room,
         };
         self.queue.try_send(outgoing).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => LinkError::Full,
-            mpsc::error::TrySendError::Closed(_) => LinkError::Ended,
+            mpsc::error::TrySendError::Full(_) => PeerStreamError::Full,
+            mpsc::error::TrySendError::Closed(_) => PeerStreamError::Ended,
         })?;
         Ok(outcome)
     }
@@ -93,7 +93,7 @@ impl PeerStream {
 
 /// Sends the messages of one [`PeerStream`].
 #[derive(Debug)]
-pub(crate) struct LinkSender {
+pub(crate) struct BatchSender {
     pub(crate) peers: Peers,
     pub(crate) limits: Arc<Directory>,
     pub(crate) dist: Dist,
@@ -107,7 +107,7 @@ pub(crate) struct LinkSender {
     pub(crate) sequence: u64,
 }
 
-impl LinkSender {
+impl BatchSender {
     async fn run(mut self, mut outgoing: mpsc::Receiver<Outgoing>) {
         let shutdown = self.shutdown.clone();
         loop {
