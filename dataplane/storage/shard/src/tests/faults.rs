@@ -181,7 +181,7 @@ async fn a_failed_sync_of_the_log_fences_the_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_failed_checkpoint_fences_the_node() {
+async fn a_failed_sync_of_the_state_fences_the_running_node() {
     let (temp, disk) = (tempfile::tempdir().unwrap(), TestDisk::new());
     let mut options = options(temp.path(), 1);
     options.checkpoint_interval = Duration::from_millis(1);
@@ -203,8 +203,31 @@ async fn a_failed_checkpoint_fences_the_node() {
         .unwrap()
         .clone()
         .unwrap();
-    assert_eq!(cause.during, "committing state");
+    // Applying syncs too, if the file has to grow for the command.
+    assert!(
+        ["applying", "committing state"].contains(&cause.during),
+        "{cause}"
+    );
     engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_failed_checkpoint_fences_the_node() {
+    let (temp, disk) = (tempfile::tempdir().unwrap(), TestDisk::new());
+    let mut options = options(temp.path(), 1);
+    // So the only checkpoint is that of the shutdown.
+    options.checkpoint_interval = Duration::from_secs(3_600);
+    let engine = open_on(options, &disk).unwrap();
+    let store = open_store(&engine).await;
+    // After a command in each of the four shards, nothing is left to apply.
+    for number in [0, 64, 128, 192] {
+        assert_eq!(add(&store, tenant(number), b"a").await, 1);
+    }
+    let fenced = engine.fenced();
+    disk.fail("state");
+    engine.shutdown().await;
+    let during = fenced.borrow().as_ref().map(|cause| cause.during);
+    assert_eq!(during, Some("committing state"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
