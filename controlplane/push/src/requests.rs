@@ -20,7 +20,8 @@ use tokio::time::Instant;
 pub const REQUESTS_MAX: usize = 64;
 /// Those about one tenant, so that others can send some as well.
 pub const TENANT_REQUESTS_MAX: usize = 8;
-/// How long a node counts as one that fetches requests, from the beginning of its last poll.
+/// How long a node counts as one that fetches requests, from the beginning of its last poll or from
+/// [`NodeRequests::expect_poll`].
 pub const FETCHES_FOR: Duration = Duration::from_secs(30);
 
 /// The responses of the nodes to one request.
@@ -107,6 +108,11 @@ impl NodeRequests {
         // What has come until then is the result.
         let _elapsed = tokio::time::timeout(limit, answered).await;
         Ok(self.open.lock().responses(id))
+    }
+
+    /// Makes requests wait for a node although it may not have polled yet, as just after its start or that of this process.
+    pub fn expect_poll(&self, node: NodeId) {
+        self.open.lock().note_poll(node, Instant::now());
     }
 
     /// The requests for a node. Waits for the first one, but no longer than `limit`.

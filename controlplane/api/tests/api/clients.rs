@@ -1,7 +1,5 @@
 //! The clients of a tenant, as nodes tell them.
 
-use std::time::{Duration, Instant};
-
 use reqwest::{Client, Method};
 use tessera_tenancy::{
     ClientPage, ClientRequest, ClientState, ClusterLevel, ConfigReport, Incarnation, NodeId,
@@ -25,23 +23,13 @@ impl AnsweringNode {
     pub(crate) async fn start(
         rig: &Rig,
         node: u64,
-        answer: impl Fn(&NodeRequest) -> NodeResponse + Send + 'static,
+        answer: impl Fn(&NodeRequest) -> NodeResponse + Send + Sync + 'static,
     ) -> Self {
-        be_live(rig, node).await;
+        be_live(rig, node, Some(ClusterLevel::LATEST)).await;
         let (client, url) = (rig.client.clone(), rig.url.clone());
-        let answers = format!("{url}/internal/v1/answers");
         Self(tokio::spawn(async move {
             loop {
-                for request in fetch(&client, &url, node).await {
-                    let answer = ResponseEnvelope {
-                        node: NodeId(node),
-                        request_id: request.id,
-                        response: answer(&request),
-                    };
-                    let body = serde_json::to_string(&answer).unwrap();
-                    let sent = signed(&client, &answers, body).await;
-                    assert_eq!(sent.status().as_u16(), 204);
-                }
+                respond(&client, &url, node, &answer).await;
             }
         }))
     }
@@ -52,21 +40,8 @@ impl AnsweringNode {
     }
 }
 
-/// The control plane waits only for nodes that have polled before. So until the first poll of a new node has arrived, the
-/// response of another node is enough for it.
-async fn until_all_nodes_respond(rig: &Rig) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    loop {
-        let page = rig.get("/v1/tenants/acme/clients").expect(200).await;
-        if page.number("/nodes_missing") == 0 {
-            return;
-        }
-        assert!(Instant::now() < deadline, "{}", page.text);
-    }
-}
-
 /// The control plane hears of a node.
-async fn be_live(rig: &Rig, node: u64) {
+async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel>) {
     let report = ConfigReport {
         node: NodeId(node),
         incarnation: Incarnation(1),
@@ -75,11 +50,30 @@ async fn be_live(rig: &Rig, node: u64) {
         revision: Revision(0),
         change: None,
         problem: None,
-        level_max: Some(ClusterLevel::LATEST),
+        level_max,
     };
     let url = format!("{}/internal/v1/push/applied", rig.url);
     let body = serde_json::to_string(&report).unwrap();
     assert_eq!(signed(&rig.client, &url, body).await.status().as_u16(), 204);
+}
+
+/// Polls once, and responds to the requests that come.
+async fn respond(
+    client: &Client,
+    url: &str,
+    node: u64,
+    answer: impl Fn(&NodeRequest) -> NodeResponse,
+) {
+    let answers = format!("{url}/internal/v1/answers");
+    for request in fetch(client, url, node).await {
+        let envelope = ResponseEnvelope {
+            node: NodeId(node),
+            request_id: request.id,
+            response: answer(&request),
+        };
+        let body = serde_json::to_string(&envelope).unwrap();
+        assert_eq!(signed(client, &answers, body).await.status().as_u16(), 204);
+    }
 }
 
 async fn fetch(client: &Client, url: &str, node: u64) -> Vec<NodeRequest> {
@@ -178,7 +172,6 @@ async fn the_nodes_answers_are_one_list_with_pages() {
     let other = vec![connected("a"), offline("b"), connected("c"), offline("aa")];
     let _one = AnsweringNode::start(&rig, 1, answer_from(one)).await;
     let _other = AnsweringNode::start(&rig, 2, answer_from(other)).await;
-    until_all_nodes_respond(&rig).await;
     let (mut path, mut found) = ("/v1/tenants/acme/clients?limit=3".to_owned(), Vec::new());
     loop {
         let page = rig.get(&path).expect(200).await.json();
@@ -234,7 +227,6 @@ async fn the_node_with_the_connection_gets_the_request() {
     let stored = noted(1, vec![offline("a"), offline("b")]);
     let _stored = AnsweringNode::start(&rig, 1, stored).await;
     let _connected = AnsweringNode::start(&rig, 2, noted(2, vec![connected("a")])).await;
-    until_all_nodes_respond(&rig).await;
     let path = "/v1/tenants/acme/clients";
     for (below, requested) in [
         ("a/connection", Some((2, "a", ClientRequest::Disconnect))),
@@ -252,13 +244,29 @@ async fn the_node_with_the_connection_gets_the_request() {
 }
 
 #[tokio::test]
+async fn a_node_that_has_just_started_is_waited_for() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    be_live(&rig, 1, Some(ClusterLevel::LATEST)).await;
+    be_live(&rig, 2, Some(ClusterLevel::LATEST)).await;
+    // The second node polls for the first time after the first one has responded.
+    let one_after_the_other = async {
+        respond(&rig.client, &rig.url, 1, answer_from(vec![offline("a")])).await;
+        respond(&rig.client, &rig.url, 2, answer_from(vec![connected("a")])).await;
+    };
+    let client = rig.get("/v1/tenants/acme/clients/a").expect(200);
+    let (client, ()) = tokio::join!(client, one_after_the_other);
+    assert_eq!(client.field("/node"), "2");
+}
+
+#[tokio::test]
 async fn an_incomplete_answer_says_so_and_none_is_refused() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let path = "/v1/tenants/acme/clients";
     rig.get(path).refused(503, "nodes_unavailable").await;
     // An older node, which fetches no requests.
-    be_live(&rig, 2).await;
+    be_live(&rig, 2, None).await;
     rig.get(path).refused(503, "nodes_unavailable").await;
     let node = AnsweringNode::start(&rig, 1, answer_from(vec![connected("a")])).await;
     let page = rig.get(path).expect(200).await;
