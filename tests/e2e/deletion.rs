@@ -11,8 +11,6 @@ use crate::figures::{admin_address, get};
 
 /// The number of sessions with a queue, and of retained messages. The node needs several steps to remove them.
 const SESSIONS: usize = 300;
-/// The sessions are divided into this many groups, and each message is queued for one group. That makes 9,000 rows.
-const GROUPS: usize = 10;
 
 /// Runs a command that prints JSON.
 async fn json(sandbox: &Sandbox, line: &str) -> Value {
@@ -50,11 +48,10 @@ async fn all_data_of_a_deleted_tenant_is_removed_even_if_the_node_is_killed() {
     for number in 0..SESSIONS {
         let name = format!("keeper-{number}");
         let mut keeper = v311::Client::connect(&device, &name, false).await;
-        let filter = format!("kept/{}/#", number % GROUPS);
-        keeper.subscribe(&filter, QoS::AtLeastOnce).await;
+        keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
     }
     let mut publisher = v311::Client::connect(&device, "publisher", true).await;
-    let topics = (0..SESSIONS).map(|number| format!("kept/{}/{number}", number % GROUPS));
+    let topics = (0..SESSIONS).map(|number| format!("kept/{number}"));
     publisher.retain_all(topics.collect()).await;
     let kept = figures(&dev, id).unwrap();
     assert_eq!(kept["sessions"], SESSIONS);
