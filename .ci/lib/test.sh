@@ -48,10 +48,6 @@ fails_with() {
     [[ $output == *"$1"* ]] || fail "expected \"$1\" from ${*:2}, got: $output"
 }
 
-# Prints the code blocks of a page that are marked as sh.
-# shellcheck disable=SC2016  # the backticks are Markdown
-commands_of() { sed -n '/^```sh$/,/^```$/{/^```/!p}' "$1"; }
-
 start_dev() {
     # If a port is in use, dev takes the next free one.
     "$tessera" dev --ephemeral --mqtt-port 18850 --api-port 17850 --ready-file "$folder/ready.json" >"$folder/dev.log" 2>&1 &

@@ -51,3 +51,9 @@ need_terraform_and_helm() {
     need_conda terraform=1.15 kubernetes-helm=4 terraform-provider-helm=3
     export CHECKPOINT_DISABLE=1 TF_IN_AUTOMATION=1 TF_INPUT=0 TF_CLI_CONFIG_FILE=/dev/null
 }
+
+need_go() {
+    command -v go >/dev/null || need_conda 'go-nocgo>=1.26'
+    # Most of the time goes into compiling dependencies, so they are not optimised.
+    export CGO_ENABLED=0 GOGC=400 GOFLAGS="-buildvcs=false '-gcflags=all=-N -l -dwarf=false'"
+}

@@ -107,7 +107,7 @@ def caches(attacker: Tenant, victim: Tenant) -> None:
     speakers = [tenant.connect("speaker") for tenant in tenants]
     for number in range(20):
         # The same topic in turns, while the subscriptions of one tenant come and go.
-        for speaker, listener in zip(speakers, listeners):
+        for speaker, listener in zip(speakers, listeners, strict=True):
             speaker.publish("same", str(number))
             require(listener.heard() == [str(number)], "a message does not arrive in its own tenant")
         listeners[0].unsubscribe("same")

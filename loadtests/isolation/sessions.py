@@ -74,7 +74,7 @@ def assigned_client_ids(attacker: Tenant, victim: Tenant) -> None:
         found.append(Reader(value).text().decode())
     require(len(set(found)) == len(found), "an identifier was assigned twice")
     # A counter or a time would leave most characters as they are.
-    changing = sum(len(set(characters)) > 1 for characters in zip(*found))
+    changing = sum(len(set(characters)) > 1 for characters in zip(*found, strict=False))
     require(changing >= RANDOM_CHARACTERS_MIN, f"only {changing} characters differ: {found[0]}, {found[1]}")
 
 

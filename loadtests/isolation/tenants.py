@@ -136,7 +136,7 @@ class Tenant:
     def try_all(self, hellos: list[Hello], way: Way = TCP) -> list[tuple[Device, ConnAck]]:
         """Connects at the same time, because the server takes its time to refuse a login."""
         devices = [self.installation.open_device(self.mark, way) for _ in hellos]
-        for device, hello in zip(devices, hellos):
+        for device, hello in zip(devices, hellos, strict=True):
             device.send_connect(hello)
         return [(device, device.connect_answer()) for device in devices]
 
@@ -164,7 +164,7 @@ def require_harmless(tenant: Tenant, watcher: Device, logins: list[Login], way: 
     that tenant. Returns how many are accepted."""
     hellos = [Hello(login.username, login.password, f"login-{number}") for number, login in enumerate(logins)]
     accepted = 0
-    for hello, (device, answer) in zip(hellos, tenant.try_all(hellos, way)):
+    for hello, (device, answer) in zip(hellos, tenant.try_all(hellos, way), strict=True):
         if answer.reason == 0:
             accepted += 1
             device.publish("where/am/i", "here")

@@ -47,7 +47,7 @@ def scram_proof(key: bytes, greeting: str, challenge: str) -> str:
     """The client's second message (RFC 5802, 3)."""
     unproven = f"c=biws,{challenge.split(',')[0]}"
     signature = hmac.digest(hashlib.sha256(key).digest(), f"{greeting},{challenge},{unproven}".encode(), "sha256")
-    return f"{unproven},p={base64.b64encode(bytes(a ^ b for a, b in zip(key, signature))).decode()}"
+    return f"{unproven},p={base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True))).decode()}"
 
 
 @dataclass
