@@ -136,7 +136,7 @@ impl Membership {
     }
 
     /// Changes a member's standing, everywhere. `false`: there is no such member.
-    pub fn order(&self, node: NodeId, change: MemberChange) -> bool {
+    pub fn change(&self, node: NodeId, change: MemberChange) -> bool {
         let changed = self.0.state.lock().list.change(node, change);
         changed.map(|member| self.spread(node, member)).is_some()
     }

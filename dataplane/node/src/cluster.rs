@@ -304,7 +304,7 @@ impl ClusterMember {
 
     /// Tells the others that this node never comes back, and closes the connections to them.
     pub(crate) async fn leave(&self) {
-        self.membership.order(self.view.node, MemberChange::Remove);
+        self.membership.change(self.view.node, MemberChange::Remove);
         tokio::time::sleep(FAREWELL).await;
         self.link.shutdown().await;
     }

@@ -31,10 +31,13 @@ impl RequestHandler for Dispatcher {
             NodeRequestKind::Clients { .. }
             | NodeRequestKind::Client { .. }
             | NodeRequestKind::Unknown => {
-                self.frontend.answer(request).await.unwrap_or_else(|error| {
-                    debug!(node = %self.node, %error, "a request is not carried out");
-                    NodeResponse::Unavailable
-                })
+                self.frontend
+                    .respond(request)
+                    .await
+                    .unwrap_or_else(|error| {
+                        debug!(node = %self.node, %error, "a request is not carried out");
+                        NodeResponse::Unavailable
+                    })
             }
         }
     }

@@ -11,7 +11,7 @@ use tessera_events::Webhooks;
 use tessera_frontend::{DropReason, Metrics};
 use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
-use tessera_shard::{DiskState, Engine, PlaceState, StoreKind};
+use tessera_shard::{DiskState, Engine, PlacementState, StoreKind};
 use tessera_tenancy::LIMITS;
 
 use crate::cluster::ClusterView;
@@ -123,10 +123,9 @@ impl NodeMetrics {
             .as_ref()
             .map(ClusterView::layout)
             .unwrap_or_default();
-        let down = layout
-            .places()
-            .iter()
-            .filter(|place| place.state != PlaceState::Removed && !place.is_reachable);
+        let down = layout.placements().iter().filter(|placement| {
+            placement.state != PlacementState::Removed && !placement.is_reachable
+        });
         let shards = self.engine.shards();
         let led = shards.iter().filter(|shard| shard.is_leader);
         let without_leader = shards.iter().filter(|shard| shard.leader.is_none());

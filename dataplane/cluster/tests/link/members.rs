@@ -95,7 +95,7 @@ async fn members_find_each_other_notice_a_death_and_take_a_new_address_over() {
     first
         .sees(|members| members[1].member.record.info == b"new")
         .await;
-    assert!(second.membership.order(NodeId(3), MemberChange::Remove));
+    assert!(second.membership.change(NodeId(3), MemberChange::Remove));
     let is_removed = |members: &[MemberStatus]| members[2].member.standing == Standing::Removed;
     first.sees(is_removed).await;
     third.is_outdated().await;

@@ -69,7 +69,7 @@ impl Connection {
             AttachError::FormerOwner { .. }
             | AttachError::Propose(_)
             | AttachError::Read(_)
-            | AttachError::Answer => unavailable(&error),
+            | AttachError::UnexpectedReply => unavailable(&error),
         })
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tessera_inbox::{Attached, SessionKind};
 use tessera_limits::TenantLimits;
-use tessera_login::{Answer, Attempt, Identity, LoggedIn, REFUSAL_STEP, Refused};
+use tessera_login::{Attempt, DisclosedCause, Identity, LoggedIn, REFUSAL_STEP, Refused};
 use tessera_mqtt::{ClientId, Packet, ReasonCode, TopicName};
 use tessera_session::{
     Accepted, ConnectRequest, Event, Numbering, Outbound, Refusal, Sequence, assign_client_id,
@@ -426,7 +426,7 @@ const fn numbering_of(kind: SessionKind) -> Numbering {
 }
 
 fn not_authorized() -> Refusal {
-    refusal_of(Answer::NotAuthorized)
+    refusal_of(DisclosedCause::NotAuthorized)
 }
 
 fn refusal(refused: &Refused) -> Refusal {
@@ -434,12 +434,12 @@ fn refusal(refused: &Refused) -> Refusal {
     refusal_of(refused.cause.answer())
 }
 
-fn refusal_of(answer: Answer) -> Refusal {
-    let reason = match answer {
-        Answer::NotAuthorized | Answer::ConnectDenied => ReasonCode::NotAuthorized,
-        Answer::Suspended => ReasonCode::Banned,
-        Answer::Busy => ReasonCode::ServerBusy,
-        Answer::TooManyFailures => ReasonCode::ConnectionRateExceeded,
+fn refusal_of(cause: DisclosedCause) -> Refusal {
+    let reason = match cause {
+        DisclosedCause::NotAuthorized | DisclosedCause::ConnectDenied => ReasonCode::NotAuthorized,
+        DisclosedCause::Suspended => ReasonCode::Banned,
+        DisclosedCause::Busy => ReasonCode::ServerBusy,
+        DisclosedCause::TooManyFailures => ReasonCode::ConnectionRateExceeded,
     };
-    Refusal::new(reason, answer.to_string())
+    Refusal::new(reason, cause.to_string())
 }

@@ -34,7 +34,7 @@ pub enum RequestError {
 
 impl Frontend {
     /// Carries out a request of the control plane about a tenant's clients.
-    pub async fn answer(&self, request: NodeRequest) -> Result<NodeResponse, RequestError> {
+    pub async fn respond(&self, request: NodeRequest) -> Result<NodeResponse, RequestError> {
         let Some(tenant) = request.tenant else {
             return Ok(NodeResponse::Unavailable);
         };

@@ -29,7 +29,7 @@ pub(crate) async fn subscribe_over_rest(
         tenant: Some(tenant_id(ACME)),
         kind: NodeRequestKind::Client { client_id, request },
     };
-    frontend.answer(request).await.unwrap()
+    frontend.respond(request).await.unwrap()
 }
 
 /// Clients that take one message at a time, with both kinds of session, each with every QoS. Each has its own name.

@@ -144,9 +144,11 @@ impl ConnectionForwarder {
     /// See [`ForwardedConnection::over`]. A machine that has lost its power closes no connection. `port` is that of the device: it
     /// spreads the ends over time.
     async fn until_over(self: Arc<Self>, node: NodeId, port: u16) {
-        let gone = self
-            .view
-            .until(|layout| !layout.place(node).is_some_and(|place| place.is_reachable));
+        let gone = self.view.until(|layout| {
+            !layout
+                .placement(node)
+                .is_some_and(|placement| placement.is_reachable)
+        });
         let drained = async {
             self.view.draining.cancelled().await;
             let connections = u32::try_from(self.metrics.connections_forwarded.get()).unwrap_or(0);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
-use tessera_shard::{Layout, NodePlacement, PlaceState, Slots};
+use tessera_shard::{Layout, NodePlacement, PlacementState, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
@@ -18,13 +18,13 @@ const REPLACED_AFTER: Duration = Duration::from_mins(15);
 const LOOK_EVERY: Duration = Duration::from_mins(1);
 
 /// Whether a member stays in the cluster.
-pub(super) const fn place_state(member: &MemberStatus) -> PlaceState {
+pub(super) const fn placement_state(member: &MemberStatus) -> PlacementState {
     match member.member.standing {
         Standing::Member {
             is_leaving: false, ..
-        } => PlaceState::Active,
-        Standing::Member { .. } => PlaceState::Leaving,
-        Standing::Removed => PlaceState::Removed,
+        } => PlacementState::Active,
+        Standing::Member { .. } => PlacementState::Leaving,
+        Standing::Removed => PlacementState::Removed,
     }
 }
 
@@ -46,13 +46,13 @@ impl DownTimes {
         // If so many are down, it is more likely that the network is.
         let present = members
             .iter()
-            .filter(|member| place_state(member) != PlaceState::Removed);
+            .filter(|member| placement_state(member) != PlacementState::Removed);
         let are_replaced = self.0.len() * 3 <= present.count();
         let placements = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
-            let (info, state) = (MemberInfo::of(&member.member), place_state(member));
-            let is_gone = state == PlaceState::Removed || (is_down_for_long && are_replaced);
+            let (info, state) = (MemberInfo::of(&member.member), placement_state(member));
+            let is_gone = state == PlacementState::Removed || (is_down_for_long && are_replaced);
             NodePlacement {
                 node: member.node,
                 state,

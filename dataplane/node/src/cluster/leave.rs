@@ -39,7 +39,7 @@ pub(super) async fn until_left(
     while has_work(serving) {
         if !view.is_leaving() {
             info!("this node cannot stay any more: its ports are closed");
-            membership.order(view.node, MemberChange::Leave);
+            membership.change(view.node, MemberChange::Leave);
         }
         sleep(LOOK_EVERY).await;
     }

@@ -168,7 +168,7 @@ impl OperatorRequests {
 
     fn change_member(&self, node: NodeId, change: MemberChange) -> Result<(), Refused> {
         check_change(&self.members(), node, change)?;
-        self.membership.order(node, change);
+        self.membership.change(node, change);
         Ok(())
     }
 

@@ -1,10 +1,10 @@
 //! Which requests of operators a cluster refuses. No I/O.
 
 use tessera_cluster::{MemberChange, MemberStatus};
-use tessera_shard::{NODES_PER_SLICE, PlaceState, Role};
+use tessera_shard::{NODES_PER_SLICE, PlacementState, Role};
 use tessera_tenancy::NodeId;
 
-use super::layout::{level_of, place_state};
+use super::layout::{level_of, placement_state};
 use super::member_info::{ClusterLevel, MemberInfo};
 
 /// Why a request is not carried out.
@@ -47,7 +47,7 @@ impl Refused {
 pub(super) fn present(members: &[MemberStatus]) -> impl Iterator<Item = &MemberStatus> {
     members
         .iter()
-        .filter(|member| place_state(member) != PlaceState::Removed)
+        .filter(|member| placement_state(member) != PlacementState::Removed)
 }
 
 pub(super) fn check_change(
@@ -57,9 +57,9 @@ pub(super) fn check_change(
 ) -> Result<(), Refused> {
     let member = members.iter().find(|member| member.node == node);
     let member = member.ok_or(Refused::NoMember(node))?;
-    match (change, place_state(member)) {
-        (MemberChange::Remove, PlaceState::Removed) => Ok(()),
-        (MemberChange::Leave | MemberChange::Stay, PlaceState::Removed) => {
+    match (change, placement_state(member)) {
+        (MemberChange::Remove, PlacementState::Removed) => Ok(()),
+        (MemberChange::Leave | MemberChange::Stay, PlacementState::Removed) => {
             Err(Refused::Removed(node))
         }
         (MemberChange::Remove | MemberChange::Stay, _) => Ok(()),
@@ -75,7 +75,7 @@ fn check_others_take(members: &[MemberStatus], node: NodeId, role: Role) -> Resu
     let with_role =
         || present(members).filter(|member| MemberInfo::of(&member.member).roles.contains(&role));
     let takes_over = |other: &&MemberStatus| {
-        other.node != node && other.is_reachable && place_state(other) == PlaceState::Active
+        other.node != node && other.is_reachable && placement_state(other) == PlacementState::Active
     };
     let left = with_role().filter(takes_over).count();
     let has_three_voters = role != Role::Devices && with_role().count() >= NODES_PER_SLICE;

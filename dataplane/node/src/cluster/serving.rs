@@ -98,7 +98,7 @@ impl Serving {
     /// Whether this node has all replicas and votes that it should have, and knows a server for every tenant.
     fn is_settled(&self) -> bool {
         let layout = self.view.layout();
-        let Some(own) = layout.place(self.view.node) else {
+        let Some(own) = layout.placement(self.view.node) else {
             return false;
         };
         let is_settled = |slot| {
@@ -156,11 +156,13 @@ impl Serving {
     fn share_limits(&self) {
         let layout = self.view.layout();
         let answering = |slot| {
-            let places = layout
+            let placements = layout
                 .wanted_servers(slot)
                 .iter()
-                .filter_map(|node| layout.place(*node));
-            places.filter(|place| place.is_reachable).count()
+                .filter_map(|node| layout.placement(*node));
+            placements
+                .filter(|placement| placement.is_reachable)
+                .count()
         };
         let nodes = Slot::all().map(answering).max().unwrap_or(0);
         let nodes = u32::try_from(nodes).ok().and_then(NonZeroU32::new);

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tessera_cluster::MemberStatus;
-use tessera_shard::{Layout, LogPosition, PlaceState, Role, ShardStatus, Slot};
+use tessera_shard::{Layout, LogPosition, PlacementState, Role, ShardStatus, Slot};
 use tessera_tenancy::{NodeId, encode_hex};
 
-use super::layout::{level_of, place_state};
+use super::layout::{level_of, placement_state};
 use super::member_info::{ClusterLevel, Disk, MemberInfo};
 
 /// What a member says when it is asked.
@@ -38,7 +38,7 @@ pub(super) struct Status {
 struct Member {
     node: String,
     address: String,
-    state: PlaceState,
+    state: PlacementState,
     is_reachable: bool,
     version: String,
     level_max: ClusterLevel,
@@ -162,7 +162,7 @@ impl Member {
         Self {
             node: status.node.to_string(),
             address: status.member.record.address.clone(),
-            state: place_state(status),
+            state: placement_state(status),
             is_reachable: report.is_some(),
             version: info.version,
             level_max: info.level_max,
@@ -180,17 +180,17 @@ impl Member {
 
     const fn is_settled(&self) -> bool {
         match self.state {
-            PlaceState::Active => self.is_reachable,
-            PlaceState::Leaving => false,
-            PlaceState::Removed => true,
+            PlacementState::Active => self.is_reachable,
+            PlacementState::Leaving => false,
+            PlacementState::Removed => true,
         }
     }
 }
 
 /// Whether each node is ready for all slots that it should have.
 fn all_are_ready(layout: &Layout) -> bool {
-    layout.places().iter().all(|place| {
-        let mut wanted = Slot::all().filter(|slot| layout.should_have(place, *slot));
-        wanted.all(|slot| place.is_reachable && place.ready.contains(slot))
+    layout.placements().iter().all(|placement| {
+        let mut wanted = Slot::all().filter(|slot| layout.should_have(placement, *slot));
+        wanted.all(|slot| placement.is_reachable && placement.ready.contains(slot))
     })
 }

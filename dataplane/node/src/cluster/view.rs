@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_shard::{Layout, NodePlacement, PlaceState, Slot, Slots};
+use tessera_shard::{Layout, NodePlacement, PlacementState, Slot, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -44,19 +44,19 @@ impl ClusterView {
     }
 
     pub(super) fn is_leaving(&self) -> bool {
-        self.own_placement_is(|own| own.state == PlaceState::Leaving)
+        self.own_placement_is(|own| own.state == PlacementState::Leaving)
     }
 
     /// Whether this node takes new connections of the tenants in a slot.
     pub(super) fn serves(&self, slot: Slot) -> bool {
         // A node that leaves keeps its devices while its ports are open. They might only come back to it.
         let keeps =
-            |own: &NodePlacement| own.state == PlaceState::Leaving && own.ready.contains(slot);
+            |own: &NodePlacement| own.state == PlacementState::Leaving && own.ready.contains(slot);
         !self.draining.is_cancelled()
             && (self.layout().servers(slot).contains(&self.node) || self.own_placement_is(keeps))
     }
 
     fn own_placement_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {
-        self.layout().place(self.node).is_some_and(is)
+        self.layout().placement(self.node).is_some_and(is)
     }
 }

@@ -38,7 +38,7 @@ pub enum AttachError {
     Read(#[from] ReadError),
     /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
-    Answer,
+    UnexpectedReply,
 }
 
 /// Why an operation on a session failed.
@@ -68,7 +68,7 @@ pub enum SessionError {
     Read(#[from] ReadError),
     /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
-    Answer,
+    UnexpectedReply,
 }
 
 impl SessionError {
@@ -79,7 +79,11 @@ impl SessionError {
             Self::Propose(error) => {
                 matches!(error, ProposeError::DiskFull | ProposeError::Busy { .. })
             }
-            Self::Stale | Self::Transient | Self::Unknown | Self::Read(_) | Self::Answer => false,
+            Self::Stale
+            | Self::Transient
+            | Self::Unknown
+            | Self::Read(_)
+            | Self::UnexpectedReply => false,
         }
     }
 }
@@ -113,5 +117,5 @@ pub enum InsertError {
     PayloadRemoved,
     /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
-    Answer,
+    UnexpectedReply,
 }

@@ -14,7 +14,7 @@ pub enum PutError {
     PayloadRemoved,
     /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
-    Answer,
+    UnexpectedReply,
 }
 
 /// Why a step of expiry failed.
@@ -28,5 +28,5 @@ pub enum ExpireError {
     Read(#[from] ReadError),
     /// The shard's reply does not belong to this command.
     #[error("the shard's answer does not belong to this command")]
-    Answer,
+    UnexpectedReply,
 }

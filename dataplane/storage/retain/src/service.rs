@@ -98,7 +98,7 @@ impl Retain {
                 Some(
                     Reply::Malformed | Reply::PutAll(_) | Reply::Expired { .. } | Reply::Erased(_),
                 )
-                | None => Err(PutError::Answer),
+                | None => Err(PutError::UnexpectedReply),
             }
         }
     }
@@ -123,7 +123,7 @@ impl Retain {
                 Some(Reply::Put(outcome)) => Ok(vec![outcome]),
                 Some(Reply::PutAll(outcomes)) => Ok(outcomes),
                 Some(Reply::Malformed | Reply::Expired { .. } | Reply::Erased(_)) | None => {
-                    Err(PutError::Answer)
+                    Err(PutError::UnexpectedReply)
                 }
             }
         }

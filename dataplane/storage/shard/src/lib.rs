@@ -184,7 +184,7 @@ pub use options::{
     COMMAND_BYTES_MAX, Clock, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming,
     VALUE_BYTES_MAX,
 };
-pub use placement::{Layout, NODES_PER_SLICE, NodePlacement, PlaceState, Replication, Role};
+pub use placement::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
 pub use proposal::Proposal;
 pub use range::{ShardId, StoreKind};
 pub use recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};

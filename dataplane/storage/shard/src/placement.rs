@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use tessera_tenancy::NodeId;
 
 pub(crate) use self::keep::keep_placed;
-pub use self::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlaceState, Replication, Role};
+pub use self::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
 pub(crate) use self::leave::hand_over_all;
 use crate::range::StoreKind;
 use crate::slots::{Slot, Slots};
@@ -92,7 +92,7 @@ impl<'a> Range<'a> {
     }
 
     fn missing_learner(&self) -> Option<Step> {
-        let mut missing = self.layout.places().iter().filter(|placement| {
+        let mut missing = self.layout.placements().iter().filter(|placement| {
             self.wants(placement)
                 && placement.is_reachable
                 && !self.shard.members.contains(placement.node)
@@ -133,7 +133,7 @@ impl<'a> Range<'a> {
 
     fn unwanted_learners(&self) -> impl Iterator<Item = &NodePlacement> {
         let learners = self.shard.members.learners.iter();
-        let learners = learners.filter_map(|node| self.layout.place(*node));
+        let learners = learners.filter_map(|node| self.layout.placement(*node));
         learners.filter(|placement| !self.wants(placement))
     }
 
@@ -144,7 +144,7 @@ impl<'a> Range<'a> {
 
     fn better_leader(&self, leader: NodeId) -> Option<Step> {
         let to = self.next_leader(leader)?;
-        let (shard, own) = (self.shard, self.layout.place(leader)?);
+        let (shard, own) = (self.shard, self.layout.placement(leader)?);
         // A new leader of routes gives every node session a full lease again. The devices of a dead voter wait for its end.
         let follows = |voter: &NodeId| *voter == leader || shard.caught_up.contains(voter);
         if shard.kind == StoreKind::Dist && !shard.members.voters.iter().all(follows) {
@@ -160,7 +160,7 @@ impl<'a> Range<'a> {
     /// The voter that leads the fewest ranges, among those that can take over this one.
     fn next_leader(&self, leader: NodeId) -> Option<NodeId> {
         let can_lead = |node: &NodeId| {
-            let placement = self.layout.place(*node);
+            let placement = self.layout.placement(*node);
             placement.is_some_and(|placement| {
                 self.should_lead(placement)
                     && placement.is_reachable
@@ -191,7 +191,7 @@ fn wanted_voters(shard: &ShardStatus, layout: &Layout) -> BTreeSet<NodeId> {
     let voters = shard.members.voters.as_slice();
     let answers = |node| {
         layout
-            .place(node)
+            .placement(node)
             .is_some_and(|placement| placement.is_reachable)
     };
     let ranking = layout.ranking(shard.kind.into(), Slot::of_key(&shard.start));

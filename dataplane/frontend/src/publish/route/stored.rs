@@ -187,7 +187,7 @@ fn send_puts(
         told.send(outcomes).unwrap_or_default();
     });
     Box::pin(async move {
-        let stored = async { stored.await.unwrap_or(Err(PutError::Answer)) };
+        let stored = async { stored.await.unwrap_or(Err(PutError::UnexpectedReply)) };
         match within_deadline(stored).await {
             Ok(outcomes) => outcomes,
             Err(error) => std::iter::repeat_n(Err(error), count).collect(),

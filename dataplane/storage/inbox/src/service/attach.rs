@@ -302,7 +302,7 @@ impl Inbox {
                 registration,
             } = reply
             else {
-                return Err(AttachError::Answer);
+                return Err(AttachError::UnexpectedReply);
             };
             let owned = match outcome {
                 AttachOutcome::OtherPrincipal => return Err(AttachError::OtherPrincipal),

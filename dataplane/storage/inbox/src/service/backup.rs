@@ -80,7 +80,7 @@ fn done(reply: &Reply) -> Result<(), SessionError> {
         return Err(SessionError::Stale);
     }
     let is_done = *reply == Reply::Done;
-    is_done.then_some(()).ok_or(SessionError::Answer)
+    is_done.then_some(()).ok_or(SessionError::UnexpectedReply)
 }
 
 fn read_routes(

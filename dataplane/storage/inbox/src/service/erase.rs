@@ -19,7 +19,7 @@ impl Inbox {
     pub async fn erase(&self, tenant: TenantId) -> Result<Erased, SessionError> {
         let reply = self.propose(tenant, Command::Erase).await?;
         let Reply::Erased(erased) = reply else {
-            return Err(SessionError::Answer);
+            return Err(SessionError::UnexpectedReply);
         };
         Ok(erased)
     }

@@ -290,10 +290,10 @@ async fn outcomes(
             return Err(InsertError::PayloadRemoved);
         }
         let Some(Reply::Inserted(part)) = reply else {
-            return Err(InsertError::Answer);
+            return Err(InsertError::UnexpectedReply);
         };
         if part.len() != positions.len() {
-            return Err(InsertError::Answer);
+            return Err(InsertError::UnexpectedReply);
         }
         for (position, outcome) in positions.into_iter().zip(part) {
             outcomes[position] = outcome;

@@ -267,6 +267,6 @@ pub(super) fn refusal(reply: &Reply) -> SessionError {
         | Reply::Offline { .. }
         | Reply::Number { .. }
         | Reply::Inserted(_)
-        | Reply::Erased(_) => SessionError::Answer,
+        | Reply::Erased(_) => SessionError::UnexpectedReply,
     }
 }

@@ -87,7 +87,9 @@ impl Inbox {
                 intents.extend(part);
             }
             let is_whole = intents.len() == count;
-            is_whole.then_some(intents).ok_or(SessionError::Answer)
+            is_whole
+                .then_some(intents)
+                .ok_or(SessionError::UnexpectedReply)
         }
     }
 

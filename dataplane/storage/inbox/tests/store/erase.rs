@@ -39,7 +39,7 @@ async fn a_tenant_is_erased_over_a_restart_and_its_neighbours_stay() {
     let refused = node
         .inbox()
         .attach(request(tenant(2), "c", OWN, HOUR, false, &calls));
-    assert_eq!(refused.await.unwrap_err(), AttachError::Answer);
+    assert_eq!(refused.await.unwrap_err(), AttachError::UnexpectedReply);
     // What is left is no reason for other work to fail.
     node.wait(3_600_000 * 2);
     node.expire().await;

@@ -16,7 +16,7 @@ impl Retain {
         match Reply::decode(&reply) {
             Some(Reply::Erased(erased)) => Ok(erased),
             Some(Reply::Malformed | Reply::Put(_) | Reply::PutAll(_) | Reply::Expired { .. })
-            | None => Err(ExpireError::Answer),
+            | None => Err(ExpireError::UnexpectedReply),
         }
     }
 

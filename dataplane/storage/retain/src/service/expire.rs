@@ -58,7 +58,7 @@ impl Retain {
             .propose(Scope::Tenant(tenant), &Command::Expire)
             .await?;
         let Some(Reply::Expired { messages, more }) = Reply::decode(&reply) else {
-            return Err(ExpireError::Answer);
+            return Err(ExpireError::UnexpectedReply);
         };
         if !more && let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? {
             self.due.note(tenant, due_ms);

@@ -70,7 +70,7 @@ fn begin_steps(
 
 /// A node that is no member of a range that this node leads. All such nodes take turns.
 fn outsider(shard: &ShardStatus, layout: &Layout, round: usize) -> Option<NodeId> {
-    let placements = layout.places();
+    let placements = layout.placements();
     let placement = placements.get(round.checked_rem(placements.len())?)?;
     let is_outside = placement.is_reachable && !shard.members.contains(placement.node);
     (shard.is_leader && is_outside).then_some(placement.node)

@@ -60,7 +60,7 @@ pub struct NodePlacement {
     /// The node.
     pub node: NodeId,
     /// Whether it belongs to the cluster.
-    pub state: PlaceState,
+    pub state: PlacementState,
     /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no more of them.
     pub is_reachable: bool,
     /// What it may do. Use none for a node that has been down for long: others replace it, if there are enough of them.
@@ -78,7 +78,7 @@ impl NodePlacement {
     pub fn active(node: NodeId) -> Self {
         Self {
             node,
-            state: PlaceState::Active,
+            state: PlacementState::Active,
             is_reachable: true,
             roles: Role::ALL.to_vec(),
             may_lead: true,
@@ -89,14 +89,14 @@ impl NodePlacement {
 
     /// Whether it should get work of this role.
     pub fn takes(&self, role: Role) -> bool {
-        self.state == PlaceState::Active && self.roles.contains(&role)
+        self.state == PlacementState::Active && self.roles.contains(&role)
     }
 }
 
 /// Whether a node belongs to the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum PlaceState {
+pub enum PlacementState {
     /// It has replicas.
     Active,
     /// It gives its replicas away, and then has none.
@@ -130,7 +130,7 @@ impl Layout {
     pub fn new(placements: Vec<NodePlacement>, replication: Replication) -> Self {
         let members = placements
             .iter()
-            .filter(|placement| placement.state != PlaceState::Removed);
+            .filter(|placement| placement.state != PlacementState::Removed);
         let slices = match members.count() {
             0..=NODES_PER_SLICE => 1,
             nodes => nodes.next_power_of_two().min(SLOTS),
@@ -151,12 +151,12 @@ impl Layout {
     }
 
     /// All nodes of the cluster.
-    pub fn places(&self) -> &[NodePlacement] {
+    pub fn placements(&self) -> &[NodePlacement] {
         &self.placements
     }
 
     /// One node of the cluster.
-    pub fn place(&self, node: NodeId) -> Option<&NodePlacement> {
+    pub fn placement(&self, node: NodeId) -> Option<&NodePlacement> {
         self.placements
             .iter()
             .find(|placement| placement.node == node)
@@ -166,7 +166,7 @@ impl Layout {
     /// the nodes that did it before go on.
     pub fn servers(&self, slot: Slot) -> Vec<NodeId> {
         let able = self.placements.iter().filter(|placement| {
-            placement.state != PlaceState::Removed
+            placement.state != PlacementState::Removed
                 && placement.is_reachable
                 && placement.roles.contains(&Role::Devices)
                 && placement.ready.contains(slot)
@@ -191,7 +191,7 @@ impl Layout {
     pub fn should_have(&self, placement: &NodePlacement, slot: Slot) -> bool {
         let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&placement.node);
         match self.replication {
-            Replication::Everywhere => placement.state == PlaceState::Active,
+            Replication::Everywhere => placement.state == PlacementState::Active,
             Replication::BySlice => Role::ALL.iter().any(is_chosen),
         }
     }
@@ -279,7 +279,7 @@ mod tests {
                 prop_assert_eq!(layout.servers(slot).len(), NODES_PER_SLICE);
             }
             let share = SLOTS * NODES_PER_SLICE / nodes.len();
-            for placement in layout.places() {
+            for placement in layout.placements() {
                 let slots = slots_of(&layout, placement).iter().count();
                 prop_assert!((1..=share + 2 * layout.slots_per_slice).contains(&slots));
             }
@@ -295,7 +295,7 @@ mod tests {
                 .iter()
                 .count()
         };
-        let kept: usize = before.places().iter().map(kept).sum();
+        let kept: usize = before.placements().iter().map(kept).sum();
         assert!(kept * 4 >= SLOTS * NODES_PER_SLICE * 3, "{kept}");
     }
 

@@ -189,9 +189,9 @@ fn take(range: &mut ShardStatus, step: Step) {
 
 fn any_placement(node: u64) -> impl Strategy<Value = NodePlacement> {
     let state = prop_oneof![
-        6 => Just(PlaceState::Active),
-        1 => Just(PlaceState::Leaving),
-        1 => Just(PlaceState::Removed),
+        6 => Just(PlacementState::Active),
+        1 => Just(PlacementState::Leaving),
+        1 => Just(PlacementState::Removed),
     ];
     let (is_reachable, may_vote) = (prop::bool::weighted(0.8), prop::bool::weighted(0.8));
     (state, is_reachable, may_vote).prop_map(move |(state, is_reachable, may_vote)| NodePlacement {
@@ -262,7 +262,7 @@ fn with_two_nodes_the_first_votes_alone_until_it_leaves() {
         assert_eq!(range.members.voters, [NodeId(5)]);
         assert_eq!(range.members.learners, [NodeId(4)]);
     }
-    cluster.placements[1].state = PlaceState::Leaving;
+    cluster.placements[1].state = PlacementState::Leaving;
     cluster.settle();
     for range in &cluster.ranges {
         assert_eq!(range.members.voters, [NodeId(4)]);
@@ -343,7 +343,7 @@ fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
 #[test]
 fn a_replica_stays_while_its_node_uses_it() {
     let mut cluster = one_range((1..=4).map(active).collect());
-    cluster.placements[0].state = PlaceState::Leaving;
+    cluster.placements[0].state = PlacementState::Leaving;
     for (in_use, learners) in [(Slots::ALL, &[NodeId(1)][..]), (Slots::NONE, &[])] {
         cluster.placements[0].in_use = in_use;
         cluster.settle();

@@ -15,7 +15,7 @@ use super::determinism::simulate;
 use super::kit::open_store;
 use crate::wire::{Envelope, Request};
 use crate::{
-    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlaceState, Replication,
+    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlacementState, Replication,
     ShardStatus, Slot,
 };
 
@@ -68,20 +68,20 @@ impl PlacedCluster {
         self.nodes[&node]
             .engine
             .keep_placed(self.layout.subscribe());
-        self.set(node, PlaceState::Active);
+        self.set(node, PlacementState::Active);
     }
 
-    fn set(&self, node: u64, state: PlaceState) {
+    fn set(&self, node: u64, state: PlacementState) {
         let node = NodeId(node);
         self.layout.send_modify(|layout| {
             let others = layout
-                .places()
+                .placements()
                 .iter()
                 .filter(|placement| placement.node != node)
                 .cloned();
             let changed = NodePlacement {
                 state,
-                is_reachable: state != PlaceState::Removed,
+                is_reachable: state != PlacementState::Removed,
                 ..NodePlacement::active(node)
             };
             *layout = Arc::new(Layout::new(
@@ -161,7 +161,7 @@ fn a_node_with_data_becomes_three_and_a_lost_one_is_replaced() {
         cluster.assert_served(1).await;
 
         cluster.stop(2).await;
-        cluster.set(2, PlaceState::Removed);
+        cluster.set(2, PlacementState::Removed);
         cluster.join(4).await;
         cluster.until_members(&[1, 3, 4], &[]).await;
         cluster.until_spread().await;
@@ -179,7 +179,7 @@ fn a_node_that_leaves_gives_everything_away_also_if_it_voted_alone() {
         let mut cluster = PlacedCluster::begin(62).await;
         cluster.join(2).await;
         cluster.until_members(&[1], &[2]).await;
-        cluster.set(1, PlaceState::Leaving);
+        cluster.set(1, PlacementState::Leaving);
         cluster.until_members(&[2], &[]).await;
         let left = &cluster.nodes[&1].store;
         until(|| (left.shards().count() == 0).then_some(())).await;
