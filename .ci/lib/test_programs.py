@@ -16,13 +16,17 @@ from dataclasses import dataclass
 from pathlib import Path
 
 CORES = len(os.sched_getaffinity(0))
+# These run first, one at a time. The REST API gives its database under two seconds, which an overloaded machine exceeds.
+ALONE = ("api", "e2e")
+# The tests of these packages only compute. They get the processor time that the others leave.
+COMPUTING = ("domain", "login-methods", "mqtt", "session", "sim", "tenancy")
 PROGRAMS_AT_ONCE = 2
-# These run first, one at a time. The API has time limits of about a second, which an overloaded machine does not keep.
-ALONE = ("api",)
 # These start next, so that none of them runs alone at the end.
-LONGEST = ("e2e", "serving", "tessera_shard")
+LONGEST = ("serving", "tessera_shard", "ports")
 # A program that runs longer hangs.
 SECONDS_MAX = 1200
+MEMORY_FOLDER = "/dev/shm"
+MEMORY_BYTES_NEEDED = 4 << 30
 
 
 @dataclass(frozen=True)
@@ -37,9 +41,12 @@ class Program:
     def rank(self) -> int:
         return LONGEST.index(self.name) if self.name in LONGEST else len(LONGEST)
 
+    def only_computes(self) -> bool:
+        return self.package.name in COMPUTING
+
     def threads(self) -> int:
         # A test of e2e starts several processes, and PostgreSQL.
-        return min(CORES + 1, 8) if self.name == "e2e" else min(2 * CORES, 16)
+        return min(CORES, 8) if self.name == "e2e" else min(2 * CORES, 16)
 
 
 @dataclass(frozen=True)
@@ -66,14 +73,30 @@ def build(cargo_test: list[str]) -> list[Program]:
     ]
 
 
+def memory_folder() -> str | None:
+    """A file system in memory with enough room, if there is one. Syncs cost nothing there, and power failures are simulated."""
+    if "TMPDIR" in os.environ or not os.access(MEMORY_FOLDER, os.W_OK):
+        return None
+    system = os.statvfs(MEMORY_FOLDER)
+    has_room = system.f_bavail * system.f_frsize >= MEMORY_BYTES_NEEDED
+    return MEMORY_FOLDER if has_room and not system.f_flag & os.ST_NOEXEC else None
+
+
 def run(program: Program) -> Result:
     begin = time.monotonic()
-    command = ["timeout", "--foreground", str(SECONDS_MAX), str(program.executable)]
+    niceness = "19" if program.only_computes() else "0"
+    command = ["nice", "-n", niceness, "timeout", "--foreground", str(SECONDS_MAX), str(program.executable)]
     # A file instead of a pipe, which a process that a failed test has left behind would keep open.
-    with tempfile.TemporaryFile("w+", errors="replace") as output:
+    with (
+        tempfile.TemporaryFile("w+", errors="replace") as output,
+        tempfile.TemporaryDirectory(dir=memory_folder(), ignore_cleanup_errors=True) as folder,
+    ):
+        # PostgreSQL runs as another user if the tests run as root.
+        os.chmod(folder, 0o1777)
         status = subprocess.call(
             [*command, f"--test-threads={program.threads()}"],
             cwd=program.package,
+            env={**os.environ, "TMPDIR": folder},
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=output,
@@ -85,13 +108,21 @@ def run(program: Program) -> Result:
     return result
 
 
+def run_all(programs: list[Program]) -> list[Result]:
+    alone = [program for program in programs if program.name in ALONE]
+    computing = [program for program in programs if program.only_computes()]
+    others = [program for program in programs if program not in alone + computing]
+    with ThreadPoolExecutor(1) as background, ThreadPoolExecutor(PROGRAMS_AT_ONCE) as pool:
+        computed = background.map(run, computing)
+        results = [run(program) for program in alone]
+        return [*results, *pool.map(run, others), *computed]
+
+
 def main() -> int:
     begin = time.monotonic()
     programs = sorted(build(sys.argv[1:]), key=Program.rank)
     built = time.monotonic()
-    results = [run(program) for program in programs if program.name in ALONE]
-    with ThreadPoolExecutor(PROGRAMS_AT_ONCE) as pool:
-        results += pool.map(run, [program for program in programs if program.name not in ALONE])
+    results = run_all(programs)
     failures = [result for result in results if not result.has_passed]
     for failure in failures:
         print(f"\n── {failure.program}\n{failure.output}")

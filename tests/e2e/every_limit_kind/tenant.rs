@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tessera_api_types::{
-    Applied, CredentialCreate, QuotaOverride, QuotasPatch, TenantEnsure, TenantPatch,
+    Applied, CredentialCreate, ErrorCode, QuotaOverride, QuotasPatch, TenantEnsure, TenantPatch,
 };
 use tessera_mqtt::{ClientId, Connect, Password, ProtocolVersion};
 use tessera_sdk::rest::{Client, Wait};
@@ -77,8 +77,12 @@ impl Product {
         }
     }
 
-    fn is_everywhere(&self, applied: Option<Applied>) -> bool {
-        usize::try_from(applied.unwrap().nodes).unwrap() == self.nodes()
+    /// Whether all nodes have applied a write. If the database was too slow, nobody knows yet.
+    fn is_everywhere(&self, written: Result<Option<Applied>, tessera_sdk::rest::Error>) -> bool {
+        match written {
+            Err(error) if error.code() == Some(ErrorCode::StoreUnavailable) => false,
+            written => usize::try_from(written.unwrap().unwrap().nodes).unwrap() == self.nodes(),
+        }
     }
 }
 
@@ -95,7 +99,8 @@ impl Tenant<'_> {
                 .product
                 .api
                 .patch_quotas(&self.slug, &patch, "*", Wait::Applied);
-            self.product.is_everywhere(changed.await.unwrap().applied)
+            self.product
+                .is_everywhere(changed.await.map(|changed| changed.applied))
         })
         .await;
     }
@@ -111,7 +116,8 @@ impl Tenant<'_> {
         let tenant = self.product.api.tenant(&self.slug);
         self.until(async || {
             let changed = tenant.update(&patch, None, Wait::Applied);
-            self.product.is_everywhere(changed.await.unwrap().applied)
+            self.product
+                .is_everywhere(changed.await.map(|changed| changed.applied))
         })
         .await;
     }
