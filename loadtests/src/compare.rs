@@ -30,7 +30,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::interruption;
 use figure::Figure;
-use programs::{Places, Program, Source};
+use programs::{Program, ProgramPaths, Source};
 use rows::Row;
 use table::{Cannot, Comparison, Failure, Measured};
 
@@ -51,7 +51,7 @@ pub(crate) struct CompareOptions {
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     seconds: u64,
     #[command(flatten)]
-    places: Places,
+    paths: ProgramPaths,
 }
 
 /// Measures all brokers. Every process that it starts has ended when it returns.
@@ -62,7 +62,7 @@ pub(crate) async fn run(
     raise_open_files()?;
     let folder = tempfile::tempdir()?;
     let tessera = source(ready_file, options.tessera.clone());
-    let mut found = programs::find(tessera, &options.places, folder.path());
+    let mut found = programs::find(tessera, &options.paths, folder.path());
     let mut comparison = Comparison::new(options.rounds, options.seconds, found.absent);
     let measuring = measure(&mut found.programs, options, &mut comparison);
     let outcome = interruption::watch(measuring).await;

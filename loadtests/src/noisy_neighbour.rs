@@ -20,7 +20,7 @@ use self::quiet::Latencies;
 use self::table::{Measurement, Table};
 use self::tenant::{Installation, User};
 use crate::compare::broker::Transport;
-use crate::compare::programs::{self, Places, Program};
+use crate::compare::programs::{self, Program, ProgramPaths};
 use crate::compare::{say, source};
 use crate::interruption;
 use crate::report::print_json;
@@ -52,7 +52,7 @@ pub(crate) struct NeighbourOptions {
     #[arg(long)]
     only_tessera: bool,
     #[command(flatten)]
-    places: Places,
+    paths: ProgramPaths,
 }
 
 impl NeighbourOptions {
@@ -60,7 +60,7 @@ impl NeighbourOptions {
     pub(crate) async fn run(&self, ready_file: Option<PathBuf>) -> anyhow::Result<()> {
         let folder = tempfile::tempdir()?;
         let tessera = source(ready_file, self.tessera.clone());
-        let found = programs::find(tessera, &self.places, folder.path());
+        let found = programs::find(tessera, &self.paths, folder.path());
         let mut table = Table::default();
         for mut program in found.programs {
             let outcome = interruption::watch(self.measure(&mut program, &mut table)).await;

@@ -45,7 +45,7 @@ pub(crate) enum Program {
 
 /// Where programs are looked up.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct Places {
+pub(crate) struct ProgramPaths {
     /// The program `mosquitto`. Default: the one in the search path
     #[arg(long, value_name = "PATH")]
     mosquitto: Option<PathBuf>,
@@ -68,9 +68,9 @@ pub(crate) struct Found {
 }
 
 /// Finds the brokers of this machine. They write only into `folder`.
-pub(crate) fn find(tessera: Option<Source>, places: &Places, folder: &Path) -> Found {
+pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path) -> Found {
     let mut found = Found::default();
-    match tessera.or_else(|| places.find("tessera").map(Source::Program)) {
+    match tessera.or_else(|| paths.find("tessera").map(Source::Program)) {
         Some(source) => {
             let tessera = Tessera::new(source, folder, TENANTS);
             found.programs.push(Program::Tessera(tessera));
@@ -78,7 +78,7 @@ pub(crate) fn find(tessera: Option<Source>, places: &Places, folder: &Path) -> F
         None => found.absent.push(TESSERA),
     }
     for product in PRODUCTS {
-        match places.find(product.name) {
+        match paths.find(product.name) {
             Some(path) => {
                 let peer = Peer::new(product, path, folder);
                 found.programs.push(Program::Peer(peer));
@@ -131,7 +131,7 @@ impl Program {
     }
 }
 
-impl Places {
+impl ProgramPaths {
     fn find(&self, program: &str) -> Option<PathBuf> {
         let given = match program {
             "mosquitto" => &self.mosquitto,
@@ -170,13 +170,13 @@ mod tests {
     fn brokers_that_are_not_installed_are_named() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("rumqttd"), "").unwrap();
-        let places = Places {
+        let paths = ProgramPaths {
             mosquitto: Some("/somewhere/mosquitto".into()),
             rumqttd: None,
             nats_server: None,
             search_path: folder.path().into(),
         };
-        let found = find(None, &places, folder.path());
+        let found = find(None, &paths, folder.path());
         let names: Vec<_> = found.programs.iter().map(Program::name).collect();
         assert!(names.starts_with(&["mosquitto", "rumqttd"]), "{names:?}");
         assert_eq!(names.len() + found.absent.len(), 1 + PRODUCTS.len());

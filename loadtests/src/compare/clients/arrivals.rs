@@ -18,9 +18,9 @@ const ANSWER_MAX: Duration = Duration::from_secs(30);
 
 /// Counts the answers to CONNECT and SUBSCRIBE.
 #[derive(Debug, Default)]
-struct Answers(usize);
+struct AckCounter(usize);
 
-impl Clients for Answers {
+impl Clients for AckCounter {
     fn handle_packet(
         &mut self,
         client: usize,
@@ -67,14 +67,14 @@ pub(crate) fn connect(
     role: &str,
     count: usize,
 ) -> anyhow::Result<Range<usize>> {
-    let mut answers = Answers::default();
+    let mut acks = AckCounter::default();
     let first = connections.len();
     for (sent, hello) in hellos(broker, session, role, count).enumerate() {
         connections.open(&broker.port, &hello?)?;
         let enough = (sent + 1).saturating_sub(UNANSWERED_MAX);
-        connections.serve_until(&mut answers, ANSWER_MAX, |answers| answers.0 >= enough)?;
+        connections.serve_until(&mut acks, ANSWER_MAX, |acks| acks.0 >= enough)?;
     }
-    connections.serve_until(&mut answers, ANSWER_MAX, |answers| answers.0 == count)?;
+    connections.serve_until(&mut acks, ANSWER_MAX, |acks| acks.0 == count)?;
     Ok(first..first + count)
 }
 
@@ -95,16 +95,16 @@ pub(crate) fn subscribe(
     filters: impl IntoIterator<Item = (usize, String)>,
     qos: Qos,
 ) -> anyhow::Result<()> {
-    let mut answers = Answers::default();
+    let mut acks = AckCounter::default();
     let mut sent = 0;
     for (client, filter) in filters {
         let subscribe = packets::subscribe(1, [filter.as_str()], qos)?;
         connections.out.of(client).extend_from_slice(&subscribe);
         sent += 1;
         let enough = sent - UNANSWERED_MAX.min(sent);
-        connections.serve_until(&mut answers, ANSWER_MAX, |answers| answers.0 >= enough)?;
+        connections.serve_until(&mut acks, ANSWER_MAX, |acks| acks.0 >= enough)?;
     }
-    connections.serve_until(&mut answers, ANSWER_MAX, |answers| answers.0 == sent)
+    connections.serve_until(&mut acks, ANSWER_MAX, |acks| acks.0 == sent)
 }
 
 /// Disconnects these clients, and waits until the broker has closed their connections.
