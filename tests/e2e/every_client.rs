@@ -101,7 +101,7 @@ async fn every_client_connects_to_every_port_with_every_credential() {
 }
 
 /// Installs paho and MQTT.js, unless an earlier run did, and returns their folder.
-async fn installed() -> PathBuf {
+pub(crate) async fn installed() -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("clients");
     let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/clients/install");
     let output = Command::new(install).arg(&folder).output().await.unwrap();

@@ -15,6 +15,7 @@ use tokio::process::Command;
 use tokio::time::timeout;
 
 use crate::dev::{Sandbox, TESSERA, TIMEOUT, text};
+use crate::every_client::installed;
 
 const README: &str = include_str!("../../README.md");
 const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
@@ -55,7 +56,7 @@ struct Step<'a> {
 
 #[tokio::test]
 async fn the_commands_of_the_pages_print_what_the_pages_show() {
-    let clients = install_clients().await;
+    let clients = installed().await;
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
     for (link, original) in [
@@ -89,15 +90,6 @@ fn only_an_ellipsis_stands_for_what_a_page_leaves_out() {
     ] {
         assert_eq!(is_shown(shown, printed), is_equal, "{shown:?}, {printed:?}");
     }
-}
-
-/// Installs paho and MQTT.js, unless they are there, and returns their folder.
-async fn install_clients() -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("clients");
-    let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/clients/install");
-    let output = Command::new(install).arg(&folder).output().await.unwrap();
-    assert!(output.status.success(), "{}", text(&output.stderr));
-    folder
 }
 
 /// Runs the steps of a page, and compares their output with the page.
