@@ -1,7 +1,7 @@
 //! Starting and stopping the front end.
 
 use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -123,14 +123,6 @@ impl Frontend {
         tokio::spawn(Box::pin(tracked));
     }
 
-    /// All nodes of the cluster can handle large messages. Until this call, a front end with other nodes beside it allows
-    /// new connections no packet above 1 mebibyte, whatever the limit of their tenant is.
-    pub fn allow_large_messages(&self) {
-        self.state
-            .allows_large_messages
-            .store(true, Ordering::Relaxed);
-    }
-
     /// Answers a request of another front end: one of its
     /// [`Transport::call_frontend`](tessera_shard::Transport::call_frontend).
     pub async fn handle_peer(&self, request: Bytes) -> Bytes {
@@ -226,6 +218,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         inbox,
         retain,
         transport,
+        level,
     } = services.stores;
     let limits = Arc::new(Directory::new());
     let directory = Arc::clone(&limits);
@@ -249,7 +242,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         dist,
         inbox,
         retain,
-        allows_large_messages: transport.is_none().into(),
+        level,
         received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
         forwarder: OnceLock::new(),

@@ -1,7 +1,7 @@
 //! The state that all connections and tasks of a front end have in common.
 
 use std::future::Future;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use tessera_config::Config;
@@ -13,6 +13,7 @@ use tessera_login::Login;
 use tessera_mqtt::{DecodeLimits, TopicName};
 use tessera_retain::Retain;
 use tessera_session::{AuthMethods, ServerLimits};
+use tessera_shard::KnownLevel;
 use tessera_store_base::MemoryBudgets;
 use tessera_tenancy::TenantId;
 use tokio_util::sync::CancellationToken;
@@ -49,8 +50,7 @@ pub(crate) struct FrontendState {
     pub(crate) publisher_rights: PublisherRights,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
-    /// Whether all nodes can handle large messages.
-    pub(crate) allows_large_messages: AtomicBool,
+    pub(crate) level: KnownLevel,
     /// The memory for large payloads that clients send.
     pub(crate) received_payloads: MemoryBudgets,
     pub(crate) methods: Arc<AuthMethods>,

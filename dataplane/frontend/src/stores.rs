@@ -12,7 +12,7 @@ use std::time::Duration;
 use tessera_dist::{Dist, DistOpenError};
 use tessera_inbox::Inbox;
 use tessera_retain::Retain;
-use tessera_shard::{Engine, OpenError, ShardStatus, Slots, Transport};
+use tessera_shard::{Engine, KnownLevel, OpenError, ShardStatus, Slots, Transport};
 use tokio::time::sleep;
 
 use crate::peers::cluster_nodes;
@@ -31,6 +31,7 @@ pub struct Stores {
     pub retain: Retain,
     /// How the other nodes are reached; `None` if this one is alone.
     pub(crate) transport: Option<Arc<dyn Transport>>,
+    pub(crate) level: KnownLevel,
 }
 
 /// Why the stores could not be opened.
@@ -61,6 +62,7 @@ impl Stores {
             retain: Retain::open(engine, ranges).await?,
             dist,
             transport,
+            level: engine.level().clone(),
         };
         while stores.dist.shards().is_empty()
             || stores.inbox.shards().is_empty()

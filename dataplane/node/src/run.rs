@@ -11,7 +11,9 @@ use tessera_config::Config;
 use tessera_egress::HttpsClient;
 use tessera_frontend::{Environment, Frontend, LoginOptions, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
-use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Role, Transport, release_reserve};
+use tessera_shard::{
+    Clock, Engine, EngineOptions, KnownLevel, NodeIdentity, Role, Transport, release_reserve,
+};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -421,6 +423,9 @@ fn open_engine(
         clock,
     );
     options.has_reserve = true;
+    if transport.is_some() {
+        options.level = KnownLevel::new(ClusterLevel::FIRST);
+    }
     options.transport = transport;
     Engine::open(options).map_err(not_opened)
 }

@@ -19,6 +19,12 @@ impl ClusterLevel {
     pub const RESTORE: Self = Self(3);
     /// Messages can be larger than 1 MiB.
     pub const LARGE_MESSAGES: Self = Self(4);
+    /// Nothing that a node sends outlives its lease, and wills and retained messages keep their order across nodes.
+    pub const ORDERED_DELIVERY: Self = Self(4);
+    /// A third node relays the calls between two nodes that cannot reach each other.
+    pub const RELAY: Self = Self(4);
+    /// The cluster takes its time from the clocks of a majority.
+    pub const MAJORITY_TIME: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

@@ -2,13 +2,12 @@
 //! knows a tenant's name cannot use them up.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use tessera_limits::{ConnectionPermit, TenantLimits};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
-use tessera_tenancy::{LimitCode, PrincipalId};
+use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId};
 
 use super::Connection;
 use super::completions::detail_of;
@@ -58,7 +57,7 @@ impl Connection {
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let mut limits = tenant.connection_limits.current(&tenant.limits);
-        if !self.state.allows_large_messages.load(Ordering::Relaxed) {
+        if !self.state.level.allows(ClusterLevel::LARGE_MESSAGES) {
             limits = without_large_messages(limits);
         }
         // A decoder with limits of its own takes more memory.

@@ -14,7 +14,7 @@ use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{DiskState, Engine, Slot, Slots};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::member_info::{ClusterLevel, Disk, OwnMemberInfo};
+use super::member_info::{Disk, OwnMemberInfo};
 use super::view::ClusterView;
 
 /// Pause between two rounds.
@@ -82,9 +82,7 @@ impl Serving {
     }
 
     fn follow_level(&self) {
-        if self.info.cluster_level() >= ClusterLevel::LARGE_MESSAGES {
-            self.frontend.allow_large_messages();
-        }
+        self.engine.level().raise(self.info.cluster_level());
     }
 
     /// The slots in which this node votes or leads, in any store.

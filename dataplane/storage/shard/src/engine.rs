@@ -17,6 +17,7 @@ use crate::error::{ChangeError, OpenError};
 use crate::fence::{Fence, FenceCause};
 use crate::figures::{Figures, StoreFigures};
 use crate::folder::Folder;
+use crate::level::KnownLevel;
 use crate::link::NodeLink;
 use crate::local::{LocalStore, LocalStoreError};
 use crate::log::NodeLog;
@@ -258,6 +259,11 @@ impl Engine {
     /// How the other nodes of the cluster are reached; `None` if this node is alone.
     pub fn transport(&self) -> Option<&Arc<dyn Transport>> {
         self.0.setup.options.transport.as_ref()
+    }
+
+    /// The level of the cluster, as far as this node has heard.
+    pub fn level(&self) -> &KnownLevel {
+        &self.0.setup.options.level
     }
 
     /// The id of this node.

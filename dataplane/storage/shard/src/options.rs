@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_tenancy::{ClusterId, Incarnation, NodeId};
+use tessera_tenancy::{ClusterId, ClusterLevel, Incarnation, NodeId};
 
 use crate::disk::{Disk, Storage};
+use crate::level::KnownLevel;
 use crate::range::STRIPES_MAX;
 use crate::runtime::Random;
 use crate::space::Capacity;
@@ -36,6 +37,8 @@ pub struct EngineOptions {
     /// How to reach the other nodes of the cluster. Default: none, so this node is alone. The stores
     /// and the front end ask the engine for it ([`Engine::transport`](crate::Engine::transport)).
     pub transport: Option<Arc<dyn Transport>>,
+    /// The level of the cluster. Default: the highest that this version knows.
+    pub level: KnownLevel,
     /// Timeouts of Raft.
     pub timing: RaftTiming,
     /// If a shard answers nothing for this time, waiting proposals fail with "unavailable".
@@ -98,6 +101,7 @@ impl EngineOptions {
             incarnation,
             clock,
             transport: None,
+            level: KnownLevel::new(ClusterLevel::LATEST),
             timing: RaftTiming::default(),
             propose_timeout: Duration::from_secs(10),
             queue_bytes_max: 64 * MIB,

@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep};
 use crate::digest::StateDigest;
 use crate::error::{ChangeError, ProposeError, ReadError, RowError};
 use crate::frozen::Frozen;
+use crate::level::KnownLevel;
 use crate::log::LogChecksum;
 use crate::machine::{Rows, Scope, StateMachine};
 use crate::members::Members;
@@ -125,6 +126,11 @@ impl<M: StateMachine> Store<M> {
         let route = routes.get(after.checked_sub(1)?)?;
         let is_behind = route.range.end().is_some_and(is_before);
         (!is_behind).then(|| route.shard.clone())
+    }
+
+    /// The level of the cluster, as far as this node has heard.
+    pub fn level(&self) -> &KnownLevel {
+        &self.0.engine.setup.options.level
     }
 
     /// Whether this node has a replica of the tenant's shard.

@@ -3,16 +3,18 @@
 use std::num::NonZeroU32;
 
 use tessera_mqtt::{Message, Qos};
-use tessera_tenancy::LimitCode;
+use tessera_shard::KnownLevel;
+use tessera_tenancy::{ClusterLevel, LimitCode};
 
-use super::nodes::{Cluster, NODES};
+use super::nodes::Cluster;
 use crate::client::Hello;
 use crate::harness::{ACME, free_but, set_tenant};
 use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated() {
-    let cluster = Cluster::start().await;
+    let level = KnownLevel::new(ClusterLevel::RESTORE);
+    let cluster = Cluster::start_at(&level).await;
     cluster.change(&set_tenant(
         ACME,
         free_but(LimitCode::PacketBytesMax, LARGEST.into()),
@@ -31,9 +33,7 @@ async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated
         .await;
     assert_eq!(answer.packet_bytes_max, NonZeroU32::new(1 << 20));
 
-    NODES
-        .iter()
-        .for_each(|node| cluster.frontend(*node).allow_large_messages());
+    level.raise(ClusterLevel::LARGE_MESSAGES);
     let mut camera = cluster.connected(1, &Hello::new(ACME, "camera")).await;
     let mut late = cluster.connected(2, &Hello::new(ACME, "late")).await;
     let (large, small) = (picture(2 * MIB + 1), picture(10));

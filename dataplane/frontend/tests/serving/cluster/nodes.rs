@@ -15,9 +15,12 @@ use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, St
 use tessera_inbox::Inbox;
 use tessera_mqtt::ReasonCode;
 use tessera_shard::{
-    Engine, EngineOptions, Lane, LocalNetwork, RaftTiming, StoreKind, Transport, TransportError,
+    Engine, EngineOptions, KnownLevel, Lane, LocalNetwork, RaftTiming, StoreKind, Transport,
+    TransportError,
 };
-use tessera_tenancy::{ChangeBody, ClusterId, Incarnation, LimitCode, NodeId, TenantId};
+use tessera_tenancy::{
+    ChangeBody, ClusterId, ClusterLevel, Incarnation, LimitCode, NodeId, TenantId,
+};
 
 use crate::client::{Device, Hello};
 use crate::harness::{ACME, Port, Push, free_but, remove_left, server_key, set_tenant, unix_ms};
@@ -51,6 +54,11 @@ struct Node {
 impl Cluster {
     /// Three nodes that hold their leases; tenant `acme` may publish as fast as it can.
     pub(super) async fn start() -> Self {
+        Self::start_at(&KnownLevel::new(ClusterLevel::LATEST)).await
+    }
+
+    /// The same, at a level that the test can raise.
+    pub(super) async fn start_at(level: &KnownLevel) -> Self {
         let folder = TempDir::new().unwrap();
         let engines = LocalNetwork::new(Arc::new(|| 0));
         let peers = PeerBoard::default();
@@ -58,7 +66,7 @@ impl Cluster {
         let mut opened = BTreeMap::new();
         for node in NODES {
             let transport = peers.transport_of(NodeId(node), &engines);
-            let engine = open_engine(folder.path(), node, transport);
+            let engine = open_engine(folder.path(), node, transport, level);
             engines.connect(NodeId(node), engine.downgrade());
             if node == NODES[0] {
                 for kind in [StoreKind::Dist, StoreKind::Inbox, StoreKind::Retain] {
@@ -178,7 +186,12 @@ impl Node {
     }
 }
 
-fn open_engine(folder: &Path, node: u64, transport: Arc<dyn Transport>) -> Engine {
+fn open_engine(
+    folder: &Path,
+    node: u64,
+    transport: Arc<dyn Transport>,
+    level: &KnownLevel,
+) -> Engine {
     let mut options = EngineOptions::new(
         folder.join(node.to_string()),
         NodeId(node),
@@ -187,6 +200,7 @@ fn open_engine(folder: &Path, node: u64, transport: Arc<dyn Transport>) -> Engin
         Arc::new(unix_ms),
     );
     options.transport = Some(transport);
+    options.level = level.clone();
     options.timing = TIMING;
     Engine::open(options).unwrap()
 }
