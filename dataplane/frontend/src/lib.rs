@@ -20,6 +20,7 @@
 //! Other nodes:
 //! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
 //! - `cluster` handles their calls, and renews this node's leases.
+//! - `served_slots` gives up the tenants that have moved to other nodes ([`ServedSlots`]).
 //!
 //! Operating:
 //! - `connected` finds this node's connections from outside their tasks.
@@ -66,6 +67,7 @@ mod metrics;
 mod outbox;
 mod peers;
 mod publish;
+mod served_slots;
 mod state;
 mod stores;
 mod stream;
@@ -80,6 +82,7 @@ pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
 pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
+pub use served_slots::ServedSlots;
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::Events;

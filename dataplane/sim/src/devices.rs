@@ -13,13 +13,15 @@
 //!   messages that the run itself needs ([`set_sentinel`]).
 //! - `session`: creates and handles packets, without a connection. `client_connection`: sends and receives them.
 //!   `names`: topics and filters.
-//! - [`Phases`]: what clients should do now. [`settle`]: waits until all of them are idle.
-//! - [`Recorder`]: records the history.
+//! - [`Phases`]: what clients should do now. [`settle`]: waits until all of them are idle. `take_turns`: lets them
+//!   make one request at a time.
+//! - [`Recorder`]: records the history. `answers`: checks the time and the reason code of each answer, in a simulation.
 //!
 //! # Decisions
 //! - *Names are the same in all tenants and all runs*, so that a message of another tenant is always detected. For runs
 //!   against one service, make new tenants for each run.
 
+mod answers;
 mod client_connection;
 mod device;
 mod idle;
@@ -46,6 +48,8 @@ pub use keeper::set_sentinel;
 pub use phases::{Phase, Phases};
 pub use recorder::Recorder;
 
+pub(crate) use answers::{Condition, DEGRADED_ANSWER_WITHIN};
+pub(crate) use idle::take_turns;
 pub(crate) use keeper::publish_many;
 
 use device::Device;

@@ -75,6 +75,8 @@ struct State {
     lives: u64,
     cost: Duration,
     slow_factor: u32,
+    /// No piece of work takes longer, whatever it costs.
+    latency_max: Duration,
     /// Writes and syncs until the power is cut.
     cut_in: Option<u64>,
     /// The same, counted from the installation of the next snapshot.
@@ -111,6 +113,7 @@ impl SimDisk {
             lives: 0,
             cost: Duration::ZERO,
             slow_factor: 1,
+            latency_max: Duration::MAX,
             cut_in: None,
             cut_in_install: None,
             failing_syncs: 0,
@@ -182,6 +185,11 @@ impl SimDisk {
     /// Everything takes so many times longer.
     pub(crate) fn set_slow(&self, factor: u32) {
         self.0.state.lock().slow_factor = factor;
+    }
+
+    /// From now on no piece of work takes longer than this.
+    pub(crate) fn set_latency_max(&self, latency_max: Duration) {
+        self.0.state.lock().latency_max = latency_max;
     }
 
     /// From now on files cannot grow by more than `room` bytes.

@@ -23,7 +23,7 @@
 //! - `machine`, `register`: what is replicated. `client`, `history`: the requests and their answers.
 //! - `invariants`: what must always be true, one file each. `linearizability`: the search for an order.
 //! - `journal`: a hash of all events, to compare two runs of a seed.
-//! - `service`: the whole data plane instead of the engine alone; [`run_service_seed`],
+//! - `service`: the whole data plane instead of the engine alone, on up to seven nodes; [`run_service_seed`],
 //!   [`ServiceOutcome`], [`ServiceTally`].
 //! - [`limits`]: every limit and setting of a tenant, on the nodes of `service`.
 //! - [`contract`]: checks what an MQTT service, simulated or real, must do for its clients. It uses only what the

@@ -358,6 +358,11 @@ fn print_service_tally(tally: &ServiceTally, seconds: f64) {
         "connections {}, takeovers {}, splits {}",
         counts.connections, counts.takeovers, tally.splits
     );
+    println!(
+        "answers timed {}, the longest took {} % of its bound",
+        counts.answers_timed, counts.longest_wait_percent
+    );
+    println!("seeds by number of nodes: {:?}", tally.seeds_by_nodes);
     for (clause, judged) in Clause::ALL.into_iter().zip(counts.judged) {
         println!("{}: {judged} judged", clause.name());
     }

@@ -49,5 +49,5 @@ pub(super) async fn until_left(
 fn has_work(serving: &Serving) -> bool {
     let metrics = serving.frontend.metrics();
     let connections = metrics.connections.get() + metrics.connections_forwarded.get();
-    connections > 0 || serving.voting_slots() != Slots::NONE
+    connections > 0 || serving.engine.voting_slots() != Slots::NONE
 }

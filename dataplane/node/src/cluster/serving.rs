@@ -1,16 +1,10 @@
 //! Tells the other members which tenants this node can serve, and gives up those that have moved.
-//!
-//! A slot moves in this order, and no node waits to be told:
-//! 1. The leaders add replicas on the new node. It opens its session there, and says that it is ready.
-//! 2. The former node sees that, forwards new connections, and ends the old ones a few at a time.
-//! 3. It says that it does not use the slot any more. The leaders remove its replicas.
+//! [`ServedSlots`] explains how a slot moves.
 
-use std::collections::VecDeque;
-use std::num::NonZeroU32;
 use std::time::Duration;
 
 use tessera_config::Config;
-use tessera_frontend::{Frontend, Stores};
+use tessera_frontend::{Frontend, ServedSlots, Stores};
 use tessera_shard::{DiskState, Engine, Slot, Slots};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -18,13 +12,7 @@ use super::member_info::{Disk, OwnMemberInfo};
 use super::view::ClusterView;
 
 /// Pause between two rounds.
-const ROUND_PAUSE: Duration = Duration::from_millis(200);
-/// A slot has moved if others have served it for so many rounds. A lease that comes back in this time costs no connection.
-const MOVED_AFTER_ROUNDS: usize = 15;
-/// Connections that are ended in one round, …
-const ENDED_PER_ROUND: u64 = 20;
-/// … or more, so that it takes no more rounds than these: a minute.
-const ENDING_ROUNDS_MAX: u64 = 300;
+const ROUND_PAUSE: Duration = ServedSlots::ROUND_PAUSE;
 /// A disk is slow if one write takes this long, …
 const SLOW_WRITE: Duration = Duration::from_secs(1);
 /// … and stays so for this time.
@@ -46,21 +34,14 @@ pub(super) struct Serving {
 impl Serving {
     /// Works until it is dropped.
     pub(super) async fn run(self) {
-        let mut served_lately = VecDeque::from([Slots::ALL; MOVED_AFTER_ROUNDS]);
+        let mut served = ServedSlots::new(self.engine.clone(), self.frontend.clone());
         let mut slow_until = Instant::now();
-        for round in 0.. {
-            let served: Slots = Slot::all().filter(|slot| self.view.serves(*slot)).collect();
-            served_lately.pop_front();
-            served_lately.push_back(served);
-            let kept = served_lately
-                .iter()
-                .fold(Slots::NONE, |all, slots| all | *slots);
-            self.end_moved_connections(kept, round);
+        loop {
+            let in_use = served.follow(&self.view.layout(), self.view.draining.is_cancelled());
             if self.engine.disk_wait() >= SLOW_WRITE {
                 slow_until = Instant::now() + SLOW_FOR;
             }
-            self.tell_others(kept, Instant::now() < slow_until);
-            self.share_limits();
+            self.tell_others(in_use, Instant::now() < slow_until);
             self.follow_level();
             sleep(ROUND_PAUSE).await;
         }
@@ -85,14 +66,6 @@ impl Serving {
         self.engine.level().raise(self.info.cluster_level());
     }
 
-    /// The slots in which this node votes or leads, in any store.
-    pub(super) fn voting_slots(&self) -> Slots {
-        let shards = self.engine.shards().into_iter();
-        let voting = shards
-            .filter(|shard| shard.is_leader || shard.members.voters.contains(&self.view.node));
-        voting.fold(Slots::NONE, |all, shard| all | shard.slots())
-    }
-
     /// Whether this node has all replicas and votes that it should have, and knows a server for every tenant.
     fn is_settled(&self) -> bool {
         let layout = self.view.layout();
@@ -111,21 +84,7 @@ impl Serving {
                 .all(|shard| layout.is_placed(shard))
     }
 
-    fn end_moved_connections(&self, kept: Slots, round: u64) {
-        if kept == Slots::ALL {
-            return;
-        }
-        let connections = self.frontend.metrics().connections.get().unsigned_abs();
-        let parts = (connections / ENDED_PER_ROUND).clamp(1, ENDING_ROUNDS_MAX);
-        for tenant in self.frontend.connected_tenants() {
-            if !kept.contains(Slot::of(tenant)) {
-                self.frontend
-                    .end_part_of_connections(tenant, round % parts, parts);
-            }
-        }
-    }
-
-    fn tell_others(&self, kept: Slots, is_slow: bool) {
+    fn tell_others(&self, in_use: Slots, is_slow: bool) {
         // Without a configuration it would refuse every device, and drop every will.
         let is_configured = self.config.position().0.is_some();
         let ready = if is_configured {
@@ -133,13 +92,6 @@ impl Serving {
         } else {
             Slots::NONE
         };
-        let connected: Slots = self
-            .frontend
-            .connected_tenants()
-            .into_iter()
-            .map(Slot::of)
-            .collect();
-        let in_use = kept | connected | self.voting_slots();
         let disk = match *self.engine.disk_state().borrow() {
             DiskState::Full => Disk::Full,
             DiskState::Normal | DiskState::High if is_slow => Disk::Slow,
@@ -148,22 +100,5 @@ impl Serving {
         };
         self.info
             .change(|info| (info.ready, info.in_use, info.disk) = (ready, in_use, disk));
-    }
-
-    /// The nodes that serve a tenant share its limits.
-    fn share_limits(&self) {
-        let layout = self.view.layout();
-        let answering = |slot| {
-            let placements = layout
-                .wanted_servers(slot)
-                .iter()
-                .filter_map(|node| layout.placement(*node));
-            placements
-                .filter(|placement| placement.is_reachable)
-                .count()
-        };
-        let nodes = Slot::all().map(answering).max().unwrap_or(0);
-        let nodes = u32::try_from(nodes).ok().and_then(NonZeroU32::new);
-        self.frontend.share_limits(nodes.unwrap_or(NonZeroU32::MIN));
     }
 }

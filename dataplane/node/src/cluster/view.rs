@@ -49,11 +49,7 @@ impl ClusterView {
 
     /// Whether this node takes new connections of the tenants in a slot.
     pub(super) fn serves(&self, slot: Slot) -> bool {
-        // A node that leaves keeps its devices while its ports are open. They might only come back to it.
-        let keeps =
-            |own: &NodePlacement| own.state == PlacementState::Leaving && own.ready.contains(slot);
-        !self.draining.is_cancelled()
-            && (self.layout().servers(slot).contains(&self.node) || self.own_placement_is(keeps))
+        !self.draining.is_cancelled() && self.layout().serves(self.node, slot)
     }
 
     fn own_placement_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {

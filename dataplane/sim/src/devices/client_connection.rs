@@ -92,6 +92,9 @@ impl<W: Wire> ClientConnection<W> {
     pub(super) async fn send(&mut self, packet: &Packet) -> Result<bool, DeviceError> {
         let mut out = BytesMut::new();
         encode(packet, self.version, &mut out)?;
+        if let Some(answers) = self.log.answers() {
+            answers.sent(self.log.who, packet);
+        }
         let sent = timeout(WRITE_MAX, self.dialed.wire.send(&mut out)).await;
         Ok(matches!(sent, Ok(Ok(()))))
     }
@@ -99,7 +102,7 @@ impl<W: Wire> ClientConnection<W> {
     /// Waits for the next packet. `None` at the end of the connection. Cancel safe.
     pub(super) async fn next(&mut self) -> Result<Option<Packet>, DeviceError> {
         loop {
-            if let Some(packet) = self.decoder.decode(&mut self.buffer)? {
+            if let Some(packet) = self.decode()? {
                 return Ok(Some(packet));
             }
             if !self.dialed.wire.receive(&mut self.buffer).await {
@@ -111,7 +114,15 @@ impl<W: Wire> ClientConnection<W> {
     /// The next packet that has arrived already, without waiting.
     pub(super) fn receive_arrived(&mut self) -> Result<Option<Packet>, DeviceError> {
         self.dialed.wire.receive_arrived(&mut self.buffer);
-        Ok(self.decoder.decode(&mut self.buffer)?)
+        self.decode()
+    }
+
+    fn decode(&mut self) -> Result<Option<Packet>, DeviceError> {
+        let packet = self.decoder.decode(&mut self.buffer)?;
+        if let (Some(answers), Some(packet)) = (self.log.answers(), &packet) {
+            answers.received(self.log.who, self.version, packet);
+        }
+        Ok(packet)
     }
 
     /// Resets the connection: the server loses the bytes that it has not read.

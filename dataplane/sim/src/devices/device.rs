@@ -9,7 +9,7 @@ use tessera_mqtt::{Packet, ProtocolVersion, Qos};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::client_connection::ClientConnection;
-use super::session::Session;
+use super::session::{PayloadSize, Session};
 use super::{DeviceError, IdleState, Phase, Rng, Wire, World, names};
 use crate::contract::{self, Act, End, Subscription, Tenant};
 
@@ -145,7 +145,7 @@ impl<W: World> Device<W> {
         if now == Phase::Settle {
             self.reads_again_at = None;
         }
-        let world = Arc::clone(&self.world);
+        let (world, idle_state) = (Arc::clone(&self.world), self.idle_state());
         if let Some(until) = self.reads_again_at {
             tokio::select! {
                 biased;
@@ -159,6 +159,7 @@ impl<W: World> Device<W> {
             packet = next_of(&mut self.connection) => self.handle(packet?).await,
             packet = next_of(&mut self.old) => self.handle_old(packet?),
             () = sleep_until(self.next), if now == Phase::Work => self.act().await,
+            () = idle_state.turn.notified(), if now == Phase::Settle => self.take_turn().await,
             () = world.phases().other_than(now) => Ok(()),
         }
     }
@@ -180,10 +181,37 @@ impl<W: World> Device<W> {
             953..=959 if self.kind.is_v5() => self.leave(true).await,
             960..=972 => self.connect_or_wait().await,
             973..=977 => {
+                self.stop_waiting();
                 self.reads_again_at = Some(Instant::now() + self.rng.millis(50, READ_PAUSE_MS_MAX));
                 Ok(())
             }
+            978 => self.publish_burst().await,
             _ => Ok(()),
+        }
+    }
+
+    /// One action, while all other clients are idle.
+    async fn take_turn(&mut self) -> Result<(), DeviceError> {
+        self.idle_state
+            .set(Some(format!("client {} takes its turn", self.number)));
+        match self.rng.below(100) {
+            0..=39 => self.publish().await,
+            40..=54 => self.subscribe().await,
+            55..=64 => self.unsubscribe().await,
+            65..=71 => self.publish_burst().await,
+            72..=83 => self.connect_or_wait().await,
+            84..=91 => self.leave(false).await,
+            _ => {
+                self.drop_connection();
+                Ok(())
+            }
+        }
+    }
+
+    /// The client does not read from its connection for a while.
+    fn stop_waiting(&self) {
+        if let Some(connection) = &self.connection {
+            connection.log.stop_waiting();
         }
     }
 
@@ -321,6 +349,38 @@ impl<W: World> Device<W> {
         };
         let packet = self.session.publish(&connection.log, publish)?;
         self.send(&packet).await
+    }
+
+    /// Fills the client's window with large messages. Together they are more than a proposer sends at once.
+    async fn publish_burst(&mut self) -> Result<(), DeviceError> {
+        let retain = self.rng.chance(500);
+        let topic = if retain {
+            names::UNSUBSCRIBED.into()
+        } else {
+            names::message(&mut self.rng)
+        };
+        let qos = self
+            .rng
+            .pick(&[Qos::AtLeastOnce, Qos::AtLeastOnce, Qos::ExactlyOnce]);
+        while let Some(connection) = &self.connection
+            && self.session.inflight() < WINDOW
+        {
+            let publish = contract::Publish {
+                message: self.world.recorder().message(),
+                topic: Arc::clone(&topic),
+                qos,
+                retain,
+                is_empty: false,
+                expiry_seconds: None,
+                packet: None,
+                dup: false,
+            };
+            let packet =
+                self.session
+                    .publish_sized(&connection.log, publish, PayloadSize::Large)?;
+            self.send(&packet).await?;
+        }
+        Ok(())
     }
 
     async fn subscribe(&mut self) -> Result<(), DeviceError> {

@@ -4,28 +4,35 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-use super::{Phase, World};
+use super::{Phase, Rng, World};
 use crate::contract::Event;
 
 /// Longest wait for all clients to become idle.
 const SETTLE_WITHIN: Duration = Duration::from_secs(120);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// How often it is checked whether a turn is over.
+const TURN_LOOK_EVERY: Duration = Duration::from_millis(10);
 
 /// Says whether a client is idle: connected, and not waiting for any answer. Clients become idle only in
 /// [`Phase::Settle`].
 #[derive(Debug, Default)]
-pub struct IdleState(Mutex<Option<String>>);
+pub struct IdleState {
+    missing: Mutex<Option<String>>,
+    /// Asks an idle client for one action.
+    pub(super) turn: Notify,
+}
 
 impl IdleState {
     /// What the client still waits for. `None` if it is idle.
     fn missing(&self) -> Option<String> {
-        self.0.lock().clone()
+        self.missing.lock().clone()
     }
 
     pub(super) fn set(&self, missing: Option<String>) {
-        *self.0.lock() = missing;
+        *self.missing.lock() = missing;
     }
 }
 
@@ -65,5 +72,26 @@ pub async fn settle<W: World>(
         sleep(LOOK_EVERY).await;
     }
     world.recorder().event(Event::Quiet);
+    Ok(())
+}
+
+/// Lets random clients make one request each, and waits after each until all are idle again. Among many requests, the
+/// next one wakes every task that was forgotten. Here none follows, so a forgotten task waits for a timer.
+pub(crate) async fn take_turns(
+    idle_states: &[Arc<IdleState>],
+    turns: usize,
+    rng: &mut Rng,
+) -> Result<(), NotIdle> {
+    let begun = Instant::now();
+    for _ in 0..turns {
+        idle_states[rng.index(idle_states.len())].turn.notify_one();
+        sleep(TURN_LOOK_EVERY).await;
+        while let Some(missing) = idle_states.iter().find_map(|state| state.missing()) {
+            if begun.elapsed() > SETTLE_WITHIN {
+                return Err(NotIdle(missing));
+            }
+            sleep(TURN_LOOK_EVERY).await;
+        }
+    }
     Ok(())
 }

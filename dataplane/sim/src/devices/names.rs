@@ -25,6 +25,8 @@ const TEMPORARY: [&str; 7] = [
 ];
 /// A topic whose retained message is set once. Readers subscribe to it last, so its message comes after all others.
 pub(super) const SENTINEL: &str = "c/z";
+/// A topic that no filter matches.
+pub(super) const UNSUBSCRIBED: &str = "u";
 
 pub(super) fn message(rng: &mut Rng) -> Arc<str> {
     format!("c/m/{}", rng.below(MESSAGE_TOPICS)).into()

@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use super::answers::{Answers, Condition};
 use crate::contract::{
     Act, Client, Connection, Event, History, MessageId, Micros, Moment, Node, Tenant, Who,
 };
@@ -21,6 +22,8 @@ pub struct Recorder(Arc<Shared>);
 struct Shared {
     /// Also gets all entries. Only in a simulation.
     journal: Option<Journal>,
+    /// Only in a simulation, because the times of real processes depend on the load of their machine.
+    answers: Option<Answers>,
     begun: Instant,
     history: Mutex<History>,
     connections: AtomicU32,
@@ -41,6 +44,7 @@ impl Recorder {
     /// Begins an empty history. Its time starts at 0.
     pub(crate) fn new(journal: Option<Journal>) -> Self {
         Self(Arc::new(Shared {
+            answers: journal.clone().map(Answers::new),
             journal,
             begun: Instant::now(),
             history: Mutex::default(),
@@ -82,6 +86,18 @@ impl Recorder {
     pub fn cut_off_for(&self, lasts: Duration) {
         let until = Micros(micros(self.0.begun.elapsed() + lasts));
         self.event(Event::CutOff { until });
+    }
+
+    /// Says what clients may expect from now on.
+    pub(crate) fn set_condition(&self, condition: Condition) {
+        if let Some(answers) = &self.0.answers {
+            answers.set_condition(condition);
+        }
+    }
+
+    /// How many answers had a bound, and the longest wait in percent of its bound.
+    pub(crate) fn timed_answers(&self) -> (u64, u64) {
+        self.0.answers.as_ref().map_or((0, 0), Answers::timed)
     }
 
     /// How long ago the last entry was made.
@@ -132,9 +148,27 @@ impl ConnectionLog {
         self.recorder.event(Event::Act { who, act });
     }
 
+    /// What checks the answers to this connection, if anything does.
+    pub(super) fn answers(&self) -> Option<&Answers> {
+        self.recorder.0.answers.as_ref()
+    }
+
+    /// The client does not read from the connection now, so it cannot tell when the open requests are answered.
+    pub(super) fn stop_waiting(&self) {
+        if let Some(answers) = self.answers() {
+            answers.stop_waiting(self.who);
+        }
+    }
+
     /// How many node processes have ended so far.
     pub(crate) fn ends(&self) -> u64 {
         self.recorder.0.ends.load(Ordering::SeqCst)
+    }
+}
+
+impl Drop for ConnectionLog {
+    fn drop(&mut self) {
+        self.stop_waiting();
     }
 }
 

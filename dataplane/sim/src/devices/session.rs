@@ -13,6 +13,18 @@ use super::DeviceError;
 use super::recorder::ConnectionLog;
 use crate::contract::{self, Act, Connection, Delivery, MessageId, Payload, Subscription};
 
+/// What follows the message number in a large payload.
+static PADDING: [u8; 24_000] = [b'.'; 24_000];
+
+/// How long the payload of a message is, unless it is empty.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum PayloadSize {
+    /// Only the message number.
+    Small,
+    /// The message number and [`PADDING`].
+    Large,
+}
+
 /// The state of a message that the client publishes at QoS 1 or 2.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
@@ -26,6 +38,7 @@ enum Stage {
 struct Inflight {
     packet: PacketId,
     publish: contract::Publish,
+    size: PayloadSize,
     stage: Stage,
 }
 
@@ -88,15 +101,26 @@ impl Session {
     pub(super) fn publish(
         &mut self,
         log: &ConnectionLog,
+        publish: contract::Publish,
+    ) -> Result<Packet, DeviceError> {
+        self.publish_sized(log, publish, PayloadSize::Small)
+    }
+
+    /// The same with a payload of this size.
+    pub(super) fn publish_sized(
+        &mut self,
+        log: &ConnectionLog,
         mut publish: contract::Publish,
+        size: PayloadSize,
     ) -> Result<Packet, DeviceError> {
         let id = (publish.qos > Qos::AtMostOnce).then(|| self.next_packet());
         publish.packet = id.map(PacketId::get);
-        let packet = packet_of(&publish)?;
+        let packet = packet_of(&publish, size)?;
         if let Some(packet) = id {
             self.inflight.push(Inflight {
                 packet,
                 publish: publish.clone(),
+                size,
                 stage: Stage::Sent,
             });
         }
@@ -169,7 +193,7 @@ impl Session {
                         dup: true,
                         ..one.publish.clone()
                     };
-                    packets.push(packet_of(&publish)?);
+                    packets.push(packet_of(&publish, one.size)?);
                     log.act(Act::Publish(publish));
                 }
                 Stage::Received => packets.push(Packet::PubRel(Ack::new(one.packet))),
@@ -339,7 +363,8 @@ pub(super) fn payload_of(payload: &[u8]) -> Payload {
         return Payload::Empty;
     }
     // Other payloads get a number that no client uses.
-    let number = payload.try_into().map_or(u64::MAX, u64::from_be_bytes);
+    let number = payload.strip_suffix(&PADDING[..]).unwrap_or(payload);
+    let number = number.try_into().map_or(u64::MAX, u64::from_be_bytes);
     Payload::Message(MessageId(number))
 }
 
@@ -348,11 +373,13 @@ pub(super) fn payload(message: MessageId) -> Bytes {
     Bytes::copy_from_slice(&message.0.to_be_bytes())
 }
 
-fn packet_of(publish: &contract::Publish) -> Result<Packet, DeviceError> {
-    let payload = if publish.is_empty {
-        Bytes::new()
-    } else {
-        payload(publish.message)
+fn packet_of(publish: &contract::Publish, size: PayloadSize) -> Result<Packet, DeviceError> {
+    let payload = match size {
+        PayloadSize::Small | PayloadSize::Large if publish.is_empty => Bytes::new(),
+        PayloadSize::Small => payload(publish.message),
+        PayloadSize::Large => [&payload(publish.message)[..], &PADDING[..]]
+            .concat()
+            .into(),
     };
     let mut message = Message::new(TopicName::try_from(&*publish.topic)?, payload);
     message.qos = publish.qos;

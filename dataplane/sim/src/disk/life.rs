@@ -81,7 +81,7 @@ impl Disk for Life {
     }
 
     fn latency(&self) -> Duration {
-        let taken = self.with(|state| Ok(std::mem::take(&mut state.cost)));
+        let taken = self.with(|state| Ok(std::mem::take(&mut state.cost).min(state.latency_max)));
         taken.unwrap_or_default()
     }
 }

@@ -132,8 +132,8 @@ async fn cut_off_third(nodes: &Nodes<'_>, begun: Instant) -> Outcome {
     };
     sleep_until(begun + Duration::from_secs(STEADY.end)).await;
     for other in [first, second] {
-        nodes.world.cut(other.id, third.id);
-        nodes.world.cut(third.id, other.id);
+        nodes.world.env.cut(other.id, third.id);
+        nodes.world.env.cut(third.id, other.id);
     }
     sleep(NOTICED_AFTER).await;
     for (node, reached) in [2, 2, 1].into_iter().enumerate() {

@@ -1,11 +1,16 @@
 //! What all nodes and clients of a run share.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tessera_tenancy::NodeId;
 
 use crate::devices::Recorder;
 use crate::journal::Journal;
 use crate::net::{NetFaults, SimNet};
 use crate::rng::Rng;
+use crate::service::members::Members;
 use crate::service::plan::Plan;
 
 /// The plan of a run, and the simulated surroundings that all its nodes and clients share.
@@ -18,6 +23,9 @@ pub(crate) struct Environment {
     pub(crate) shards: SimNet,
     /// Between front ends.
     pub(crate) peers: SimNet,
+    pub(crate) members: Members,
+    /// How many cuts keep the messages of the first node from the second.
+    cuts: Mutex<BTreeMap<(NodeId, NodeId), u32>>,
 }
 
 impl Environment {
@@ -29,8 +37,40 @@ impl Environment {
             recorder: Recorder::new(Some(journal.clone())),
             shards: net(2),
             peers: net(3),
+            members: Members::new(&plan.topology, plan.first_level()),
+            cuts: Mutex::default(),
             plan,
             journal,
         })
+    }
+
+    /// The process of a node has ended: it sends and receives nothing any more.
+    pub(crate) fn disconnect(&self, node: NodeId) {
+        self.shards.disconnect(node);
+        self.peers.disconnect(node);
+        self.members.stop(node);
+    }
+
+    /// Messages of one node no longer reach another, until each such call has had its [`mend`](Self::mend).
+    pub(crate) fn cut(&self, from: NodeId, to: NodeId) {
+        *self.cuts.lock().entry((from, to)).or_default() += 1;
+        self.shards.cut(from, to);
+        self.peers.cut(from, to);
+    }
+
+    pub(crate) fn mend(&self, from: NodeId, to: NodeId) {
+        let mut cuts = self.cuts.lock();
+        if let Some(count @ 2..) = cuts.remove(&(from, to)) {
+            cuts.insert((from, to), count - 1);
+        } else {
+            self.shards.mend(from, to);
+            self.peers.mend(from, to);
+        }
+    }
+
+    /// Whether messages pass between two nodes, in both directions.
+    pub(crate) fn is_linked(&self, a: NodeId, b: NodeId) -> bool {
+        let cuts = self.cuts.lock();
+        !cuts.contains_key(&(a, b)) && !cuts.contains_key(&(b, a))
     }
 }

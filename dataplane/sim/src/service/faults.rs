@@ -4,12 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_shard::ShardStatus;
-use tokio::time::{Instant, sleep, timeout};
+use tessera_tenancy::NodeId;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+use crate::devices::{Condition, DEGRADED_ANSWER_WITHIN};
 use crate::journal::FaultKind;
 use crate::rng::Rng;
 use crate::service::node::{Node, Process, Stop};
-use crate::service::plan::Fault;
+use crate::service::plan::{CUT_MS_MAX, CutSpan, Fault, PairCut};
 use crate::service::tenants;
 use crate::service::world::World;
 
@@ -17,29 +19,52 @@ use crate::service::world::World;
 const CUT_WITHIN_OPERATIONS: u64 = 60;
 /// How long to wait for a split.
 const SPLIT_WITHIN: Duration = Duration::from_secs(4);
+/// After the time of the plan, clients pause so many times longer. Long cuts and moves are cheap then.
+const LATE_PAUSE_FACTOR: u64 = 5;
+/// For how long clients work on after a cut. What was held back arrives among their new messages.
+const WORK_AFTER_CUT: Duration = Duration::from_secs(1);
 
-/// Makes faults happen for as long as the plan says.
-pub(crate) async fn inject(world: Arc<World>) {
-    let mut rng = Rng::of_part(world.env.plan.seed, 4);
-    let until = Instant::now() + world.env.plan.work_for;
-    world.set_net_faults(world.env.plan.net);
-    let gap_ms = u64::try_from(world.env.plan.fault_gap.as_millis()).unwrap_or(1);
+/// Makes faults happen for as long as the plan says. Returns when all cuts that end have ended.
+pub(crate) async fn inject(world: &Arc<World>) {
+    let plan = &world.env.plan;
+    let mut rng = Rng::of_part(plan.seed, 4);
+    let until = Instant::now() + plan.work_for;
+    world.set_net_faults(plan.net);
+    let planned = plan.pair_cut.filter(|cut| cut.span != CutSpan::WholeRun);
+    let mut mended_at = planned.and_then(|cut| cut_as_planned(world, cut));
+    let gap_ms = u64::try_from(plan.fault_gap.as_millis()).unwrap_or(1);
     loop {
         let at = Instant::now() + rng.millis(1, gap_ms * 2);
-        tokio::time::sleep_until(at.min(until)).await;
+        sleep_until(at.min(until)).await;
         if at >= until {
-            return;
+            break;
         }
-        if !world.env.plan.faults.is_empty() {
-            let fault = rng.pick(&world.env.plan.faults);
+        if !plan.faults.is_empty() {
+            let fault = rng.pick(&plan.faults);
             world.env.journal.trace(|| format!("fault: {fault:?}"));
-            happen(&world, fault, &mut rng);
+            mended_at = mended_at.max(happen(world, fault, &mut rng));
         }
+    }
+    world.slow_down_clients(LATE_PAUSE_FACTOR);
+    if let Some(mended_at) = mended_at {
+        sleep_until(mended_at + WORK_AFTER_CUT).await;
     }
 }
 
-fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
-    let node = Arc::clone(&world.nodes[rng.index(world.nodes.len())]);
+/// Cuts the pair of the plan. Returns when the cut ends, if it does.
+pub(crate) fn cut_as_planned(world: &Arc<World>, pair: PairCut) -> Option<Instant> {
+    // Only until calls are relayed. After that, the cut excuses nothing.
+    world.env.recorder.cut_off_for(DEGRADED_ANSWER_WITHIN);
+    let lasts = match pair.span {
+        CutSpan::For(lasts) => Some(lasts),
+        CutSpan::WholeRun | CutSpan::UntilEnd => None,
+    };
+    cut(world, pair.ways(), lasts)
+}
+
+/// Returns when the fault ends, if it is a cut.
+fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) -> Option<Instant> {
+    let node = Arc::clone(rng.pick(&world.members()));
     let down = down_for(rng);
     match fault {
         Fault::Kill => stop(world, &node, Stop::Kill, down),
@@ -55,6 +80,7 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
         Fault::FailSync => node.disk.fail_next_sync(),
         Fault::FillDisk => {
             let room = usize::try_from(rng.below(200_000)).unwrap_or(0);
+            world.env.recorder.set_condition(Condition::DiskFull);
             node.disk.fill(room);
             later(rng.millis(200, 3_000), move || node.disk.make_room());
         }
@@ -63,9 +89,10 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
             node.disk.set_slow(rng.pick(&[10, 50, 200]));
             later(rng.millis(200, 3_000), move || node.disk.set_slow(1));
         }
-        Fault::CutOneWay | Fault::CutBothWays => part(world, fault, rng),
+        Fault::CutOneWay | Fault::CutBothWays | Fault::CutPair => return part(world, fault, rng),
         Fault::Split => split(world, rng),
     }
+    None
 }
 
 fn stop(world: &World, node: &Node, stop: Stop, down: Duration) {
@@ -79,32 +106,51 @@ fn stop(world: &World, node: &Node, stop: Stop, down: Duration) {
     }
 }
 
-/// Cuts some nodes off from the others for a while.
-fn part(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
-    let nodes = world.nodes.iter().map(|node| node.id);
+/// Cuts some nodes off from some others for a while. Returns when the cut ends.
+fn part(world: &Arc<World>, fault: Fault, rng: &mut Rng) -> Option<Instant> {
+    let nodes = world.members().into_iter().map(|node| node.id);
     let (left, right): (Vec<_>, Vec<_>) = nodes.partition(|_| rng.chance(400));
-    let pairs = left.iter().flat_map(|a| right.iter().map(|b| (*a, *b)));
-    let mut pairs: Vec<_> = pairs.collect();
-    if pairs.is_empty() {
-        return;
+    let ways = left.iter().flat_map(|a| right.iter().map(|b| (*a, *b)));
+    let mut ways: Vec<_> = ways.collect();
+    if ways.is_empty() {
+        return None;
     }
-    if fault == Fault::CutBothWays {
-        world.env.journal.count(FaultKind::CutBothWays);
-        pairs.extend(pairs.clone().into_iter().map(|(a, b)| (b, a)));
-    } else {
-        world.env.journal.count(FaultKind::CutOneWay);
+    if fault == Fault::CutPair {
+        ways = vec![rng.pick(&ways)];
     }
-    for (from, to) in &pairs {
-        world.cut(*from, *to);
+    if fault != Fault::CutOneWay {
+        ways.extend(ways.clone().into_iter().map(|(a, b)| (b, a)));
     }
-    let lasts = rng.millis(300, 4_000);
+    let longest_ms = rng.pick(&[4_000, CUT_MS_MAX]);
+    let lasts = rng.millis(300, longest_ms);
     world.env.recorder.cut_off_for(lasts);
-    let world = Arc::clone(world);
+    cut(world, ways, Some(lasts))
+}
+
+/// Lets no message pass from the first node of each way to the second. Returns when that ends, if it does.
+fn cut(
+    world: &Arc<World>,
+    ways: Vec<(NodeId, NodeId)>,
+    lasts: Option<Duration>,
+) -> Option<Instant> {
+    let env = Arc::clone(&world.env);
+    env.journal.trace(|| format!("cut {ways:?} for {lasts:?}"));
+    let is_one_way = ways.iter().any(|(from, to)| !ways.contains(&(*to, *from)));
+    env.journal.count(if is_one_way {
+        FaultKind::CutOneWay
+    } else {
+        FaultKind::CutBothWays
+    });
+    for (from, to) in &ways {
+        env.cut(*from, *to);
+    }
+    let lasts = lasts?;
     later(lasts, move || {
-        for (from, to) in &pairs {
-            world.mend(*from, *to);
+        for (from, to) in &ways {
+            env.mend(*from, *to);
         }
     });
+    Some(Instant::now() + lasts)
 }
 
 /// Splits a store between two tenants, on the node that leads them.

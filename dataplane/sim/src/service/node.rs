@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use tessera_config::{Config, MemoryDisk};
 use tessera_frontend::{Events, Frontend, LoginOptions, Services, Stores};
 use tessera_shard::{
-    Clock, Engine, EngineOptions, Lane, LogPosition, ShardStatus, StoreKind, Transport,
-    TransportError, Workers,
+    Clock, Engine, EngineOptions, KnownLevel, Lane, LogPosition, ShardStatus, Slots, StoreKind,
+    Transport, TransportError, Workers,
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 use tokio::sync::mpsc;
@@ -29,6 +29,7 @@ use crate::net::RequestHandler;
 use crate::rng::Rng;
 use crate::service::environment::Environment;
 use crate::service::pipe::{CutHandle, ServerEnd};
+use crate::service::placement::View;
 use crate::service::tenants::{self, Refused};
 
 /// Simulated time that a start or a shutdown may take.
@@ -53,6 +54,9 @@ pub(crate) struct Node {
     pub(crate) date_ahead_ms: Arc<AtomicI64>,
     lives: AtomicU64,
     is_founded: AtomicBool,
+    /// Cancelled when the node leaves and takes no more devices.
+    pub(crate) draining: CancellationToken,
+    has_left: AtomicBool,
     process: Mutex<Option<Process>>,
     stop_requests: mpsc::Sender<StopRequest>,
     /// Moved to the task that starts and stops processes.
@@ -76,7 +80,9 @@ pub(crate) enum Stop {
 /// A process of a node that is running. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Process {
-    engine: Engine,
+    pub(crate) engine: Engine,
+    /// `None` if ranges do not move in this run.
+    pub(crate) view: Option<View>,
     pub(crate) frontend: Frontend,
     pub(crate) config: Config,
     pub(crate) stores: Stores,
@@ -112,9 +118,14 @@ impl Process {
         Some((live.received, live.delivered))
     }
 
-    /// What each of its replicas has applied, in one order on all nodes.
-    pub(crate) fn applied(&self) -> Vec<Option<LogPosition>> {
-        self.replicas().map(|(_, shard)| shard.applied).collect()
+    /// Whether it takes new connections of a tenant itself.
+    pub(crate) fn serves(&self, tenant: TenantId) -> bool {
+        self.view.as_ref().is_none_or(|view| view.serves(tenant))
+    }
+
+    /// Whether it still has connections or votes, and so cannot leave yet.
+    pub(crate) fn has_work(&self) -> bool {
+        self.frontend.metrics().connections.get() > 0 || self.engine.voting_slots() != Slots::NONE
     }
 
     /// The state of its replicas, as text.
@@ -197,6 +208,8 @@ impl Node {
             date_ahead_ms: Arc::default(),
             lives: AtomicU64::new(0),
             is_founded: AtomicBool::new(false),
+            draining: CancellationToken::new(),
+            has_left: AtomicBool::new(false),
             process: Mutex::default(),
             stop_requests,
             stop_receiver: Mutex::new(Some(stop_receiver)),
@@ -223,12 +236,18 @@ impl Node {
                 .is_ok()
     }
 
+    /// Ends the process, and starts no other.
+    pub(crate) fn shut_down_for_ever(&self) {
+        self.has_left.store(true, Ordering::Relaxed);
+        self.request_stop(Stop::Shutdown, Duration::ZERO);
+    }
+
     /// Starts processes, and ends them on request.
     pub(crate) async fn supervise(self: Arc<Self>, env: Arc<Environment>) {
         let Some(mut stop_requests) = self.stop_receiver.lock().take() else {
             return;
         };
-        loop {
+        while !self.has_left.load(Ordering::Relaxed) {
             let Some(process) = self.start(&env).await else {
                 sleep(RETRY_AFTER).await;
                 continue;
@@ -261,8 +280,7 @@ impl Node {
             Some(Err(_late)) => Some("the start did not end".to_owned()),
             None => None,
         };
-        env.shards.disconnect(self.id);
-        env.peers.disconnect(self.id);
+        env.disconnect(self.id);
         if let Some(why) = why
             && self.disk.is_on()
         {
@@ -274,12 +292,19 @@ impl Node {
 
     async fn open(
         &self,
-        env: &Environment,
+        env: &Arc<Environment>,
         options: EngineOptions,
         life: u64,
     ) -> Result<Process, Refused> {
         let clock = Arc::clone(&options.clock);
         let engine = Engine::open(options)?;
+        let stop = CancellationToken::new();
+        let stops_unless_open = stop.clone().drop_guard();
+        let view = env.plan.is_placed.then(|| {
+            let (view, gossip) = View::start(env, &engine, self.draining.clone());
+            spawn_until(&stop, gossip);
+            view
+        });
         let stores = tokio::select! {
             biased;
             cause = fenced(&engine) => return Err(Refused(cause)),
@@ -299,13 +324,20 @@ impl Node {
             events: Events::default(),
         };
         let frontend = Frontend::start(services, frontend_environment);
-        frontend.share_limits(NonZeroU32::try_from(u32::try_from(env.plan.nodes)?)?);
+        if let Some(view) = view.clone() {
+            let parts = (engine.clone(), stores.clone(), frontend.clone());
+            spawn_until(&stop, view.follow(Arc::clone(env), parts));
+        } else {
+            let nodes = u32::try_from(env.plan.topology.0.len())?;
+            frontend.share_limits(NonZeroU32::try_from(nodes)?);
+        }
         env.peers
             .connect(self.id, life, Arc::new(Peer(frontend.clone())));
-        let stop = CancellationToken::new();
         tokio::spawn(frontend.background().run(stop.clone()));
+        stops_unless_open.disarm();
         Ok(Process {
             engine,
+            view,
             frontend,
             config,
             stores,
@@ -320,7 +352,7 @@ impl Node {
         engine: &Engine,
         life: u64,
     ) -> Result<Stores, Refused> {
-        if env.plan.nodes > 1 {
+        if env.plan.is_cluster() {
             self.found(env, engine).await?;
             let engine = Arc::new(engine.downgrade());
             env.shards.connect(self.id, life, engine);
@@ -333,7 +365,7 @@ impl Node {
         if self.id != NodeId(1) || self.is_founded.load(Ordering::Relaxed) {
             return Ok(());
         }
-        let members: Vec<_> = (1..=env.plan.nodes).map(NodeId).collect();
+        let members = env.plan.founders();
         for kind in KINDS {
             engine.init_store(kind, env.plan.ranges, &members).await?;
         }
@@ -350,12 +382,13 @@ impl Node {
             Incarnation(life),
             self.clock(env),
         );
-        if env.plan.nodes > 1 {
+        if env.plan.is_cluster() {
             options.transport = Some(Arc::new(NodeTransport {
                 engines: env.shards.line(self.id, life),
                 frontends: env.peers.line(self.id, life),
             }));
         }
+        options.level = KnownLevel::new(env.members.level(self.id));
         options.timing = choices.timing;
         options.propose_timeout = choices.propose_timeout;
         options.in_flight_bytes_max = choices.in_flight_bytes_max;
@@ -438,8 +471,7 @@ impl Node {
             }
         }
         self.disk.end_life();
-        env.shards.disconnect(self.id);
-        env.peers.disconnect(self.id);
+        env.disconnect(self.id);
         process.vanish();
     }
 
@@ -450,6 +482,18 @@ impl Node {
         let held = fenced_for_a_reason::check(self.id.0, self.disk.has_reported_errors(), why);
         env.journal.check(fenced_for_a_reason::NAME, held);
     }
+}
+
+/// Runs work of a process until that ends.
+fn spawn_until(stop: &CancellationToken, work: impl Future<Output = ()> + Send + 'static) {
+    let stop = stop.clone();
+    tokio::spawn(async move {
+        tokio::select! {
+            biased;
+            () = stop.cancelled() => {}
+            () = work => {}
+        }
+    });
 }
 
 /// Waits until the engine is fenced. Returns the reason.

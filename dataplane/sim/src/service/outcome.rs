@@ -14,6 +14,8 @@ use crate::service::run::{Counts, Ran, run};
 pub struct ServiceOutcome {
     /// The seed.
     pub seed: u64,
+    /// How many nodes took part.
+    pub nodes: usize,
     /// The first clause of the contract or other invariant that was broken.
     pub violation: Option<Violation>,
     /// A hash over everything that happened, with the times.
@@ -41,13 +43,15 @@ pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Resul
         Course::Brief => plan.briefly(),
         Course::BriefWithoutFaults => plan.briefly().without_faults(),
     };
-    run(plan, is_traced).map(|ran| ServiceOutcome::of(seed, ran))
+    let nodes = plan.topology.0.len();
+    run(plan, is_traced).map(|ran| ServiceOutcome::of(seed, nodes, ran))
 }
 
 impl ServiceOutcome {
-    fn of(seed: u64, ran: Ran) -> Self {
+    fn of(seed: u64, nodes: usize, ran: Ran) -> Self {
         Self {
             seed,
+            nodes,
             violation: ran.record.violation,
             trace_hash: ran.record.hash,
             events: ran.record.events,
@@ -67,6 +71,8 @@ pub struct ServiceTally {
     pub passed: u64,
     /// Seeds that failed.
     pub failed: Vec<u64>,
+    /// How many seeds had each number of nodes.
+    pub seeds_by_nodes: BTreeMap<usize, u64>,
     /// See [`ServiceOutcome::counts`].
     pub counts: Counts,
     /// See [`ServiceOutcome::events`].
@@ -87,6 +93,7 @@ impl ServiceTally {
         } else {
             self.passed += 1;
         }
+        *self.seeds_by_nodes.entry(outcome.nodes).or_default() += 1;
         self.counts.add(&outcome.counts);
         self.events += outcome.events;
         self.splits += outcome.splits;

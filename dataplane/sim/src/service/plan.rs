@@ -2,12 +2,25 @@
 
 use std::time::Duration;
 
-use tessera_shard::RaftTiming;
+use tessera_shard::{NODES_PER_SLICE, RaftTiming};
+use tessera_tenancy::{ClusterLevel, NodeId};
 
 use crate::disk::DiskProfile;
 use crate::net::NetFaults;
 use crate::plan::{EngineChoices, net_faults};
 use crate::rng::Rng;
+use crate::service::topology::{Size, Topology};
+
+/// The highest level that is released.
+const RELEASED_LEVEL: ClusterLevel = ClusterLevel::RESTORE;
+/// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
+pub(crate) const CUT_MS_MAX: u64 = 12_000;
+/// In a healthy cluster, a request may take as long as so many commits. A burst needs several, and so does a takeover.
+const COMMITS_PER_ANSWER_MAX: u32 = 20;
+/// A commit syncs the log, and may wait for the syncs of a checkpoint.
+const SYNCS_PER_COMMIT_MAX: u32 = 5;
+/// The time of a commit beyond its round trip and its syncs: pages are written, and timers end at full milliseconds.
+const REST_OF_COMMIT: Duration = Duration::from_millis(5);
 
 /// A fault, or a change of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,11 +35,12 @@ pub(crate) enum Fault {
     SlowDisk,
     CutOneWay,
     CutBothWays,
+    CutPair,
     Split,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Kill,
         Self::CutPower,
         Self::CutPowerMidWrite,
@@ -37,16 +51,43 @@ impl Fault {
         Self::SlowDisk,
         Self::CutOneWay,
         Self::CutBothWays,
+        Self::CutPair,
         Self::Split,
     ];
+}
+
+/// Two nodes that cannot reach each other, while both reach all others.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PairCut {
+    pub(crate) from: NodeId,
+    pub(crate) to: NodeId,
+    /// Messages from `to` still reach `from`.
+    pub(crate) is_one_way: bool,
+    pub(crate) span: CutSpan,
+}
+
+/// When a pair is cut.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CutSpan {
+    /// From the start of the nodes to the end of the run.
+    WholeRun,
+    /// From the moment when faults begin to the end of the run.
+    UntilEnd,
+    /// From the same moment, for this time.
+    For(Duration),
 }
 
 /// One seed's choices.
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
     pub(crate) seed: u64,
-    /// Each has a replica of every shard.
-    pub(crate) nodes: u64,
+    pub(crate) topology: Topology,
+    /// Whether the nodes move ranges as their layout wants. Otherwise each has a replica of every shard.
+    pub(crate) is_placed: bool,
+    /// If the cluster begins at the released level: how long clients work before it is raised. No fault comes earlier.
+    pub(crate) raises_level_after: Option<Duration>,
+    /// A cut that happens for certain, besides the random `faults`.
+    pub(crate) pair_cut: Option<PairCut>,
     /// Ranges that each store begins with.
     pub(crate) ranges: usize,
     pub(crate) engine: EngineChoices,
@@ -69,13 +110,41 @@ pub(crate) struct Plan {
 impl Plan {
     /// What the seed chooses.
     pub(crate) fn of(seed: u64) -> Self {
+        let rng = &mut Rng::of_part(seed, 7);
+        let mut plan = Self::of_size(seed, Size::choose(rng));
+        let initial = u64::try_from(plan.topology.initial().count()).unwrap_or(0);
+        if initial > 1 && rng.chance(300) {
+            plan.pair_cut = Some(PairCut::choose(initial, rng));
+        }
+        // A pair cut or a change of size has a bound for answers only if nothing else is wrong.
+        if (plan.pair_cut.is_some() || plan.topology.changes()) && rng.chance(500) {
+            plan = plan.without_random_faults();
+        }
+        // Nodes relay calls only at the latest level.
+        let needs_relay = plan.is_cut_for(CutSpan::WholeRun);
+        if plan.is_cluster() && !needs_relay && rng.chance(200) {
+            plan.raises_level_after = Some(rng.millis(0, 500));
+        }
+        plan
+    }
+
+    /// What the seed chooses for a cluster of this size, at the latest level and without a planned cut.
+    pub(crate) fn of_size(seed: u64, size: Size) -> Self {
+        let topology = Topology::choose(size, &mut Rng::of_part(seed, 8));
         let rng = &mut Rng::of_part(seed, 1);
         let mut engine = EngineChoices::of(rng);
         engine.skew_ms_max = rng.pick(&[0, 50]);
         engine.in_flight_bytes_max = engine.in_flight_bytes_max.max(100_000);
+        if topology.0.len() > NODES_PER_SLICE {
+            // With so many ranges, faster heartbeats would be most of the work.
+            engine.timing = RaftTiming::default();
+        }
         Self {
             seed,
-            nodes: rng.pick(&[1, 1, 3, 3, 3]),
+            is_placed: topology.0.len() > 1,
+            topology,
+            raises_level_after: None,
+            pair_cut: None,
             ranges: rng.pick(&[1, 1, 2]),
             engine,
             disk: DiskProfile {
@@ -94,9 +163,11 @@ impl Plan {
 
     /// So many nodes with the product's own timing, fast disks and no faults.
     pub(crate) fn plain(seed: u64, nodes: u64) -> Self {
-        let (plan, fast) = (Self::of(seed), Duration::from_micros(500));
+        let plan = Self::of_size(seed, Size::new(1, 0, 0));
+        let fast = Duration::from_micros(500);
         Self {
-            nodes,
+            topology: Topology::fixed(nodes),
+            is_placed: false,
             ranges: 1,
             engine: EngineChoices {
                 stripes: 1,
@@ -127,8 +198,78 @@ impl Plan {
 
     /// The same without faults, except the power cut of all nodes at the end.
     pub(crate) fn without_faults(mut self) -> Self {
+        self.pair_cut = None;
+        self.without_random_faults()
+    }
+
+    pub(crate) fn without_random_faults(mut self) -> Self {
         self.net = NetFaults::none(self.net.usual_max);
         self.faults.clear();
         self
+    }
+
+    pub(crate) fn has_random_faults(&self) -> bool {
+        let net = self.net;
+        let net_faults = net.lost_per_mille + net.doubled_per_mille + net.delayed_per_mille;
+        !self.faults.is_empty() || net_faults > 0
+    }
+
+    /// Whether the run has several nodes.
+    pub(crate) const fn is_cluster(&self) -> bool {
+        self.topology.0.len() > 1
+    }
+
+    pub(crate) fn is_cut_for(&self, span: CutSpan) -> bool {
+        self.pair_cut.is_some_and(|cut| cut.span == span)
+    }
+
+    /// The nodes that vote for the first ranges.
+    pub(crate) fn founders(&self) -> Vec<NodeId> {
+        let most = if self.is_placed {
+            NODES_PER_SLICE
+        } else {
+            usize::MAX
+        };
+        self.topology
+            .initial()
+            .take(most)
+            .map(|node| node.id)
+            .collect()
+    }
+
+    /// The level at which the cluster begins.
+    pub(crate) const fn first_level(&self) -> ClusterLevel {
+        match self.raises_level_after {
+            Some(_) => RELEASED_LEVEL,
+            None => ClusterLevel::LATEST,
+        }
+    }
+
+    /// The longest wait for an answer while nothing is wrong. It follows from the speed of network and disks alone.
+    pub(crate) fn answer_within(&self) -> Duration {
+        let round_trip = self.net.usual_max * 2 * u32::from(self.is_cluster());
+        (round_trip + self.disk.sync * SYNCS_PER_COMMIT_MAX + REST_OF_COMMIT)
+            * COMMITS_PER_ANSWER_MAX
+    }
+}
+
+impl PairCut {
+    /// Between two of the first `nodes`.
+    fn choose(nodes: u64, rng: &mut Rng) -> Self {
+        let from = rng.below(nodes);
+        let to = (from + rng.between(1, nodes - 1)) % nodes;
+        let lasts = rng.millis(1_000, CUT_MS_MAX);
+        Self {
+            from: NodeId(from + 1),
+            to: NodeId(to + 1),
+            is_one_way: rng.chance(300),
+            span: rng.pick(&[CutSpan::WholeRun, CutSpan::UntilEnd, CutSpan::For(lasts)]),
+        }
+    }
+
+    /// The directions in which no message passes.
+    pub(crate) fn ways(self) -> Vec<(NodeId, NodeId)> {
+        let back = (!self.is_one_way).then_some((self.to, self.from));
+        [(self.from, self.to)].into_iter().chain(back).collect()
     }
 }

@@ -3,17 +3,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join;
 use tokio::time::{sleep, timeout};
 
 use crate::contract::{Act, Clause, Event, History, Micros, Rules, check};
-use crate::devices::{self, ClientTask, IdleState, Phase};
+use crate::devices::{self, ClientTask, Condition, IdleState, NotIdle, Phase, Rng};
 use crate::invariants::no_panic;
 use crate::journal::{Journal, Record, Violation};
 use crate::service::counted::{self, Reading};
-use crate::service::faults;
-use crate::service::plan::Plan;
+use crate::service::plan::{CutSpan, Plan};
 use crate::service::tenants::{self, Refused};
 use crate::service::world::World;
+use crate::service::{faults, operator};
 
 /// Invariant: all clients become idle, and every phase of a run ends.
 pub(crate) const COMES_TO_REST: &str = "comes to rest";
@@ -26,6 +27,17 @@ const RUN_WITHIN: Duration = Duration::from_secs(900);
 const SERVE_WITHIN: Duration = Duration::from_secs(60);
 /// If nothing happens for this long, everything that was due has arrived.
 const QUIET: Duration = Duration::from_millis(3_000);
+/// How long clients work before the first fault.
+const WORK_BEFORE_FAULTS: Duration = Duration::from_millis(700);
+/// How many requests clients make one at a time, before the faults and again after them.
+const TURNS: usize = 6;
+/// How many more they make while network and disks are fast.
+const FAST_TURNS: usize = 12;
+/// The longest time of a message and of a disk's work then.
+const FAST_LATENCY_MAX: Duration = Duration::from_millis(1);
+/// The longest wait for an answer then. It is less than the shortest heartbeat of any seed, and than the period of any
+/// other timer that could wake a forgotten task.
+const FAST_ANSWER_WITHIN: Duration = Duration::from_millis(70);
 
 /// What the service does, with its known weaknesses. Wills wait for whatever is being repaired.
 const RULES: Rules = Rules {
@@ -37,7 +49,7 @@ const RULES: Rules = Rules {
     held_back: Micros::from_seconds(10),
     overtaken_may_subscribe: true,
 };
-const WILL_LATE: Micros = Micros::from_seconds(30);
+const WILL_LATE: Micros = Micros::from_seconds(10);
 
 /// The result of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,6 +76,10 @@ pub struct Counts {
     pub deliveries: u64,
     /// Reads of a retained message that ended.
     pub retained_reads: u64,
+    /// Requests that were answered while there was a bound for the wait.
+    pub answers_timed: u64,
+    /// The longest of these waits, in percent of its bound.
+    pub longest_wait_percent: u64,
     /// What each clause judged, in the order of the clauses.
     pub judged: [u64; Clause::ALL.len()],
 }
@@ -88,7 +104,8 @@ pub(crate) fn run(plan: Plan, is_traced: bool) -> std::io::Result<Ran> {
             },
         };
         world.end();
-        let counts = judge(&world.env.recorder.take(), &journal);
+        let mut counts = judge(&world.env.recorder.take(), &journal);
+        (counts.answers_timed, counts.longest_wait_percent) = world.env.recorder.timed_answers();
         Ran {
             counts,
             simulated: journal.elapsed(),
@@ -108,28 +125,43 @@ pub(crate) fn run(plan: Plan, is_traced: bool) -> std::io::Result<Ran> {
 }
 
 async fn phases(world: &Arc<World>) -> Result<(), Refused> {
-    world.env.journal.trace(|| format!("{:?}", world.env.plan));
+    let (plan, journal, recorder) = (&world.env.plan, &world.env.journal, &world.env.recorder);
+    let rng = &mut Rng::of_part(plan.seed, 9);
+    journal.trace(|| format!("{plan:?}"));
+    let first_cut = plan.pair_cut.filter(|cut| cut.span == CutSpan::WholeRun);
+    if let Some(cut) = first_cut {
+        faults::cut_as_planned(world, cut);
+    }
     world.start();
     for tenant in tenants::all() {
         let set = timeout(SERVE_WITHIN, devices::set_sentinel(world, tenant)).await;
         set.map_err(|_late| Refused(format!("tenant {} is not served", tenant.0)))??;
     }
     let idle_states = start_clients(world);
+    settle(world, &idle_states, "at the start").await?;
+    take_turns(world, &idle_states, at_rest(plan, first_cut.is_some()), rng).await?;
+
     world.phases.set(Phase::Work);
-    faults::inject(Arc::clone(world)).await;
-    world.env.journal.trace(|| "healed".to_owned());
+    join(sleep(WORK_BEFORE_FAULTS), operator::raise_level(world)).await;
+    recorder.set_condition(under_faults(plan));
+    join(faults::inject(world), operator::resize(world)).await;
+    journal.trace(|| "healed".to_owned());
     world.heal();
     settle(world, &idle_states, "healed").await?;
-    world
-        .env
-        .journal
-        .trace(|| "all nodes lose power".to_owned());
+    let recovered = at_rest(
+        plan,
+        first_cut.is_some() || plan.is_cut_for(CutSpan::UntilEnd),
+    );
+    take_turns(world, &idle_states, recovered, rng).await?;
+
+    journal.trace(|| "all nodes lose power".to_owned());
+    recorder.set_condition(Condition::Faulty);
     world.cut_all_power();
     settle(world, &idle_states, "after the power cut").await?;
-    sleep(Duration::from_micros(
-        RULES.will_grace.0 + RULES.will_late.0,
-    ))
-    .await;
+    recorder.set_condition(recovered);
+    // The next quiet moment must be so late that every will is due.
+    let wills_due_within = Duration::from_micros(RULES.will_grace.0 + RULES.will_late.0);
+    sleep(wills_due_within.saturating_sub(QUIET)).await;
     settle(world, &idle_states, "at the end").await?;
     let before = Reading::take(world);
     for tenant in tenants::all() {
@@ -139,6 +171,55 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
     before.tell_until(world, &Reading::take(world));
     world.phases.set(Phase::Over);
     Ok(())
+}
+
+/// Lets clients make one request at a time. A healthy cluster must also answer them on a fast network and fast disks,
+/// where the bound is so short that any wait for a timer shows.
+async fn take_turns(
+    world: &World,
+    idle_states: &[Arc<IdleState>],
+    condition: Condition,
+    rng: &mut Rng,
+) -> Result<(), NotIdle> {
+    let recorder = &world.env.recorder;
+    recorder.set_condition(condition);
+    devices::take_turns(idle_states, TURNS, rng).await?;
+    let Condition::Healthy { answer_within } = condition else {
+        return Ok(());
+    };
+    world.set_latency_max(Some(FAST_LATENCY_MAX));
+    // What began slowly ends first.
+    sleep(answer_within / 2).await;
+    recorder.set_condition(Condition::Healthy {
+        answer_within: FAST_ANSWER_WITHIN,
+    });
+    devices::take_turns(idle_states, FAST_TURNS, rng).await?;
+    recorder.set_condition(condition);
+    world.set_latency_max(None);
+    Ok(())
+}
+
+/// The condition of a cluster that has recovered from all faults that end.
+fn at_rest(plan: &Plan, is_pair_cut: bool) -> Condition {
+    if is_pair_cut {
+        return Condition::Degraded;
+    }
+    Condition::Healthy {
+        answer_within: plan.answer_within(),
+    }
+}
+
+/// The condition from the first fault until the cluster has recovered.
+fn under_faults(plan: &Plan) -> Condition {
+    match (
+        plan.has_random_faults(),
+        plan.pair_cut.is_some(),
+        plan.topology.changes(),
+    ) {
+        (false, false, false) => at_rest(plan, false),
+        (false, true, false) | (false, false, true) => Condition::Degraded,
+        (true, _, _) | (false, true, true) => Condition::Faulty,
+    }
 }
 
 /// Starts all clients. Returns the handles that say whether each is idle.
@@ -154,7 +235,7 @@ async fn live(journal: Journal, task: ClientTask) {
     }
 }
 
-/// Waits until every client is connected, all replicas have the same, and nothing happens any more.
+/// Waits until every client is connected, all replicas are in place and have the same, and nothing happens any more.
 async fn settle(
     world: &World,
     idle_states: &[Arc<IdleState>],
@@ -228,6 +309,8 @@ impl Counts {
         self.acknowledged += other.acknowledged;
         self.deliveries += other.deliveries;
         self.retained_reads += other.retained_reads;
+        self.answers_timed += other.answers_timed;
+        self.longest_wait_percent = self.longest_wait_percent.max(other.longest_wait_percent);
         for (sum, one) in self.judged.iter_mut().zip(other.judged) {
             *sum += one;
         }

@@ -1,11 +1,14 @@
 //! Everything in a run of the whole data plane.
 
+use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU16, Ordering};
+use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::time::Duration;
 
-use tessera_tenancy::NodeId;
+use parking_lot::Mutex;
+use tessera_shard::{Role, ShardId, Slot};
+use tessera_tenancy::TenantId;
 
 use crate::contract::Tenant;
 use crate::devices::{self, Dialed, Phases, Recorder};
@@ -14,7 +17,7 @@ use crate::journal::Journal;
 use crate::net::NetFaults;
 use crate::rng::Rng;
 use crate::service::environment::Environment;
-use crate::service::node::{Node, Stop};
+use crate::service::node::{Node, Process, Stop};
 use crate::service::pipe::{self, DeviceEnd};
 use crate::service::plan::Plan;
 use crate::service::tenants;
@@ -24,8 +27,13 @@ use crate::service::tenants;
 pub(crate) struct World {
     pub(crate) env: Arc<Environment>,
     pub(crate) phases: Phases,
+    /// Also those that have not joined yet, or have left.
     pub(crate) nodes: Vec<Arc<Node>>,
     ports: AtomicU16,
+    /// Mean pause of a client between two actions.
+    pause_ms: AtomicU64,
+    /// The term of each shard, when it was last looked at.
+    terms: Mutex<BTreeMap<ShardId, u64>>,
 }
 
 impl World {
@@ -33,24 +41,39 @@ impl World {
         let seed = plan.seed;
         let env = Environment::new(plan, journal);
         let plan = &env.plan;
-        let nodes = (1..=plan.nodes).map(|id| {
+        let nodes = plan.topology.0.iter().map(|node| {
+            let id = node.id.0;
             let rng = Rng::of_part(seed, 100 + id);
             let disk = SimDisk::new(id, plan.disk, rng, env.journal.clone());
             let skew_ms = Rng::of_part(seed, 200 + id).between(0, plan.engine.skew_ms_max);
-            Arc::new(Node::new(NodeId(id), disk, skew_ms))
+            Arc::new(Node::new(node.id, disk, skew_ms))
         });
         Arc::new(Self {
             nodes: nodes.collect(),
             phases: Phases::default(),
+            pause_ms: AtomicU64::new(u64::try_from(plan.pause.as_millis()).unwrap_or(1)),
+            terms: Mutex::default(),
             env,
             ports: AtomicU16::new(1),
         })
     }
 
     pub(crate) fn start(self: &Arc<Self>) {
-        for node in &self.nodes {
+        for node in self.members() {
             tokio::spawn(Arc::clone(node).supervise(Arc::clone(&self.env)));
         }
+    }
+
+    /// The nodes that have joined, and were not removed.
+    pub(crate) fn members(&self) -> Vec<&Arc<Node>> {
+        let nodes = self.nodes.iter();
+        nodes.filter(|node| self.env.members.has(node.id)).collect()
+    }
+
+    /// From now on clients pause so many times longer.
+    pub(crate) fn slow_down_clients(&self, factor: u64) {
+        let pause_ms = self.pause_ms.load(Ordering::Relaxed);
+        self.pause_ms.store(pause_ms * factor, Ordering::Relaxed);
     }
 
     pub(crate) fn set_net_faults(&self, faults: NetFaults) {
@@ -58,21 +81,20 @@ impl World {
         self.env.peers.set_faults(faults);
     }
 
-    pub(crate) fn cut(&self, from: NodeId, to: NodeId) {
-        self.env.shards.cut(from, to);
-        self.env.peers.cut(from, to);
+    /// Lets no message and no work of a disk take longer than `latency_max`. `None`: they take as long as the plan says.
+    /// Only while there are no faults.
+    pub(crate) fn set_latency_max(&self, latency_max: Option<Duration>) {
+        let usual_max = latency_max.unwrap_or(self.env.plan.net.usual_max);
+        self.set_net_faults(NetFaults::none(usual_max));
+        for node in &self.nodes {
+            node.disk
+                .set_latency_max(latency_max.unwrap_or(Duration::MAX));
+        }
     }
 
-    pub(crate) fn mend(&self, from: NodeId, to: NodeId) {
-        self.env.shards.mend(from, to);
-        self.env.peers.mend(from, to);
-    }
-
-    /// Ends all faults.
+    /// Ends all faults but cuts, each of which has its own end.
     pub(crate) fn heal(&self) {
         self.set_net_faults(NetFaults::none(self.env.plan.net.usual_max));
-        self.env.shards.mend_all();
-        self.env.peers.mend_all();
         for node in &self.nodes {
             node.disk.heal();
         }
@@ -99,8 +121,7 @@ impl World {
     /// Ends the run. Nodes and networks refer to each other, so they must be separated to be freed.
     pub(crate) fn end(&self) {
         for node in &self.nodes {
-            self.env.shards.disconnect(node.id);
-            self.env.peers.disconnect(node.id);
+            self.env.disconnect(node.id);
         }
     }
 
@@ -109,6 +130,53 @@ impl World {
         for node in &self.nodes {
             node.request_stop(Stop::CutPower, Duration::from_millis(100));
         }
+    }
+
+    /// Names a member that is down, or whose ranges are not yet where the layout wants them.
+    pub(crate) fn unsettled(&self) -> Option<String> {
+        self.members().into_iter().find_map(|node| {
+            let Some(process) = node.process() else {
+                return Some(format!("node {} is not up", node.id));
+            };
+            process.view.as_ref()?.unsettled(&process.engine)
+        })
+    }
+
+    /// Names a shard whose replicas have applied different entries, or whose term has changed since the last call.
+    fn unsteady(&self) -> Option<String> {
+        let (mut applied, mut terms) = (BTreeMap::new(), self.terms.lock());
+        let processes = self.nodes.iter().filter_map(|node| node.process());
+        let mut unsteady = None;
+        for shard in processes.flat_map(|process| process.engine.shards()) {
+            let is_same = *applied.entry(shard.id).or_insert(shard.applied) == shard.applied;
+            if terms.insert(shard.id, shard.term) != Some(shard.term) || !is_same {
+                unsteady = Some(shard.id);
+            }
+        }
+        unsteady.map(|shard| format!("the replicas of shard {shard} still change"))
+    }
+
+    /// The node that serves a device which connects to any node with open ports. If that node would forward the
+    /// connection, this is the one that would take it.
+    fn server(&self, rng: &mut Rng, tenant: TenantId) -> Option<(&Node, Process)> {
+        let plans = self.env.plan.topology.0.iter().zip(&self.nodes);
+        let open = plans.filter(|(plan, node)| {
+            plan.roles.contains(&Role::Devices)
+                && self.env.members.has(node.id)
+                && !node.draining.is_cancelled()
+        });
+        let open: Vec<&Node> = open.map(|(_, node)| &**node).collect();
+        let first = *open.get(rng.index(open.len()))?;
+        let process = first.process()?;
+        if process.serves(tenant) {
+            return Some((first, process));
+        }
+        let mut servers = process.view.as_ref()?.layout().servers(Slot::of(tenant));
+        servers.retain(|server| self.env.is_linked(first.id, *server));
+        let server = *servers.get(rng.index(servers.len()))?;
+        let node = self.nodes.iter().find(|node| node.id == server)?;
+        let process = node.process().filter(|process| process.serves(tenant))?;
+        Some((node, process))
     }
 }
 
@@ -120,7 +188,7 @@ impl devices::World for World {
     }
 
     fn pause_ms(&self) -> u64 {
-        u64::try_from(self.env.plan.pause.as_millis()).unwrap_or(1)
+        self.pause_ms.load(Ordering::Relaxed)
     }
 
     fn recorder(&self) -> &Recorder {
@@ -131,10 +199,8 @@ impl devices::World for World {
         &self.phases
     }
 
-    /// To any node that is up.
     async fn dial(&self, rng: &mut Rng, tenant: Tenant) -> Option<Dialed<DeviceEnd>> {
-        let node = &self.nodes[rng.index(self.nodes.len())];
-        let process = node.process()?;
+        let (node, process) = self.server(rng, tenants::id(tenant))?;
         let capacity = rng.pick(&self.env.plan.pipe_bytes);
         let (wire, server) = pipe::connect(capacity);
         let port = self.ports.fetch_add(1, Ordering::Relaxed);
@@ -148,18 +214,7 @@ impl devices::World for World {
         })
     }
 
-    /// Names a node that is down, or that has applied other entries than the first one.
     fn still_changing(&self) -> Option<String> {
-        let mut first = None;
-        for node in &self.nodes {
-            let Some(process) = node.process() else {
-                return Some(format!("node {} is not up", node.id));
-            };
-            let applied = process.applied();
-            if *first.get_or_insert_with(|| applied.clone()) != applied {
-                return Some(format!("node {} has applied other entries", node.id));
-            }
-        }
-        None
+        self.unsettled().or_else(|| self.unsteady())
     }
 }

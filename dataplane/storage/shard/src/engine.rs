@@ -29,6 +29,7 @@ use crate::range::{ShardId, StoreKind};
 use crate::replica::ReplicaSetup;
 use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
+use crate::slots::Slots;
 use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
 use crate::status::ShardStatus;
 use crate::store::{Machines, Store};
@@ -231,6 +232,14 @@ impl Engine {
     pub fn shards(&self) -> Vec<ShardStatus> {
         let replicas = self.0.replicas().into_iter();
         replicas.map(|replica| replica.status()).collect()
+    }
+
+    /// The slots in which this node votes or leads, in any store.
+    pub fn voting_slots(&self) -> Slots {
+        let shards = self.shards().into_iter();
+        let voting =
+            shards.filter(|shard| shard.is_leader || shard.members.voters.contains(&self.node()));
+        voting.fold(Slots::NONE, |all, shard| all | shard.slots())
     }
 
     /// What the replicas of a store have counted.

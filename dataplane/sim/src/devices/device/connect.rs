@@ -27,6 +27,7 @@ impl<W: World> Device<W> {
         let Some(mut connection) = opened else {
             return Ok(false);
         };
+        self.stop_waiting();
         let (connect, request) = self.request()?;
         let is_clean = request.clean_start;
         if let Some(connack) = connection.connect(connect, request).await? {

@@ -178,6 +178,14 @@ impl Layout {
         if wanted.is_empty() { former } else { wanted }
     }
 
+    /// Whether a node takes new connections of the tenants in a slot, as long as its ports are open.
+    pub fn serves(&self, node: NodeId, slot: Slot) -> bool {
+        // A node that leaves keeps its devices while its ports are open. They might only come back to it.
+        let keeps =
+            |own: &NodePlacement| own.state == PlacementState::Leaving && own.ready.contains(slot);
+        self.servers(slot).contains(&node) || self.placement(node).is_some_and(keeps)
+    }
+
     /// The nodes that should serve the devices of a slot.
     pub fn wanted_servers(&self, slot: Slot) -> &[NodeId] {
         match self.replication {

@@ -1,0 +1,94 @@
+//! Makes a front end follow the layout of its cluster.
+//!
+//! A slot moves in this order, and no node waits to be told:
+//! 1. The leaders add replicas on the new node. It opens its session there, and says that it is ready.
+//! 2. The former node sees that, forwards new connections, and ends the old ones a few at a time.
+//! 3. It says that it does not use the slot any more. The leaders remove its replicas.
+
+use std::collections::VecDeque;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use tessera_shard::{Engine, Layout, Slot, Slots};
+
+use crate::frontend::Frontend;
+
+/// A slot has moved if others have served it for so many rounds. A lease that comes back in this time costs no connection.
+const MOVED_AFTER_ROUNDS: usize = 15;
+/// Connections that are ended in one round, …
+const ENDED_PER_ROUND: u64 = 20;
+/// … or more, so that it takes no more rounds than these: a minute.
+const ENDING_ROUNDS_MAX: u64 = 300;
+
+/// The slots that a node has served lately. It gives up the connections of all others.
+#[derive(Debug)]
+pub struct ServedSlots {
+    engine: Engine,
+    frontend: Frontend,
+    /// Those of each of the last rounds.
+    lately: VecDeque<Slots>,
+    round: u64,
+}
+
+impl ServedSlots {
+    /// Pause between two calls of [`follow`](Self::follow).
+    pub const ROUND_PAUSE: Duration = Duration::from_millis(200);
+
+    /// For a node that has just started, and may have served any slot.
+    pub fn new(engine: Engine, frontend: Frontend) -> Self {
+        Self {
+            engine,
+            frontend,
+            lately: VecDeque::from([Slots::ALL; MOVED_AFTER_ROUNDS]),
+            round: 0,
+        }
+    }
+
+    /// One round: ends some connections of tenants that have moved, and shares limits with the other nodes of a tenant.
+    /// `is_draining`: the node leaves, and has closed its ports.
+    ///
+    /// Returns the slots whose replicas the node [still uses](tessera_shard::NodePlacement::in_use).
+    pub fn follow(&mut self, layout: &Layout, is_draining: bool) -> Slots {
+        let node = self.engine.node();
+        let served = Slot::all().filter(|slot| !is_draining && layout.serves(node, *slot));
+        self.lately.pop_front();
+        self.lately.push_back(served.collect());
+        let lately = self.lately.iter();
+        let kept = lately.fold(Slots::NONE, |all, slots| all | *slots);
+        self.end_moved_connections(kept);
+        self.round += 1;
+        self.frontend.share_limits(servers_per_slot(layout));
+        let connected = self.frontend.connected_tenants().into_iter();
+        kept | connected.map(Slot::of).collect() | self.engine.voting_slots()
+    }
+
+    fn end_moved_connections(&self, kept: Slots) {
+        if kept == Slots::ALL {
+            return;
+        }
+        let connections = self.frontend.metrics().connections.get().unsigned_abs();
+        let parts = (connections / ENDED_PER_ROUND).clamp(1, ENDING_ROUNDS_MAX);
+        for tenant in self.frontend.connected_tenants() {
+            if !kept.contains(Slot::of(tenant)) {
+                self.frontend
+                    .end_part_of_connections(tenant, self.round % parts, parts);
+            }
+        }
+    }
+}
+
+/// The largest number of reachable nodes that should serve one slot.
+fn servers_per_slot(layout: &Layout) -> NonZeroU32 {
+    let answering = |slot| {
+        let placements = layout
+            .wanted_servers(slot)
+            .iter()
+            .filter_map(|node| layout.placement(*node));
+        placements
+            .filter(|placement| placement.is_reachable)
+            .count()
+    };
+    let nodes = Slot::all().map(answering).max().unwrap_or(0);
+    let nodes = u32::try_from(nodes).ok().and_then(NonZeroU32::new);
+    nodes.unwrap_or(NonZeroU32::MIN)
+}
