@@ -48,6 +48,19 @@ pub struct ClusterMember {
     pub bytes: u64,
     /// Committed log entries that it has not applied, in the range where these are most.
     pub entries_behind: u64,
+    /// The members that it cannot reach directly. The cluster is not settled while there are any.
+    #[serde(default)]
+    pub relayed: Vec<RelayedMember>,
+}
+
+/// A member that another one reaches only through a third.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct RelayedMember {
+    /// Its id.
+    pub node: String,
+    /// The id of the member that relays the calls.
+    pub relay: String,
 }
 
 /// Whether a node belongs to its cluster.

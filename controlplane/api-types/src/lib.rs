@@ -67,7 +67,7 @@ pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,
-    RangeLeaderPut,
+    RangeLeaderPut, RelayedMember,
 };
 pub use connect_attempts::ConnectAttempt;
 pub use credentials::{

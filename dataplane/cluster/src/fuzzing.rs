@@ -5,6 +5,7 @@ use tessera_shard::Lane;
 use tessera_tenancy::{ClusterId, NodeId};
 
 use crate::life::Life;
+use crate::relay::wire::{Call, Caller, Request, Trail};
 use crate::wire::{Frame, FrameError, FrameReader, Hello, Outcome, PROTOCOLS, Service, WriteQueue};
 
 /// More than the reader's buffer, so that frames with a buffer of their own occur.
@@ -45,6 +46,9 @@ fn check_frame(frame: &Frame) {
         }
         Frame::Call { request: body, .. } | Frame::Response { answer: body, .. } => {
             assert!(body.len() <= BODY_BYTES_MAX + SLACK_BYTES);
+            if let Some(request) = Request::decode(body.clone()) {
+                assert_eq!(&request.encode(), body);
+            }
         }
         Frame::Ping | Frame::Pong => {}
     }
@@ -108,6 +112,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
     let short = write(&[
         Frame::Hello(hello.encode()),
         call,
+        relayed_call(life),
         Frame::Ping,
         answer(vec![1]),
         Frame::Pong,
@@ -119,6 +124,27 @@ pub fn seeds() -> Vec<Vec<u8>> {
         [&[2, 0], &short[..]].concat(),
         [&[200, padding], &long[..long.len() - zeros]].concat(),
     ]
+}
+
+fn relayed_call(life: Life) -> Frame {
+    let call = Call {
+        to: NodeId(1),
+        lane: Lane::Log,
+        service: Service::Engine,
+        request: Bytes::from_static(b"request"),
+    };
+    let caller = Caller {
+        node: NodeId(3),
+        life,
+        known_life: life,
+    };
+    let relays = vec![NodeId(2)];
+    Frame::Call {
+        call: 8,
+        service: Service::Relay,
+        deadline_ms: 2_000,
+        request: Request::Call(call, Trail { caller, relays }).encode(),
+    }
 }
 
 #[cfg(test)]

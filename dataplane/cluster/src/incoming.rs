@@ -10,6 +10,7 @@ use tessera_tenancy::NodeId;
 
 use crate::limits::LaneLimits;
 use crate::pump::{ConnectionError, LaneEnd};
+use crate::relay::Relay;
 use crate::served::{CutOff, Served, Ticket};
 use crate::services::Services;
 use crate::wire::{Frame, WriteQueue};
@@ -18,6 +19,7 @@ use crate::wire::{Frame, WriteQueue};
 pub(crate) struct IncomingLane {
     from: NodeId,
     services: Arc<Services>,
+    relay: Relay,
     state: Arc<Mutex<State>>,
 }
 
@@ -33,6 +35,7 @@ impl IncomingLane {
     pub(crate) fn new(
         from: NodeId,
         services: Arc<Services>,
+        relay: Relay,
         limits: &LaneLimits,
         now: Duration,
     ) -> Self {
@@ -44,6 +47,7 @@ impl IncomingLane {
         Self {
             from,
             services,
+            relay,
             state: Arc::new(Mutex::new(state)),
         }
     }
@@ -79,8 +83,12 @@ impl LaneEnd for IncomingLane {
                 ticket: Some(call.ticket),
             };
             let done = move |answer| debt.pay(answer);
-            self.services
-                .answer(call.service, self.from, call.request, call.within, done);
+            if self.relay.accepts(self.from, call.service) {
+                self.services
+                    .answer(call.service, self.from, call.request, call.within, done);
+            } else {
+                done(None);
+            }
         }
         Ok(())
     }

@@ -10,6 +10,8 @@
 //!
 //! # Contents
 //! - [`Link`]: the interface, and how connections are opened.
+//! - [`Relay`]: sends calls through other members where the direct path fails. The link has one, and the simulation
+//!   runs it on its own [`Network`].
 //! - `calls`, `served`: the state of both ends of a lane, without I/O. `window`, `limits`: how much a
 //!   lane may hold, and how long its ends wait.
 //! - `outgoing`, `incoming`: the same, shared between tasks. `pump`: moves frames.
@@ -26,7 +28,7 @@
 //! - A connection carries the calls of one lane in one direction: whoever calls has connected. Lanes
 //!   never wait for each other.
 //! - Both ends prove with a certificate which node they are. A call reaches the node that was meant, or
-//!   none.
+//!   none. A relay is trusted to say who has made a call, as every member is trusted with all data.
 //! - Every call is answered, or its connection ends. Until then it takes room in the lane's window.
 //! - A call for the front end that has arrived is carried out to its end.
 //!
@@ -57,6 +59,7 @@ mod members;
 mod operate;
 mod outgoing;
 mod pump;
+mod relay;
 mod served;
 mod services;
 mod tls;
@@ -72,6 +75,7 @@ pub use life::Life;
 pub use link::{ArrivedStream, Link, LinkOptions};
 pub use members::{Member, MemberChange, MemberStatus, MembersError, Membership, Record, Standing};
 pub use operate::{OperateError, operate};
+pub use relay::{Caller, Network, Relay};
 pub use services::Handler;
 pub use tls::TlsError;
 pub use wire::Service;

@@ -1,21 +1,21 @@
 //! The link of a node to all others.
 
 mod dial;
+mod direct;
 mod listen;
 mod streams;
 
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
-use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
-use tessera_shard::{Lane, Transport, TransportError};
-use tessera_tenancy::{ClusterId, NodeId};
+use tessera_shard::{KnownLevel, Lane, Transport, TransportError};
+use tessera_tenancy::{ClusterId, ClusterLevel, NodeId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -23,6 +23,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use self::direct::DirectCalls;
 pub use self::streams::ArrivedStream;
 use crate::calls::{CallError, Request};
 use crate::guest;
@@ -32,6 +33,7 @@ use crate::keys::ClusterKeys;
 use crate::life::{KnownLives, Life};
 use crate::limits::{CHECK_EVERY, LaneLimits};
 use crate::outgoing::{Begun, OutgoingLane};
+use crate::relay::{Caller, Relay};
 use crate::served::CutOff;
 use crate::services::{Handler, Services};
 use crate::tls::{TlsConfigs, TlsError};
@@ -73,6 +75,9 @@ pub(crate) struct Shared {
     streams: OnceLock<mpsc::Sender<ArrivedStream>>,
     pub(crate) tls: ArcSwap<TlsConfigs>,
     pub(crate) services: Arc<Services>,
+    level: KnownLevel,
+    /// Every call passes it, and comes back here as a direct call.
+    relay: Relay,
     /// Where this node listens. Its calls leave from the same address, so that firewalls can tell members by it.
     source: OnceLock<IpAddr>,
     /// `HOST:PORT` of other nodes.
@@ -96,13 +101,20 @@ impl Link {
     /// it.
     pub fn start(options: LinkOptions) -> Result<Self, TlsError> {
         let tls = TlsConfigs::new(options.keys, options.node)?;
-        let shared = Arc::new(Shared {
+        let level = KnownLevel::new(ClusterLevel::FIRST);
+        let shared = Arc::new_cyclic(|shared| Shared {
             node: options.node,
             cluster: options.cluster,
             life: options.life,
             streams: OnceLock::new(),
             tls: ArcSwap::from_pointee(tls),
             services: Arc::default(),
+            relay: Relay::new(
+                options.node,
+                level.clone(),
+                DirectCalls(Weak::clone(shared)),
+            ),
+            level,
             source: OnceLock::new(),
             addresses: RwLock::default(),
             outgoing: RwLock::default(),
@@ -117,7 +129,23 @@ impl Link {
         });
         shared.spawn(check_deadlines(Arc::clone(&shared)));
         shared.spawn(renew_certificate(Arc::clone(&shared)));
+        shared.spawn(shared.relay.clone().run());
+        let relay = shared.relay.clone();
+        let handler = Arc::new(move |from, request| relay.handle(from, request));
+        shared
+            .services
+            .start(Service::Relay, Handle::current(), handler);
         Ok(Self(shared))
+    }
+
+    /// The level of the cluster. It begins as the first one, and the owner of the link raises it.
+    pub fn level(&self) -> &KnownLevel {
+        &self.0.level
+    }
+
+    /// Knows which members this node reaches directly.
+    pub fn relay(&self) -> &Relay {
+        &self.0.relay
     }
 
     /// Answers the calls of other nodes that arrive at this port.
@@ -223,7 +251,7 @@ impl Link {
         lanes.for_each(|(_, lane)| lane.cut_off(CutOff::Removed));
     }
 
-    /// Calls a service of another node.
+    /// Calls a service of another node: directly, or through other members.
     pub fn call(
         &self,
         to: NodeId,
@@ -231,15 +259,7 @@ impl Link {
         service: Service,
         body: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
-        let begun = self.0.begin(to, lane, Request { service, body });
-        async move {
-            let answer = match begun {
-                Ok(answer) => answer.await,
-                Err(error) => Err(error),
-            };
-            answer.map_err(|error| transport_error(to, error))
-        }
-        .boxed()
+        self.0.relay.call(to, lane, service, body)
     }
 }
 
@@ -374,6 +394,15 @@ impl Shared {
 
     fn check(&self, theirs: &Hello) -> Result<(), HelloError> {
         theirs.common_protocol(self.cluster)?;
+        self.check_lives(Caller {
+            node: theirs.node,
+            life: theirs.life,
+            known_life: theirs.known_life,
+        })
+    }
+
+    /// Refuses a run that is outdated, at either end.
+    fn check_lives(&self, theirs: Caller) -> Result<(), HelloError> {
         if !self.life.continues(theirs.known_life) {
             self.outdated.send_replace(true);
             return Err(HelloError::OutdatedHere);

@@ -309,6 +309,12 @@ impl Inner {
                 is_reachable: *node == own || reachable.contains(node),
             });
         let members: Arc<[MemberStatus]> = members.collect();
+        let present = members
+            .iter()
+            .filter(|status| status.member.standing != Standing::Removed);
+        self.link
+            .relay()
+            .set_members(present.map(|status| status.node));
         let former = self.members.send_replace(Arc::clone(&members));
         log_changes(&former, &members);
     }

@@ -22,6 +22,7 @@ pub(crate) struct Services {
     frontend: ArcSwapOption<Started>,
     members: ArcSwapOption<Started>,
     operators: ArcSwapOption<Started>,
+    relay: ArcSwapOption<Started>,
 }
 
 struct Started {
@@ -42,6 +43,7 @@ impl Services {
             Service::Frontend => &self.frontend,
             Service::Members => &self.members,
             Service::Operators => &self.operators,
+            Service::Relay => &self.relay,
         }
     }
 
@@ -71,7 +73,9 @@ impl Services {
                 // The engine allows it, and would otherwise wait without end for a lost quorum.
                 Service::Engine => tokio::time::timeout(within, answer).await.ok(),
                 // A batch of messages that is dropped half way would be delivered twice.
-                Service::Frontend | Service::Members | Service::Operators => Some(answer.await),
+                Service::Frontend | Service::Members | Service::Operators | Service::Relay => {
+                    Some(answer.await)
+                }
             };
             done(answer);
         });

@@ -9,6 +9,6 @@ mod write_queue;
 
 pub use frame::Service;
 pub(crate) use frame::{Frame, FrameError, Outcome};
-pub(crate) use hello::{Hello, HelloError, PROTOCOLS};
+pub(crate) use hello::{Hello, HelloError, PROTOCOLS, lane_code, read_lane};
 pub(crate) use reader::FrameReader;
 pub(crate) use write_queue::WriteQueue;

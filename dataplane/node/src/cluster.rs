@@ -209,16 +209,20 @@ impl ClusterMember {
             life: Life::new(identity.incarnation, start),
             keys: folder.keys_or_new()?,
         })?;
+        // From the stored list, because a node that starts during a cut needs a relay at once.
+        link.level().raise(info.level);
         let members = folder.members().to_owned();
         let membership = Membership::start(&link, members, &options.advertise, info.encode())?;
         let (layout, layouts) = watch::channel(Arc::default());
-        tokio::spawn(layout::announce(membership.clone(), layout));
+        let level = link.level().clone();
+        tokio::spawn(layout::announce(membership.clone(), level, layout));
         Ok(Some(Self {
             options: options.clone(),
             folder,
             view: ClusterView {
                 node: identity.node,
                 layouts,
+                relay: link.relay().clone(),
                 draining: CancellationToken::new(),
             },
             info: OwnMemberInfo::new(info, membership.clone()),

@@ -117,7 +117,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 5] {
+    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 6] {
         let layout = self
             .cluster
             .as_ref()
@@ -126,6 +126,7 @@ impl NodeMetrics {
         let down = layout.placements().iter().filter(|placement| {
             placement.state != PlacementState::Removed && !placement.is_reachable
         });
+        let relayed = self.cluster.iter().flat_map(|view| view.relay.relayed());
         let shards = self.engine.shards();
         let led = shards.iter().filter(|shard| shard.is_leader);
         let without_leader = shards.iter().filter(|shard| shard.leader.is_none());
@@ -135,6 +136,11 @@ impl NodeMetrics {
                 "tessera_cluster_members_down",
                 "members of the cluster that do not answer",
                 number(down.count()),
+            ),
+            (
+                "tessera_cluster_members_relayed",
+                "members of the cluster that this node reaches only through another one",
+                number(relayed.count()),
             ),
             (
                 "tessera_raft_replicas",

@@ -7,13 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, LocalBoxFuture};
+use tessera_cluster::Link;
 use tessera_config::Config;
 use tessera_egress::HttpsClient;
 use tessera_frontend::{Environment, Frontend, LoginOptions, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
-use tessera_shard::{
-    Clock, Engine, EngineOptions, KnownLevel, NodeIdentity, Role, Transport, release_reserve,
-};
+use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Role, release_reserve};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -134,8 +133,8 @@ impl Node {
         info!(node = %identity.node, cluster = %identity.cluster,
             incarnation = %identity.incarnation, "opening");
         let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
-        let transport = member.as_ref().map(|member| member.link.transport());
-        let engine = open_engine(shards, identity, clock.shared(), transport)?;
+        let link = member.as_ref().map(|member| &member.link);
+        let engine = open_engine(shards, identity, clock.shared(), link)?;
         if let Some(member) = &member {
             member.open(&engine, options.initial_ranges).await?;
         }
@@ -413,7 +412,7 @@ fn open_engine(
     folder: PathBuf,
     identity: NodeIdentity,
     clock: Clock,
-    transport: Option<Arc<dyn Transport>>,
+    link: Option<&Link>,
 ) -> Result<Engine, NodeError> {
     let mut options = EngineOptions::new(
         folder,
@@ -423,10 +422,10 @@ fn open_engine(
         clock,
     );
     options.has_reserve = true;
-    if transport.is_some() {
-        options.level = KnownLevel::new(ClusterLevel::FIRST);
+    if let Some(link) = link {
+        options.level = link.level().clone();
+        options.transport = Some(link.transport());
     }
-    options.transport = transport;
     Engine::open(options).map_err(not_opened)
 }
 

@@ -126,6 +126,12 @@ impl SimNet {
         self.0.state.lock().up.insert(node, (life, who));
     }
 
+    /// Who answers for the `life`th process of `node`, if that can be reached.
+    pub(crate) fn handler(&self, node: NodeId, life: u64) -> Option<Arc<dyn RequestHandler>> {
+        let (up, who) = self.0.state.lock().up.get(&node).cloned()?;
+        (up == life).then_some(who)
+    }
+
     /// The process of the node has ended: it sends and receives nothing any more.
     pub(crate) fn disconnect(&self, node: NodeId) {
         let mut state = self.0.state.lock();

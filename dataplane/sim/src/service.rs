@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! seed ─> plan ─> nodes: front end, dist, inbox, retain, engine
-//!                   │ └─ SimDisk, and a SimNet each between engines and between front ends
+//!                   │ └─ SimDisk, and a SimNet each between engines, front ends and relays
 //!        devices ──pipe──┘
 //!           └──> recorder ──> contract (C1 to C10) ──> outcome
 //! ```
@@ -29,6 +29,8 @@
 //! - `plan`, `topology`: what a seed chooses. `faults`: makes faults happen. `operator`: makes planned changes. `run`: the phases.
 //! - `members`: what each node knows about the others. `placement`: makes a process follow that.
 //! - `world`, `node`: the nodes; their processes end and start again. `environment`: what they share. `tenants`: their configuration.
+//! - `clock`: the clock of a machine, which may be wrong.
+//! - `network`: how a process calls others, also through a relay.
 //! - `pipe`: a connection, in bytes. What clients do with it is in [`devices`](crate::devices).
 //! - `counted`: the figures that nodes and clients must agree on.
 //!
@@ -45,10 +47,12 @@
 //! - *A killed process loses disk, network and clients at the same moment.* Its tasks get errors, and end. They are also
 //!   told to end, so that this happens soon.
 
+mod clock;
 mod counted;
 mod environment;
 mod faults;
 mod members;
+mod network;
 pub(crate) mod node;
 mod operator;
 mod outcome;

@@ -127,8 +127,14 @@ impl Caller {
     async fn serve(self, shared: &Shared) -> ConnectionError {
         let Self { node, lane, pump } = self;
         let limits = LaneLimits::of(lane);
-        let services = Arc::clone(&shared.services);
-        let calls = Arc::new(IncomingLane::new(node, services, &limits, shared.now()));
+        let (services, relay) = (Arc::clone(&shared.services), shared.relay.clone());
+        let calls = Arc::new(IncomingLane::new(
+            node,
+            services,
+            relay,
+            &limits,
+            shared.now(),
+        ));
         let former = shared
             .incoming
             .lock()

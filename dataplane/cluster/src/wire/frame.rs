@@ -53,6 +53,8 @@ pub enum Service {
     Members,
     /// Requests of operators.
     Operators,
+    /// Pings and relayed calls. Needs [`ClusterLevel::RELAY`](tessera_tenancy::ClusterLevel::RELAY).
+    Relay,
 }
 
 /// Whether a call was answered.
@@ -79,19 +81,25 @@ pub(crate) enum FrameError {
 }
 
 impl Service {
-    pub(crate) const ALL: [Self; 4] =
-        [Self::Engine, Self::Frontend, Self::Members, Self::Operators];
+    pub(crate) const ALL: [Self; 5] = [
+        Self::Engine,
+        Self::Frontend,
+        Self::Members,
+        Self::Operators,
+        Self::Relay,
+    ];
 
-    pub(super) const fn code(self) -> u8 {
+    pub(crate) const fn code(self) -> u8 {
         match self {
             Self::Engine => 1,
             Self::Frontend => 2,
             Self::Members => 3,
             Self::Operators => 4,
+            Self::Relay => 5,
         }
     }
 
-    fn read(code: u8) -> Result<Self, FrameError> {
+    pub(crate) fn read(code: u8) -> Result<Self, FrameError> {
         let found = Self::ALL.into_iter().find(|service| service.code() == code);
         found.ok_or(FrameError::UnknownService(code))
     }

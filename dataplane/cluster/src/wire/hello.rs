@@ -44,7 +44,7 @@ pub(crate) enum HelloError {
     OutdatedHere,
 }
 
-const fn lane_code(lane: Lane) -> u8 {
+pub(crate) const fn lane_code(lane: Lane) -> u8 {
     match lane {
         Lane::Urgent => 1,
         Lane::Log => 2,
@@ -53,7 +53,7 @@ const fn lane_code(lane: Lane) -> u8 {
     }
 }
 
-fn read_lane(code: u8) -> Option<Lane> {
+pub(crate) fn read_lane(code: u8) -> Option<Lane> {
     let lanes = [Lane::Urgent, Lane::Log, Lane::Messages, Lane::Bulk];
     lanes.into_iter().find(|lane| lane_code(*lane) == code)
 }

@@ -17,7 +17,7 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 use tokio::task::JoinSet;
 
 use crate::nodes::{CLUSTER, listening, options, serve};
-use crate::relay::Relay;
+use crate::proxy::Proxy;
 
 const NODES: [u64; 3] = [1, 2, 3];
 const TENANT: TenantId = TenantId::from_bytes([3; 16]);
@@ -49,7 +49,7 @@ struct Node {
 
 struct Cluster {
     nodes: Vec<Node>,
-    relays: Vec<Relay>,
+    proxies: Vec<Proxy>,
     _folder: TempDir,
 }
 
@@ -88,7 +88,7 @@ impl Cluster {
         for node in NODES {
             links.push(listening(options(node, &key)).await);
         }
-        let relays = connect_all(&links).await;
+        let proxies = connect_all(&links).await;
         let mut nodes = Vec::new();
         for (node, (link, _)) in NODES.into_iter().zip(links) {
             let engine = Engine::open(engine_options(&folder, node, &link)).unwrap();
@@ -107,7 +107,7 @@ impl Cluster {
         }
         Self {
             nodes,
-            relays,
+            proxies,
             _folder: folder,
         }
     }
@@ -121,19 +121,19 @@ impl Cluster {
     }
 }
 
-/// Tells every node where the others are: behind relays.
-async fn connect_all(links: &[(Link, SocketAddr)]) -> Vec<Relay> {
-    let mut relays = Vec::new();
+/// Tells every node where the others are: behind proxies.
+async fn connect_all(links: &[(Link, SocketAddr)]) -> Vec<Proxy> {
+    let mut proxies = Vec::new();
     for (link, own) in links {
         for (to, (_, address)) in NODES.into_iter().zip(links) {
             if own != address {
-                let relay = Relay::to(*address).await;
-                link.set_address(NodeId(to), &relay.address.to_string());
-                relays.push(relay);
+                let proxy = Proxy::to(*address).await;
+                link.set_address(NodeId(to), &proxy.address.to_string());
+                proxies.push(proxy);
             }
         }
     }
-    relays
+    proxies
 }
 
 /// Writes a key through a node until it is acknowledged.
@@ -183,7 +183,7 @@ async fn engines_on_sockets_keep_what_they_acknowledge_while_connections_are_cut
         }
         // Cut while the others are on their way.
         writes.join_next().await;
-        cluster.relays.iter().for_each(Relay::cut);
+        cluster.proxies.iter().for_each(Proxy::cut);
         writes.join_all().await;
     }
     for node in &cluster.nodes {

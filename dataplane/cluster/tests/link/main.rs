@@ -11,4 +11,5 @@ mod engines;
 mod join;
 mod members;
 mod nodes;
+mod proxy;
 mod relay;

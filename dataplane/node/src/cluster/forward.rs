@@ -113,6 +113,8 @@ impl ConnectionForwarder {
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
         let first = turn.checked_rem(nodes.len()).unwrap_or(0);
         nodes.rotate_left(first);
+        // A stream cannot be relayed. The order among the others stays.
+        nodes.sort_by_cached_key(|node| !self.view.relay.is_neighbour(*node));
         let mut failure = io::Error::other("no node serves this tenant now");
         for node in nodes {
             match in_time(self.open(node, &introduction)).await {
@@ -141,7 +143,7 @@ impl ConnectionForwarder {
         }
     }
 
-    /// See [`ForwardedConnection::over`]. A machine that has lost its power closes no connection. `port` is that of the device: it
+    /// See [`ForwardedConnection::over`]. Neither a machine that has lost its power nor a cut closes a connection. `port` is that of the device: it
     /// spreads the ends over time.
     async fn until_over(self: Arc<Self>, node: NodeId, port: u16) {
         let gone = self.view.until(|layout| {
@@ -156,6 +158,7 @@ impl ConnectionForwarder {
         };
         tokio::select! {
             () = gone => {}
+            () = self.view.relay.until_cut(node) => {}
             () = drained => {}
         }
     }

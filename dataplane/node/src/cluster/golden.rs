@@ -63,6 +63,14 @@ fn the_report_of_a_member_keeps_the_released_form() {
 }
 
 #[test]
+fn the_report_of_a_member_names_its_relays_from_level_4_on() {
+    let relayed = json!([{"node": "2", "relay": "3"}]);
+    assert_kept::<MemberReport>(
+        &json!({"connections": 9, "connections_passed_on": 8, "replicas": [], "relayed": relayed}),
+    );
+}
+
+#[test]
 fn the_introduction_of_a_forwarded_connection_keeps_the_released_form() {
     let handshake = json!({"server_names": ["acme.localhost"], "certificates": [[48, 0]], "is_passed_on": false});
     for (address, details) in [("127.0.0.1:1", Value::Null), ("[::1]:1", handshake)] {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
-use tessera_shard::{Layout, NodePlacement, PlacementState, Slots};
+use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementState, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
@@ -72,13 +72,18 @@ pub(super) fn level_of(members: &[MemberStatus]) -> ClusterLevel {
     highest_level(members.iter().map(|status| &status.member)).unwrap_or_default()
 }
 
-/// Keeps the layout up to date, for as long as anybody wants to know it.
-pub(super) async fn announce(membership: Membership, layout: watch::Sender<Arc<Layout>>) {
+/// Keeps the level and the layout up to date, for as long as anybody wants to know the layout.
+pub(super) async fn announce(
+    membership: Membership,
+    level: KnownLevel,
+    layout: watch::Sender<Arc<Layout>>,
+) {
     let mut members = membership.members();
     let mut down = DownTimes::default();
     let mut look = interval(LOOK_EVERY);
     loop {
         let current = members.borrow_and_update().clone();
+        level.raise(level_of(&current));
         let placements = down.placements(&current, Instant::now());
         layout.send_replace(Arc::new(Layout::new(
             placements,

@@ -77,13 +77,6 @@ impl OwnMemberInfo {
         }
     }
 
-    /// The level of the cluster, as far as this node has heard.
-    pub(super) fn cluster_level(&self) -> ClusterLevel {
-        let members = self.membership.members();
-        let members = members.borrow();
-        highest_level(members.iter().map(|status| &status.member)).unwrap_or_default()
-    }
-
     /// Changes the info, and tells the other members if it differs.
     pub(super) fn change(&self, change: impl FnOnce(&mut MemberInfo)) {
         let mut info = self.info.lock();

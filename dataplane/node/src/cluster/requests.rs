@@ -20,7 +20,7 @@ use tokio::time::timeout;
 use super::member_info::ClusterLevel;
 use super::rules::{Refused, check_change, check_level, present};
 use super::serving::Serving;
-use super::status::{MemberReport, ReplicaReport, Status};
+use super::status::{MemberReport, RelayedMember, ReplicaReport, Status};
 
 /// How long a member has for its report.
 const REPORT_MAX: Duration = Duration::from_millis(1_500);
@@ -156,7 +156,9 @@ impl OperatorRequests {
     fn report(&self) -> MemberReport {
         let (metrics, layout) = (self.serving.frontend.metrics(), self.serving.view.layout());
         let shards = self.serving.engine.shards();
+        let relayed = self.link.relay().relayed().into_iter();
         MemberReport {
+            relayed: relayed.map(RelayedMember::new).collect(),
             connections: metrics.connections.get().unsigned_abs(),
             connections_passed_on: metrics.connections_forwarded.get().unsigned_abs(),
             replicas: shards

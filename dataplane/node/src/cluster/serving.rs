@@ -42,7 +42,6 @@ impl Serving {
                 slow_until = Instant::now() + SLOW_FOR;
             }
             self.tell_others(in_use, Instant::now() < slow_until);
-            self.follow_level();
             sleep(ROUND_PAUSE).await;
         }
     }
@@ -59,11 +58,6 @@ impl Serving {
         };
         // After that, it forwards what it cannot serve yet.
         timeout(SETTLE_MAX, settled).await.unwrap_or_default();
-        self.follow_level();
-    }
-
-    fn follow_level(&self) {
-        self.engine.level().raise(self.info.cluster_level());
     }
 
     /// Whether this node has all replicas and votes that it should have, and knows a server for every tenant.

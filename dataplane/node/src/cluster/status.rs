@@ -16,6 +16,24 @@ pub(super) struct MemberReport {
     pub(super) connections: u64,
     pub(super) connections_passed_on: u64,
     pub(super) replicas: Vec<ReplicaReport>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) relayed: Vec<RelayedMember>,
+}
+
+/// A member that another one reaches only through a relay.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct RelayedMember {
+    node: String,
+    relay: String,
+}
+
+impl RelayedMember {
+    pub(super) fn new((node, relay): (NodeId, NodeId)) -> Self {
+        Self {
+            node: node.to_string(),
+            relay: relay.to_string(),
+        }
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -49,6 +67,7 @@ struct Member {
     replicas: usize,
     bytes: u64,
     entries_behind: u64,
+    relayed: Vec<RelayedMember>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -152,6 +171,7 @@ impl Member {
             connections,
             connections_passed_on,
             replicas,
+            relayed,
         } = report.unwrap_or(&silent);
         let with_newest = replicas
             .iter()
@@ -169,6 +189,7 @@ impl Member {
             roles: info.roles,
             disk: info.disk,
             connections: *connections,
+            relayed: relayed.clone(),
             connections_passed_on: *connections_passed_on,
             replicas: replicas.len(),
             bytes: with_newest
@@ -180,7 +201,8 @@ impl Member {
 
     const fn is_settled(&self) -> bool {
         match self.state {
-            PlacementState::Active => self.is_reachable,
+            // Two members that need a relay would lose each other if that node were stopped.
+            PlacementState::Active => self.relayed.is_empty() && self.is_reachable,
             PlacementState::Leaving => false,
             PlacementState::Removed => true,
         }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use tessera_cluster::Relay;
 use tessera_shard::{Layout, NodePlacement, PlacementState, Slot, Slots};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
@@ -12,6 +13,8 @@ use tokio_util::sync::CancellationToken;
 pub(crate) struct ClusterView {
     pub(super) node: NodeId,
     pub(super) layouts: watch::Receiver<Arc<Layout>>,
+    /// Knows which members this node reaches directly.
+    pub(crate) relay: Relay,
     /// Cancelled when this node leaves and takes no more devices.
     pub(super) draining: CancellationToken,
 }

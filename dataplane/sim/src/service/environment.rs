@@ -23,6 +23,8 @@ pub(crate) struct Environment {
     pub(crate) shards: SimNet,
     /// Between front ends.
     pub(crate) peers: SimNet,
+    /// Between relays.
+    pub(crate) relays: SimNet,
     pub(crate) members: Members,
     /// How many cuts keep the messages of the first node from the second.
     cuts: Mutex<BTreeMap<(NodeId, NodeId), u32>>,
@@ -37,6 +39,7 @@ impl Environment {
             recorder: Recorder::new(Some(journal.clone())),
             shards: net(2),
             peers: net(3),
+            relays: net(20),
             members: Members::new(&plan.topology, plan.first_level()),
             cuts: Mutex::default(),
             plan,
@@ -48,6 +51,7 @@ impl Environment {
     pub(crate) fn disconnect(&self, node: NodeId) {
         self.shards.disconnect(node);
         self.peers.disconnect(node);
+        self.relays.disconnect(node);
         self.members.stop(node);
     }
 
@@ -56,6 +60,7 @@ impl Environment {
         *self.cuts.lock().entry((from, to)).or_default() += 1;
         self.shards.cut(from, to);
         self.peers.cut(from, to);
+        self.relays.cut(from, to);
     }
 
     pub(crate) fn mend(&self, from: NodeId, to: NodeId) {
@@ -65,6 +70,7 @@ impl Environment {
         } else {
             self.shards.mend(from, to);
             self.peers.mend(from, to);
+            self.relays.mend(from, to);
         }
     }
 

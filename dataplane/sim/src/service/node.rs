@@ -11,11 +11,11 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use tessera_cluster::Service;
 use tessera_config::{Config, MemoryDisk};
 use tessera_frontend::{Events, Frontend, LoginOptions, Services, Stores};
 use tessera_shard::{
-    Clock, Engine, EngineOptions, KnownLevel, Lane, LogPosition, ShardStatus, Slots, StoreKind,
-    Transport, TransportError, Workers,
+    Clock, Engine, EngineOptions, KnownLevel, LogPosition, ShardStatus, Slots, StoreKind, Workers,
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 use tokio::sync::mpsc;
@@ -28,6 +28,7 @@ use crate::invariants::{every_operation_ends, fenced_for_a_reason};
 use crate::net::RequestHandler;
 use crate::rng::Rng;
 use crate::service::environment::Environment;
+use crate::service::network::Link;
 use crate::service::pipe::{CutHandle, ServerEnd};
 use crate::service::placement::View;
 use crate::service::tenants::{self, Refused};
@@ -160,33 +161,6 @@ impl Process {
     }
 }
 
-/// The connection of one process to all other nodes.
-#[derive(Debug)]
-struct NodeTransport {
-    engines: Arc<dyn Transport>,
-    frontends: Arc<dyn Transport>,
-}
-
-impl Transport for NodeTransport {
-    fn call(
-        &self,
-        to: NodeId,
-        lane: Lane,
-        request: Bytes,
-    ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
-        self.engines.call(to, lane, request)
-    }
-
-    fn call_frontend(
-        &self,
-        to: NodeId,
-        lane: Lane,
-        request: Bytes,
-    ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
-        self.frontends.call(to, lane, request)
-    }
-}
-
 /// Answers the requests of other front ends.
 struct Peer(Frontend);
 
@@ -293,13 +267,18 @@ impl Node {
     async fn open(
         &self,
         env: &Arc<Environment>,
-        options: EngineOptions,
+        mut options: EngineOptions,
         life: u64,
     ) -> Result<Process, Refused> {
         let clock = Arc::clone(&options.clock);
-        let engine = Engine::open(options)?;
         let stop = CancellationToken::new();
         let stops_unless_open = stop.clone().drop_guard();
+        let link = Link::new(env, self.id, life, options.level.clone());
+        if env.plan.is_cluster() {
+            options.transport = Some(Arc::new(link.relay.clone()));
+            spawn_until(&stop, link.relay.clone().run());
+        }
+        let engine = Engine::open(options)?;
         let view = env.plan.is_placed.then(|| {
             let (view, gossip) = View::start(env, &engine, self.draining.clone());
             spawn_until(&stop, gossip);
@@ -308,7 +287,7 @@ impl Node {
         let stores = tokio::select! {
             biased;
             cause = fenced(&engine) => return Err(Refused(cause)),
-            stores = self.open_stores(env, &engine, life) => stores?,
+            stores = self.open_stores(env, &engine, &link) => stores?,
         };
         let config = tenants::config(&self.config_disk)?;
         let frontend_environment = tessera_frontend::Environment {
@@ -331,8 +310,7 @@ impl Node {
             let nodes = u32::try_from(env.plan.topology.0.len())?;
             frontend.share_limits(NonZeroU32::try_from(nodes)?);
         }
-        env.peers
-            .connect(self.id, life, Arc::new(Peer(frontend.clone())));
+        link.serve(Service::Frontend, Peer(frontend.clone()));
         tokio::spawn(frontend.background().run(stop.clone()));
         stops_unless_open.disarm();
         Ok(Process {
@@ -350,12 +328,11 @@ impl Node {
         &self,
         env: &Environment,
         engine: &Engine,
-        life: u64,
+        link: &Link,
     ) -> Result<Stores, Refused> {
         if env.plan.is_cluster() {
             self.found(env, engine).await?;
-            let engine = Arc::new(engine.downgrade());
-            env.shards.connect(self.id, life, engine);
+            link.serve(Service::Engine, engine.downgrade());
         }
         Ok(Stores::open(engine, env.plan.ranges).await?)
     }
@@ -382,12 +359,6 @@ impl Node {
             Incarnation(life),
             self.clock(env),
         );
-        if env.plan.is_cluster() {
-            options.transport = Some(Arc::new(NodeTransport {
-                engines: env.shards.line(self.id, life),
-                frontends: env.peers.line(self.id, life),
-            }));
-        }
         options.level = KnownLevel::new(env.members.level(self.id));
         options.timing = choices.timing;
         options.propose_timeout = choices.propose_timeout;

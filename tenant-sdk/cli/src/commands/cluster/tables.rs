@@ -74,6 +74,7 @@ pub(super) fn progress(cluster: &Cluster) -> String {
         |member: &&ClusterMember| member.state == MemberState::Active && member.is_reachable;
     let others = present(cluster).filter(|member| !is_well(member));
     parts.extend(others.map(|member| format!("node {} is {}", member.node, state(member))));
+    parts.extend(present(cluster).flat_map(relayed_pairs));
     parts.join("; ")
 }
 
@@ -91,6 +92,10 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
         let text = "Some ranges have a single vote: their tenants wait while that node is down. With three nodes, any one may fail.";
         advice.push(text.to_owned());
     }
+    if present(cluster).any(|member| !member.relayed.is_empty()) {
+        let text = "Some nodes cannot reach each other directly. Repair the network between them before you stop a node.";
+        advice.push(text.to_owned());
+    }
     let possible = present(cluster).map(|member| member.level_max).min();
     if let Some(level) = possible.filter(|level| *level > cluster.level) {
         advice.push(format!(
@@ -98,6 +103,15 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
         ));
     }
     advice
+}
+
+fn relayed_pairs(member: &ClusterMember) -> impl Iterator<Item = String> {
+    member.relayed.iter().map(|other| {
+        format!(
+            "node {} reaches node {} only through node {}",
+            member.node, other.node, other.relay
+        )
+    })
 }
 
 fn present(cluster: &Cluster) -> impl Iterator<Item = &ClusterMember> {
