@@ -5,10 +5,12 @@
 //! - `lease` opens and renews this node's sessions.
 //! - `announce` stores the routes that lead to this node, and `catch_up` waits until every node shows them.
 //! - `receive` delivers the messages that other nodes send.
+//! - `flush` makes sure that nothing of a closed connection takes effect after the client's next one has begun.
 //! - `rates` exchanges how much of each rate the nodes use.
 
 mod announce;
 mod catch_up;
+mod flush;
 mod lease;
 mod rates;
 mod receive;
@@ -25,6 +27,7 @@ use crate::peers::{Request, Response, client_id};
 use crate::state::FrontendState;
 
 pub(crate) use catch_up::RoutesNotShown;
+pub(crate) use flush::FlushOutcome;
 pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, renew};
 pub(crate) use rates::share_rates;
 
@@ -70,10 +73,10 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
                 return Response::Unavailable;
             };
             let registration = Registration(registration);
-            state
-                .inbox
-                .close_connection(tenant.into(), &client, registration);
-            Response::Done
+            match flush::close_connection(state, tenant.into(), &client, registration).await {
+                true => Response::Done,
+                false => Response::Unavailable,
+            }
         }
         Request::Deliver(batch) => receive::deliver_batch(state, batch).await,
         Request::Spent {

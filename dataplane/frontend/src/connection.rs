@@ -92,9 +92,10 @@ pub(crate) enum End {
 }
 
 impl End {
-    /// Nobody knows whether a request of the client took effect. The client has to connect again and repeat it.
+    /// Nobody knows whether a request of the client took effect. The client has to connect again and repeat it, so it is
+    /// told a reason that passes.
     fn unknown_outcome(error: &impl fmt::Display) -> Self {
-        Refusal::new(ReasonCode::UnspecifiedError, error.to_string()).into()
+        Refusal::new(ReasonCode::ServerBusy, error.to_string()).into()
     }
 }
 

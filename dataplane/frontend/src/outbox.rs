@@ -151,13 +151,22 @@ struct State {
     held: HeldPublishers,
     /// The connection ends: no more messages are accepted.
     ended: bool,
-    /// The connection's task handles no more packets of the client.
-    is_closed: bool,
+    phase: Phase,
     /// Messages that were encoded at once and are not counted in the metrics yet.
     delivered: u32,
     /// How many subscriptions the client has.
     subscriptions: u32,
     extras: Option<Box<Extras>>,
+}
+
+/// How far the connection's task has come with its end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Open,
+    /// It handles no more packets of the client.
+    Closed,
+    /// Also, none of its commands and messages can take effect later.
+    Flushed,
 }
 
 /// What most connections do not need most of the time.
@@ -166,7 +175,7 @@ struct Extras {
     memory: Memory,
     /// Set if the tenant limits what is sent to a connection.
     pace: Option<Pace>,
-    /// Told when the connection's task handles no more packets. Set while somebody waits for that.
+    /// Told when the [`Phase`] changes. Set while somebody waits for that.
     closed: Option<Arc<Notify>>,
     /// Set while subscriptions may match more than the policy allows.
     filter: Option<Box<PolicyFilter>>,
@@ -225,7 +234,7 @@ impl Outbox {
             signals: Signals::default(),
             held: HeldPublishers::default(),
             ended: false,
-            is_closed: false,
+            phase: Phase::Open,
             delivered: 0,
             subscriptions: 0,
             extras: None,
@@ -464,8 +473,17 @@ impl Outbox {
         state.ended = true;
         state.outbound.close();
         state.held.release();
-        state.is_closed = true;
         buffers::give_back(std::mem::take(&mut state.buffer));
+        self.enter(state, Phase::Closed);
+    }
+
+    /// After [`close`](Self::close): none of the connection's commands and messages can take effect later.
+    pub(crate) fn note_flushed(&self) {
+        self.enter(self.state.lock(), Phase::Flushed);
+    }
+
+    fn enter(&self, mut state: MutexGuard<'_, State>, phase: Phase) {
+        state.phase = phase;
         let extras = self.free_memory(&mut state);
         drop(state);
         if let Some(closed) = extras.and_then(|extras| extras.closed) {
@@ -473,18 +491,20 @@ impl Outbox {
         }
     }
 
-    /// Waits until the connection's task handles no more packets. Cancel safe.
-    async fn wait_closed(&self) {
-        let closed = {
-            let mut state = self.state.lock();
-            if state.is_closed {
-                return;
-            }
-            // Made under the lock, so that the close is not missed.
-            let closed = &mut state.extras.get_or_insert_default().closed;
-            Arc::clone(closed.get_or_insert_default()).notified_owned()
-        };
-        closed.await;
+    /// Waits until the connection's task has come so far. Cancel safe.
+    async fn wait_for(&self, phase: Phase) {
+        loop {
+            let changed = {
+                let mut state = self.state.lock();
+                if state.phase >= phase {
+                    return;
+                }
+                // Made under the lock, so that no change is missed.
+                let closed = &mut state.extras.get_or_insert_default().closed;
+                Arc::clone(closed.get_or_insert_default()).notified_owned()
+            };
+            changed.await;
+        }
     }
 
     /// The client's credential has changed. The connection's task checks the new policy before it writes more.

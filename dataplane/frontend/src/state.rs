@@ -112,6 +112,7 @@ impl FrontendState {
             clock: self.clock,
             shutdown: self.shutdown.clone(),
             tenant,
+            from: self.dist.node_session(tenant),
             to,
             stream: self.next_stream.fetch_add(1, Ordering::Relaxed),
             sequence: 0,

@@ -54,12 +54,19 @@ impl Stores {
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, StoresError> {
         let transport = engine.transport().cloned();
         let dist = Dist::open(engine, ranges).await?;
+        let retain = Retain::open(engine, ranges).await?;
         let nodes = transport
             .clone()
-            .map(|way| cluster_nodes(dist.clone(), way));
+            .map(|way| cluster_nodes(dist.clone(), retain.fences().clone(), way));
+        let inbox = Inbox::open(engine, ranges, nodes).await?;
+        if transport.is_some() {
+            for fences in [dist.fences(), inbox.fences(), retain.fences()] {
+                fences.stamp_with(dist.stamps());
+            }
+        }
         let stores = Self {
-            inbox: Inbox::open(engine, ranges, nodes).await?,
-            retain: Retain::open(engine, ranges).await?,
+            inbox,
+            retain,
             dist,
             transport,
             level: engine.level().clone(),

@@ -131,6 +131,11 @@ impl Tenant {
         self.dist.sessions_generation()
     }
 
+    /// The queues of messages for all other nodes.
+    pub(crate) fn peer_streams(&self) -> Vec<Arc<PeerStream>> {
+        self.peer_streams.lock().values().cloned().collect()
+    }
+
     /// The queue of messages for the tenant's connections on another node. If there is none, `begin` creates it.
     pub(crate) fn peer_stream(
         &self,

@@ -170,6 +170,7 @@ async fn propose(
             | ProposeError::DiskFull
             | ProposeError::TooLarge { .. }
             | ProposeError::OutsideRange { .. }
+            | ProposeError::SessionEnded
             | ProposeError::RangeMoved { .. },
         ) => Outcome::Refused,
         Err(

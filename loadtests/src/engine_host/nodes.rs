@@ -97,6 +97,7 @@ impl Nodes {
                 | ProposeError::TooLarge { .. }
                 | ProposeError::OutsideRange { .. }
                 | ProposeError::DiskFull
+                | ProposeError::SessionEnded
                 | ProposeError::RangeMoved { .. }),
             ) => refused(id, &error),
             Err(

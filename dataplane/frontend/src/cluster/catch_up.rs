@@ -1,20 +1,22 @@
 //! Waiting until every front end shows a change of routes, before SUBACK and UNSUBACK leave (PROTOCOLS.md,
 //! Subscriptions).
+//!
+//! A retained message that was matched against the former routes does not reach a new subscriber directly. So each node
+//! also waits until the store has those that it has begun to publish. The subscriber reads the store after that.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use tessera_dist::NodeSession;
+use tessera_shard::ReadError;
 use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::peers::{Peers, Request, Response};
 use crate::state::FrontendState;
+use crate::tenant::retained_in_flight::Mark;
 
 /// How long a subscription waits for the other front ends: longer than the lease of one that crashed.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(8);
-/// Pause before a front end that did not answer is asked again.
+/// Pause before this node tries again to catch up.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 /// Some front end may not show a change of routes yet.
@@ -23,8 +25,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(50);
 pub(crate) struct RoutesNotShown;
 
 impl FrontendState {
-    /// Returns once every front end shows the routes that were committed for the tenant before the call. Those
-    /// whose node session has ended are left out.
+    /// Returns once every front end has [caught up](Self::catch_up_here). Those whose node session has ended are left out.
     pub(crate) async fn catch_up_everywhere(
         self: &Arc<Self>,
         tenant: TenantId,
@@ -39,37 +40,32 @@ impl FrontendState {
                 tracing::debug!(%error, "this node does not show all routes yet");
                 sleep(RETRY_PAUSE).await;
             }
+            self.until_retained_stored(tenant).await;
         };
         timeout_at(deadline, own)
             .await
             .map_err(|_elapsed| RoutesNotShown)?;
-        let own = self.dist.node_session(tenant);
-        let others = self.dist.live_sessions(tenant).into_iter();
-        let asked = others
-            .filter(|session| *session != own)
-            .map(|session| self.catch_up_there(peers, tenant, session));
-        timeout_at(deadline, join_all(asked))
+        timeout_at(deadline, peers.catch_up(&self.dist, tenant))
             .await
-            .map(drop)
             .map_err(|_elapsed| RoutesNotShown)
     }
 
-    async fn catch_up_there(&self, peers: &Peers, tenant: TenantId, session: NodeSession) {
-        let tenant_bytes = tenant.into();
-        while self.dist.is_live(tenant, session) {
-            let request = Request::CatchUp {
-                tenant: tenant_bytes,
-            };
-            match peers.call(session.node, &request).await {
-                Some(Response::Done) => return,
-                Some(
-                    Response::Renewed(_)
-                    | Response::Delivered(_)
-                    | Response::Gone
-                    | Response::Unavailable,
-                )
-                | None => sleep(RETRY_PAUSE).await,
-            }
+    /// Returns once this front end shows the routes that were committed for the tenant before the call, and the store has
+    /// every retained message that it has matched against earlier routes.
+    pub(super) async fn catch_up_here(&self, tenant: TenantId) -> Result<(), ReadError> {
+        if !self.dist.has_given_up(tenant) {
+            self.dist.catch_up(tenant).await?;
+        }
+        self.until_retained_stored(tenant).await;
+        Ok(())
+    }
+
+    /// Waits for the retained messages that this node has begun to publish.
+    async fn until_retained_stored(&self, tenant: TenantId) {
+        if let Some(tenant) = self.tenants.known(tenant) {
+            let mark = Mark::now(&tenant.retained_in_flight);
+            self.tenants.release(tenant);
+            mark.settled().await;
         }
     }
 }

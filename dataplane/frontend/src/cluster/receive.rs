@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use tessera_dist::SessionIncarnation;
-use tessera_inbox::{LiveGrant, PublishOrigin};
+use tessera_dist::{NodeSession, SessionIncarnation};
+use tessera_inbox::{LiveGrant, PublishOrigin, WillNumber};
 use tessera_session::Delivery;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::sync::oneshot;
 
 use crate::outbox::{HeldOutcome, STALL_MAX};
@@ -42,6 +42,14 @@ async fn deliver_in_order(
     let (node, number) = batch.from;
     let last = Arc::clone(tenant.received.lock().entry(NodeId(node)).or_default());
     let mut last = last.lock().await;
+    let from = NodeSession {
+        node: NodeId(node),
+        number,
+    };
+    // Its clients may have sent newer messages through other nodes. An older version would repeat the batch for ever.
+    if !tenant.is_live(from) && state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
+        return Response::Unavailable;
+    }
     match last.check((number, batch.stream), batch.sequence) {
         BatchState::New => {}
         BatchState::Delivered => return Response::Delivered(Copies::default()),
@@ -121,6 +129,7 @@ fn deliver(
                 retain,
                 subscription_ids: &subscription_ids,
                 expires_at,
+                will: origin.as_ref().and_then(WillNumber::of),
             };
             let incarnation = SessionIncarnation(incarnation);
             state

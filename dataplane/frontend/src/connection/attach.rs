@@ -16,13 +16,12 @@ use super::admit::at_limit;
 use super::{Connection, End};
 use crate::outbox::Outbox;
 use crate::outbox::buffers;
-use crate::publish::route::DeliveryError;
-use crate::publish::will::publish_earlier;
+use crate::publish::route::Transient;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
-/// How long a client waits until its previous connection handles no more packets.
-const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(1);
+/// How long a client waits until its previous connection handles no more packets. Longer than any step of that one.
+const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(60);
 
 impl Connection {
     pub(super) async fn attach(
@@ -49,7 +48,7 @@ impl Connection {
         let attached = tokio::select! {
             biased;
             attached = state.inbox.attach_or_take_over(request, may_take_over) => attached,
-            () = cut_off(&state, tenant.id) => return Err(unavailable(&DeliveryError::NoLease)),
+            () = cut_off(&state, tenant.id) => return Err(unavailable(&Transient::NoLease)),
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before its session was open";
                 return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
@@ -110,22 +109,17 @@ async fn cut_off(state: &FrontendState, tenant: TenantId) {
     }
 }
 
-/// The client's messages from its previous connection, and that connection's will, must be published before its new
-/// messages.
-pub(super) async fn finish_previous(
-    state: &Arc<FrontendState>,
-    tenant: &Arc<Tenant>,
-    attached: &Attached,
-) {
-    if let Some(previous) = &attached.former {
-        let closed = tokio::time::timeout(PREVIOUS_WAIT_MAX, previous.closed());
-        if closed.await.is_err() {
-            tracing::debug!(tenant = %tenant.id, "the client's previous connection still handles packets");
-        }
+/// Waits until the client's previous connection on this node submits nothing more, so that all of it comes before the new
+/// packets. Returns whether the new connection has to flush for it.
+pub(super) async fn finish_previous(tenant: &Tenant, attached: &Attached) -> bool {
+    let Some(previous) = &attached.former else {
+        return false;
+    };
+    let closed = tokio::time::timeout(PREVIOUS_WAIT_MAX, previous.closed());
+    if closed.await.is_err() {
+        tracing::warn!(tenant = %tenant.id, "a client's previous connection still handles packets");
     }
-    if attached.may_have_earlier_wills {
-        publish_earlier(state, tenant, &attached.session);
-    }
+    previous.flushed().now_or_never().is_none()
 }
 
 pub(super) fn unavailable(error: &dyn std::fmt::Display) -> Refusal {

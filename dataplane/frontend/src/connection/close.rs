@@ -12,6 +12,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use super::completions::Completions;
 use super::session::Session;
 use super::{Connection, End, WritePosition};
+use crate::cluster::FlushOutcome;
 use crate::outbox::EndReason;
 use crate::outbox::buffers;
 use crate::publish::route::return_loan;
@@ -45,6 +46,12 @@ impl Connection {
         let acknowledged_below = session.acknowledged_below();
         let loans = session.outbox.take_loans();
         session.outbox.close();
+        session.needs_flush |= matches!(end, End::Error(_))
+            || self.inbound.owes_acknowledgements()
+            || session.pending_qos0 > 0;
+        if !session.needs_flush {
+            session.outbox.note_flushed();
+        }
         // Nothing polls them any more. An acknowledgement among them would block the last one, which follows below.
         session.completions = Completions::default();
         let is_told = self.write_last_packets(&end).await;
@@ -199,7 +206,7 @@ impl Connection {
 }
 
 impl Session {
-    /// Tells the inbox that the client is offline, and removes what ends with the connection.
+    /// Tells the inbox that the client is offline once the connection is flushed, and removes what ends with the connection.
     async fn detach(mut self: Box<Self>, state: &Arc<FrontendState>, end: &End, loans: Vec<Loan>) {
         let expiry = match end {
             End::Client(disconnect) => disconnect.session_expiry_seconds,
@@ -210,7 +217,25 @@ impl Session {
         }
         let session = self.inbox.session.clone();
         // At the same time: the will must not wait until the routes are removed.
-        let detaching = state.inbox.detach(&session, expiry, will_end(end));
+        let (tenant, outbox) = (Arc::clone(&self.tenant), Arc::clone(&self.outbox));
+        let (needs_flush, will) = (self.needs_flush, will_end(end));
+        let detaching = async {
+            if needs_flush {
+                match state
+                    .flush(&tenant, || state.inbox.is_owner(&session))
+                    .await
+                {
+                    FlushOutcome::Flushed => outbox.note_flushed(),
+                    FlushOutcome::Replaced => {}
+                    // The client counts as online until this node's session ends. Its will must not be published then.
+                    FlushOutcome::ShuttingDown if will == WillEnd::Dropped => {
+                        return state.inbox.end_will(&session, will).await.map(|()| None);
+                    }
+                    FlushOutcome::ShuttingDown => return Ok(None),
+                }
+            }
+            state.inbox.detach(&session, expiry, will).await
+        };
         let removing = async {
             self.remove_node_subscriptions(state).await;
             self.return_loans(state, loans);
@@ -222,7 +247,6 @@ impl Session {
                 tracing::debug!(tenant = %self.tenant.id, %error, "session not detached");
             }
         }
-        let tenant = Arc::clone(&self.tenant);
         drop(self);
         state.tenants.release(tenant);
     }

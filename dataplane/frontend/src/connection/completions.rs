@@ -39,8 +39,8 @@ pub(crate) enum Completion {
         sequence: u64,
         outcome: Result<(), SessionError>,
     },
-    /// A QoS 0 message is stored.
-    StoredQos0,
+    /// A QoS 0 message is stored, or has failed. `needs_flush`: it may be stored later.
+    StoredQos0 { needs_flush: bool },
     /// Messages of a shared subscription were moved to the session's queue, or could not be.
     TookShared,
     /// The large payload of the next message in the session's queue is in memory. `None`: it could not be read.

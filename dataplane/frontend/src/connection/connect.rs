@@ -3,6 +3,7 @@
 //! Authentication comes first. A refused client changes nothing, and ends no other connection.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tessera_inbox::{Attached, SessionKind};
@@ -34,7 +35,7 @@ use super::{Connection, End, WritePosition};
 use crate::outbox::bounds::OUTBOX_BOUNDS;
 use crate::outbox::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
-use crate::publish::route::DeliveryError;
+use crate::publish::route::Transient;
 use crate::publish::targets::TargetCache;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -49,12 +50,18 @@ impl Connection {
         let timeout = self.state.session_limits.connect_timeout;
         let shutdown = self.state.shutdown.clone();
         let mut received = Vec::new();
+        let is_attached = AtomicBool::new(false);
+        let too_late = async {
+            let _elapsed = tokio::time::timeout(timeout, shutdown.cancelled()).await;
+            // The owner of a session must end as such, or its client would stay online.
+            if is_attached.load(Ordering::Relaxed) {
+                std::future::pending::<()>().await;
+            }
+        };
         let served = tokio::select! {
             biased;
-            () = shutdown.cancelled() => Err(End::Lost),
-            outcome = tokio::time::timeout(timeout, self.read_connect(&mut received)) => {
-                outcome.unwrap_or(Err(End::Lost))
-            }
+            () = too_late => Err(End::Lost),
+            outcome = self.read_connect(&mut received, &is_attached) => outcome,
         }?;
         if let Served::Elsewhere(tenant) = served {
             Box::pin(self.forward(tenant, received)).await?;
@@ -62,8 +69,13 @@ impl Connection {
         Ok(served)
     }
 
-    /// `received` gets the bytes of CONNECT, if another node may need them.
-    async fn read_connect(&mut self, received: &mut Vec<u8>) -> Result<Served, End> {
+    /// `received` gets the bytes of CONNECT, if another node may need them. `is_attached` is set when the connection owns
+    /// its session. From then on the future must not be dropped.
+    async fn read_connect(
+        &mut self,
+        received: &mut Vec<u8>,
+        is_attached: &AtomicBool,
+    ) -> Result<Served, End> {
         let mut scram = None;
         loop {
             if let Some(packet) = self.decoder.decode(&mut self.unread)? {
@@ -88,7 +100,7 @@ impl Connection {
                 }
                 match event? {
                     Event::Connect(request) => {
-                        return self.handle_connect(*request, scram).await;
+                        return self.handle_connect(*request, scram, is_attached).await;
                     }
                     // A packet of an authentication exchange: its answer is in the write buffer.
                     Event::Nothing
@@ -126,6 +138,7 @@ impl Connection {
         &mut self,
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
+        is_attached: &AtomicBool,
     ) -> Result<Served, End> {
         let span = tracing::debug_span!(
             "connect",
@@ -139,7 +152,7 @@ impl Connection {
             state.metrics.connect_attempts.count(version, reason);
             span.record("tessera.reason", reason.name());
         };
-        match self.open_session(request, scram, &span).await {
+        match self.open_session(request, scram, &span, is_attached).await {
             Ok(elsewhere @ Served::Elsewhere(_)) => Ok(elsewhere),
             Ok(Served::Here) => {
                 note_answer(&self.state, ReasonCode::Success);
@@ -160,6 +173,7 @@ impl Connection {
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
         span: &Span,
+        is_attached: &AtomicBool,
     ) -> Result<Served, Refusal> {
         let arrived_ms = self.state.environment.now_ms();
         let device = match &scram {
@@ -176,7 +190,7 @@ impl Connection {
             Err(refusal) => Err(refusal),
             Ok(tenant) => {
                 let opened = self
-                    .open_session_of(&tenant, (device, scram), request, arrived_ms)
+                    .open_session_of(&tenant, (device, scram), request, arrived_ms, is_attached)
                     .await;
                 self.state.tenants.release(tenant);
                 opened
@@ -201,7 +215,7 @@ impl Connection {
         if !self.state.dist.holds_lease(identity.tenant)
             || !self.state.has_replicas(identity.tenant)
         {
-            return Err(unavailable(&DeliveryError::NoLease));
+            return Err(unavailable(&Transient::NoLease));
         }
         if let Err(refusal) = self.admit(&limits, identity.principal, request) {
             tokio::time::sleep(NOT_ADMITTED_DELAY).await;
@@ -245,6 +259,7 @@ impl Connection {
         (device, scram): (LoggedIn, Option<Arc<Scram>>),
         request: ConnectRequest,
         arrived_ms: u64,
+        is_attached: &AtomicBool,
     ) -> Result<(), Refusal> {
         let principal = device.identity.principal;
         let assigned = request.client_id.is_none();
@@ -273,7 +288,8 @@ impl Connection {
                 arrived_ms,
             )
             .await?;
-        finish_previous(&self.state, tenant, &attached).await;
+        is_attached.store(true, Ordering::Relaxed);
+        let needs_flush = finish_previous(tenant, &attached).await;
         let session = Session {
             tenant: Arc::clone(tenant),
             device,
@@ -289,6 +305,7 @@ impl Connection {
             completions: Completions::default(),
             pending_marks: None,
             pending_qos0: 0,
+            needs_flush,
             waiting_bytes: 0,
             permit,
             outbox,

@@ -332,12 +332,14 @@ impl Connection {
         match numbered {
             Ok(origin) => self.fan_out_qos2(received, origin),
             // After a refusal the client might send it again behind later messages. So the connection ends, and the
-            // client sends all of them again in order.
-            Err(error) if !error.is_refusal() => Err(End::unknown_outcome(&error)),
+            // client sends all of them again in order. MQTT 3 cannot be told of a refusal.
+            Err(error) if !(error.is_refusal() && self.is_v5()) => {
+                Err(End::unknown_outcome(&error))
+            }
             Err(error) => {
                 if let Some(ticket) = publish.ticket {
                     let outcome =
-                        PublishOutcome::refused(ReasonCode::UnspecifiedError, error.to_string());
+                        PublishOutcome::refused(ReasonCode::QuotaExceeded, error.to_string());
                     self.complete_publish(ticket, outcome)?;
                 }
                 Ok(None)

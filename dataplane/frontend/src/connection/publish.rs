@@ -5,7 +5,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use tessera_inbox::PublishOrigin;
-use tessera_mqtt::{PacketId, Qos, ReasonCode};
+use tessera_mqtt::{Message, PacketId, Qos, ReasonCode};
 use tessera_session::Ticket;
 use tessera_shard::DiskState;
 use tokio::io::Interest;
@@ -16,13 +16,20 @@ use super::rate::RateDecision;
 use super::session::Session;
 use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
 use super::{Connection, End};
-use crate::publish::route::{DeliveryError, FanOut, Publication, Routed, StoreFuture};
-use crate::publish::targets::Origin;
+use crate::publish::route::{
+    DeliveryError, FanOut, Publication, Refused, Routed, StoreFuture, Transient,
+};
+use crate::publish::targets::{Origin, TargetCache, Targets};
 use crate::state::FrontendState;
+use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
+use crate::tenant::store_future::STORE_TIMEOUT;
 
 /// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
 const BURST_RECEIVERS_MIN: usize = 8;
+/// A blocked publish is tried again after as long as it has waited already, within these bounds.
+const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);
+const BLOCKED_PAUSE_MAX: Duration = Duration::from_millis(50);
 
 /// What happens to a QoS 2 publish that is refused because something is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -101,9 +108,18 @@ impl Connection {
         &mut self,
         received: ReceivedPublish,
         origin: PublishOrigin,
+        is_repeated: bool,
     ) -> Result<Option<Box<Step>>, End> {
         let (id, dup) = (received.publish.packet_id, received.publish.dup);
-        self.fan_out(received, id.map(|id| Qos2Publish { id, origin, dup }))
+        self.fan_out(
+            received,
+            id.map(|id| Qos2Publish {
+                id,
+                origin,
+                dup,
+                is_repeated,
+            }),
+        )
     }
 
     /// Hands the message to its receivers and prepares its acknowledgement.
@@ -124,22 +140,19 @@ impl Connection {
             tenant,
             device,
             outbox,
+            charges,
             ..
         } = &mut **session;
         let retained = RetainedPublish::begin(&tenant.retained_in_flight, &publish.message);
         let mut fan_out = FanOut::new(retained);
-        let message = &publish.message;
-        // Such a topic is accepted only to remove a retained message of an older version: no subscriber gets it.
-        let removes = message.retain && message.payload.is_empty();
-        let targets = if removes && message.has_disallowed_characters() {
-            Some(Arc::default())
-        } else {
-            let publisher = Origin {
-                client: outbox.client(),
-                principal: device.identity.principal,
-            };
-            target_cache.targets(tenant, &message.topic, publisher)
+        fan_out.is_repeated = qos2.as_ref().is_some_and(|qos2| qos2.is_repeated);
+        fan_out.can_wait = true;
+        fan_out.is_room_checked = charges.has_stored();
+        let publisher = Origin {
+            client: outbox.client(),
+            principal: device.identity.principal,
         };
+        let targets = known_targets(target_cache, tenant, &publish.message, publisher);
         let publication = Publication {
             message: publish.message,
             expires_at,
@@ -170,8 +183,8 @@ impl Connection {
         Ok(Some(Box::new(Step::FanOut(large))))
     }
 
-    /// Hands a message to many receivers, and lets other tasks run in between. The client's next packet waits, so
-    /// that its messages stay in order.
+    /// Hands a message to many receivers, and lets other tasks run in between. It also waits while the message is blocked.
+    /// The client's next packet waits, so that its messages stay in order.
     pub(super) async fn fan_out_in_turns(
         &mut self,
         large: LargeFanOut,
@@ -183,30 +196,58 @@ impl Connection {
             targets,
             mut fan_out,
         } = large;
-        let Some(session) = &mut self.session else {
+        let Some(session) = &self.session else {
             return Ok(None);
         };
         let tenant = Arc::clone(&session.tenant);
-        let targets = match targets {
+        let mut targets = match targets {
             Some(targets) => targets,
-            None => {
-                let publisher = Origin {
-                    client: session.outbox.client(),
-                    principal: session.device.identity.principal,
-                };
-                let topic = &publication.message.topic;
-                let found = session.target_cache.search(&tenant, topic, publisher);
-                found
-                    .await
-                    .ok_or_else(|| End::unknown_outcome(&"receivers not found"))?
-            }
+            None => self.find_targets(&publication.message).await?,
         };
+        fan_out.is_room_checked = false;
+        let mut blocked_since = None;
         while !fan_out.turn(&self.state, &tenant, &publication, &targets, self.now) {
-            self.next_turn().await;
+            if fan_out.is_blocked() {
+                let since = *blocked_since.get_or_insert(self.now);
+                self.pause_blocked(self.now.saturating_sub(since)).await?;
+                if !fan_out.has_begun() {
+                    targets = self.find_targets(&publication.message).await?;
+                }
+            } else {
+                self.next_turn().await;
+            }
             self.now = self.state.clock.now();
         }
         self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())?;
         Ok(None)
+    }
+
+    /// The receivers of a message, also if that needs a long search.
+    async fn find_targets(&mut self, message: &Message) -> Result<Arc<Targets>, End> {
+        let session = self.session.as_deref_mut().ok_or(End::Lost)?;
+        let (cache, tenant) = (&mut session.target_cache, &session.tenant);
+        let publisher = || Origin {
+            client: session.outbox.client(),
+            principal: session.device.identity.principal,
+        };
+        if let Some(targets) = known_targets(cache, tenant, message, publisher()) {
+            return Ok(targets);
+        }
+        let found = cache.search(tenant, &message.topic, publisher()).await;
+        found.ok_or_else(|| End::unknown_outcome(&"receivers not found"))
+    }
+
+    /// Does the connection's other work before a blocked publish is tried again.
+    async fn pause_blocked(&mut self, waited: Duration) -> Result<(), End> {
+        if waited >= STORE_TIMEOUT {
+            return Err(End::unknown_outcome(&Transient::Timeout));
+        }
+        self.submit_batches();
+        self.turn_permit = None;
+        let pause = waited.clamp(BLOCKED_PAUSE_MIN, BLOCKED_PAUSE_MAX);
+        self.write_during(tokio::time::sleep(pause)).await;
+        self.complete_ready()?;
+        self.exchange()
     }
 
     fn acknowledge_when_stored(
@@ -279,12 +320,12 @@ impl Session {
     fn store_qos0(&mut self, store_futures: Vec<StoreFuture>) {
         self.pending_qos0 += 1;
         self.completions.push(async move {
-            for pending in store_futures {
-                if let Err(error) = pending.await {
-                    tracing::debug!(%error, "QoS 0 message not stored");
-                }
+            let stored = all(store_futures, true).await;
+            if let Err(error) = &stored {
+                tracing::debug!(%error, "QoS 0 message not stored");
             }
-            Completion::StoredQos0
+            let needs_flush = matches!(stored, Err(DeliveryError::Transient(_)));
+            Completion::StoredQos0 { needs_flush }
         });
     }
 
@@ -301,14 +342,11 @@ impl Session {
             since,
         } = pending_ack;
         let stored = stored_or_refused(all(store_futures, can_refuse), state, can_refuse);
-        let is_persistent = self.inbox.is_persistent();
         self.completions.push(async move {
             let outcome = match stored.await {
                 Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
-                // A refused message could arrive behind later ones that the client sends through another node. So the
-                // connection ends, and the client sends all of them again in order.
-                Err(error) if is_persistent && error.may_be_stored_later() => Err(error.into()),
-                Err(error) => Ok(refusal_of(&error)),
+                Err(DeliveryError::Refused(refused)) => Ok(refusal_of(&refused)),
+                Err(error @ DeliveryError::Transient(_)) => Err(error.into()),
             };
             Completion::Publish {
                 ticket,
@@ -340,26 +378,24 @@ impl Session {
         state.detach(async move {
             let outcome = match all(store_futures, on_refusal == OnRefusal::Tell).await {
                 // There will be room on the disk again, so the message is not dropped.
-                Err(DeliveryError::DiskFull) => Err(DeliveryError::DiskFull),
+                Err(full @ DeliveryError::Refused(Refused::DiskFull)) => Err(full),
                 Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
-                Ok(()) | Err(_) => received
-                    .await
-                    .map_err(|error| DeliveryError::Store(error.to_string())),
+                Ok(()) | Err(_) => received.await.map_err(|error| DeliveryError::store(&error)),
             };
             // The connection may have ended.
             sender.send(outcome).unwrap_or_default();
             task_state.tenants.release(tenant);
         });
         let released = self.inbox.released(state, id);
-        let outcome = async move { outcome.await.unwrap_or(Err(DeliveryError::Timeout)) };
+        let outcome = async move { outcome.await.unwrap_or(Err(Transient::Timeout.into())) };
         let stored = stored_or_refused(outcome, state, on_refusal == OnRefusal::Tell);
         self.completions.push(async move {
             let outcome = match stored.await {
                 Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
                 // After a refusal the client uses the packet identifier for another message.
-                Err(error) if on_refusal == OnRefusal::Tell && error.is_refusal() => released
+                Err(DeliveryError::Refused(refused)) if on_refusal == OnRefusal::Tell => released
                     .await
-                    .map(|()| refusal_of(&error))
+                    .map(|()| refusal_of(&refused))
                     .map_err(PublishError::from),
                 // Some receivers may have the message. After a refusal the client would send it as a new one, and
                 // they would get it twice. So the connection ends, and the client sends the same one again.
@@ -386,11 +422,11 @@ fn stored_or_refused<F: Future<Output = Result<(), DeliveryError>>>(
     let disk = (!can_refuse).then(|| state.inbox.disk_state());
     async move {
         match (stored.await, disk) {
-            (Err(full @ DeliveryError::DiskFull), Some(mut disk)) => {
+            (Err(full @ DeliveryError::Refused(Refused::DiskFull)), Some(mut disk)) => {
                 // An error means that the node is shutting down.
                 drop(disk.wait_for(|disk| *disk != DiskState::Full).await);
                 // Not as a refusal: a refused message that comes again is dropped.
-                Err(DeliveryError::Store(full.to_string()))
+                Err(DeliveryError::store(&full))
             }
             (stored, _) => stored,
         }
@@ -405,7 +441,7 @@ async fn all(store_futures: Vec<StoreFuture>, can_refuse: bool) -> Result<(), De
     let mut outcome = Ok(());
     for pending in store_futures {
         if let Err(error) = pending.await
-            && (can_refuse || !matches!(error, DeliveryError::RetainedFull(_)))
+            && (can_refuse || !matches!(error, DeliveryError::Refused(Refused::RetainedFull(_))))
             && (outcome.is_ok() || !error.is_refusal())
         {
             outcome = Err(error);
@@ -414,16 +450,29 @@ async fn all(store_futures: Vec<StoreFuture>, can_refuse: bool) -> Result<(), De
     outcome
 }
 
-fn refusal_of(error: &DeliveryError) -> PublishOutcome {
-    let code = match error {
-        DeliveryError::QueueFull(full) | DeliveryError::RetainedFull(full) => {
-            return PublishOutcome::full(error.to_string(), full.of.name(), full.max);
+fn refusal_of(refused: &Refused) -> PublishOutcome {
+    let code = match refused {
+        Refused::QueueFull(full) | Refused::RetainedFull(full) => {
+            return PublishOutcome::full(refused.to_string(), full.of.name(), full.max);
         }
-        DeliveryError::DiskFull | DeliveryError::Peer(_) => ReasonCode::QuotaExceeded,
-        DeliveryError::Store(_)
-        | DeliveryError::Unavailable
-        | DeliveryError::Timeout
-        | DeliveryError::NoLease => ReasonCode::UnspecifiedError,
+        Refused::DiskFull => ReasonCode::QuotaExceeded,
+        Refused::Unstorable(_) => ReasonCode::UnspecifiedError,
     };
-    PublishOutcome::refused(code, error.to_string())
+    PublishOutcome::refused(code, refused.to_string())
+}
+
+/// The receivers of a message, if they are found without a long search.
+#[inline]
+fn known_targets(
+    cache: &mut TargetCache,
+    tenant: &Tenant,
+    message: &Message,
+    publisher: Origin<'_>,
+) -> Option<Arc<Targets>> {
+    // Such a topic is accepted only to remove a retained message of an older version: no subscriber gets it.
+    let removes = message.retain && message.payload.is_empty();
+    if removes && message.has_disallowed_characters() {
+        return Some(Arc::default());
+    }
+    cache.targets(tenant, &message.topic, publisher)
 }

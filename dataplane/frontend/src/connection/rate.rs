@@ -133,6 +133,11 @@ impl PendingCharges {
         self.outbound_bytes += receivers * bytes;
     }
 
+    /// Whether one of these publishes is stored.
+    pub(super) const fn has_stored(&self) -> bool {
+        self.stored_bytes > 0
+    }
+
     pub(super) fn pay(self, limits: &TenantLimits, (clock, now): (Clock, Duration)) {
         if self == Self::default() {
             return;

@@ -164,6 +164,9 @@ impl Connection {
                     Ok(outcome) => self.complete_publish(ticket, outcome),
                     Err(error) => {
                         self.inbound.abandon_publish(ticket);
+                        if let Some(session) = &mut self.session {
+                            session.needs_flush = true;
+                        }
                         Err(End::unknown_outcome(&error))
                     }
                 }
@@ -181,9 +184,10 @@ impl Connection {
                 }
                 Ok(())
             }
-            Completion::StoredQos0 => {
+            Completion::StoredQos0 { needs_flush } => {
                 if let Some(session) = &mut self.session {
                     session.pending_qos0 -= 1;
+                    session.needs_flush |= needs_flush;
                 }
                 Ok(())
             }

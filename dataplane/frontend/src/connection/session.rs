@@ -50,6 +50,9 @@ pub(crate) struct Session {
     pub(crate) pending_marks: Option<JoinSet<()>>,
     /// QoS 0 messages of the client that are not stored yet.
     pub(crate) pending_qos0: u32,
+    /// A command or message of this connection, or of the one that it has replaced, may take effect although nobody waits
+    /// for it any more.
+    pub(crate) needs_flush: bool,
     /// Bytes of the client's messages that wait for the stores, or for receivers without room.
     pub(crate) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.

@@ -23,7 +23,7 @@ pub(crate) enum Step {
     },
     /// A QoS 2 publish of a persistent session: it gets a stored number before it goes to its receivers.
     PublishQos2(ReceivedPublish),
-    /// The publish has too many receivers to hand it to all of them at once.
+    /// The publish has too many receivers to hand it to all of them at once, or it is blocked.
     FanOut(Box<LargeFanOut>),
     Subscribe(SubscribeRequest),
     Unsubscribe(UnsubscribeRequest),

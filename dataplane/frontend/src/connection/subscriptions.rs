@@ -22,7 +22,6 @@ use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answ
 use super::subscription_state::SubscriptionLocation;
 use super::writer::WritePermit;
 use super::{Connection, End};
-use crate::outbox::EndReason;
 use crate::state::FrontendState;
 use crate::tenant::local::Member;
 
@@ -218,7 +217,10 @@ impl Session {
     }
 
     /// Loads the stored subscriptions page by page.
-    async fn load_subscriptions(&mut self, state: &Arc<FrontendState>) -> Result<(), SessionError> {
+    async fn load_subscriptions(
+        &mut self,
+        state: &Arc<FrontendState>,
+    ) -> Result<(), UnknownOutcome> {
         let mut after = None;
         loop {
             let (inbox, session) = (&state.inbox, &self.inbox.session);
@@ -227,12 +229,17 @@ impl Session {
                 return Ok(());
             };
             after = Some(last.filter.clone());
-            self.take_over_page(state, page).await;
+            self.take_over_page(state, page).await?;
         }
     }
 
-    /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began.
-    async fn take_over_page(&mut self, state: &Arc<FrontendState>, page: Vec<StoredSubscription>) {
+    /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began. If
+    /// that fails the connection must end: its routes would differ from the subscriptions that it answers for.
+    async fn take_over_page(
+        &mut self,
+        state: &Arc<FrontendState>,
+        page: Vec<StoredSubscription>,
+    ) -> Result<(), UnknownOutcome> {
         let (mut denied, mut leaving, mut intended) = (Vec::new(), Vec::new(), Vec::new());
         let wide = self.wide_subscriptions();
         for stored in page {
@@ -264,17 +271,17 @@ impl Session {
             self.subscriptions
                 .insert(&filter, SubscriptionLocation::Inbox);
         }
-        let tenant = self.tenant.id;
-        if let Err(error) = self.remove_stored(state, denied).await {
-            tracing::warn!(%tenant, %error, "denied subscriptions not removed");
-            self.outbox.end(EndReason::SubscriptionDenied);
-        }
-        if let Err(error) = self.remove_routes(state, leaving).await {
-            tracing::debug!(%tenant, %error, "routes of removed subscriptions not removed");
-        }
+        self.remove_stored(state, denied).await?;
+        self.remove_routes(state, leaving).await?;
         let intended: Vec<_> = intended.iter().collect();
-        if let Err(error) = self.add_routes(state, &intended).await {
-            tracing::warn!(%tenant, %error, "routes of stored subscriptions not added");
+        match self.add_routes(state, &intended).await {
+            Ok(()) => Ok(()),
+            Err(SubscribeError::Unknown(error)) if !error.is_disk_full() => Err(error),
+            // A client must be able to take its messages while the disk is full, because that makes room.
+            Err(error) => {
+                tracing::warn!(tenant = %self.tenant.id, %error, "routes of stored subscriptions not added");
+                Ok(())
+            }
         }
     }
 
@@ -290,6 +297,10 @@ impl Connection {
     /// Writes CONNACK, then loads the subscriptions of a resumed session. The client's next packets wait for that.
     pub(super) async fn load_subscriptions(&mut self) -> Result<(), End> {
         self.write()?;
+        // Another node may have been told already that this connection submits nothing more.
+        if let Some(reason) = self.session.as_ref().and_then(|own| own.outbox.fenced()) {
+            return Err(End::Server(reason));
+        }
         if let Some(session) = self.session.take_if(|session| session.inbox.is_resumed()) {
             self.load_subscriptions_of(session).await?;
         }

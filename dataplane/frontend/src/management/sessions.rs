@@ -74,6 +74,15 @@ impl Frontend {
             will: None,
         };
         let attached = self.state.inbox.attach(request).await?;
+        if let Some(former) = &attached.former
+            && let Some(tenant) = self.state.tenants.known(tenant)
+        {
+            // Whoever replaces a connection flushes for it.
+            former.closed().await;
+            let is_owner = || self.state.inbox.is_owner(&attached.session);
+            self.state.flush(&tenant, is_owner).await;
+            self.state.tenants.release(tenant);
+        }
         let detaching = self
             .state
             .inbox

@@ -73,7 +73,7 @@ impl Outbox {
             return;
         }
         let (mut state, bytes) = (self.state.lock(), whole_steps(bytes));
-        if !state.is_closed && (bytes > 0 || state.extras.is_some()) {
+        if state.phase == super::Phase::Open && (bytes > 0 || state.extras.is_some()) {
             state.extras.get_or_insert_default().memory.unwritten = bytes;
             self.count_memory(&mut state);
         }

@@ -6,7 +6,7 @@ use tessera_inbox::{LiveGrant, Owner};
 use tessera_mqtt::Message;
 use tessera_session::{Delivery, Grant};
 
-use super::{EndReason, Outbox};
+use super::{EndReason, Outbox, Phase, WillPath};
 
 impl Owner for Outbox {
     fn taken_over(&self) {
@@ -14,7 +14,11 @@ impl Owner for Outbox {
     }
 
     fn closed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(self.wait_closed())
+        Box::pin(self.wait_for(Phase::Closed))
+    }
+
+    fn flushed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(self.wait_for(Phase::Flushed))
     }
 
     fn available(&self) {
@@ -45,6 +49,12 @@ impl Owner for Outbox {
     }
 
     fn deliver_live(&self, message: &Message, grant: &LiveGrant<'_>) -> bool {
+        if grant
+            .will
+            .is_some_and(|will| !self.admit_will(will, WillPath::Direct))
+        {
+            return true;
+        }
         let grant = Grant {
             qos: tessera_mqtt::Qos::AtMostOnce,
             retain: grant.retain,

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
 use tessera_dist::{Dist, NodeSession};
 use tessera_inbox::{Nodes, Registration};
 use tessera_mqtt::ClientId;
 use tessera_shard::Transport;
+use tessera_store_base::fences::Fences;
 use tessera_tenancy::TenantId;
 
 use super::Peers;
@@ -15,14 +16,23 @@ use super::wire::{Request, Response};
 #[derive(Debug)]
 struct ClusterNodes {
     dist: Dist,
+    retain: Fences,
     peers: Peers,
 }
 
 /// What the inbox asks of the cluster: who is live, as `dist` says, and takeovers, which are calls between
 /// front ends.
-pub(crate) fn cluster_nodes(dist: Dist, transport: Arc<dyn Transport>) -> Arc<dyn Nodes> {
+pub(crate) fn cluster_nodes(
+    dist: Dist,
+    retain: Fences,
+    transport: Arc<dyn Transport>,
+) -> Arc<dyn Nodes> {
     let peers = Peers::new(transport);
-    Arc::new(ClusterNodes { dist, peers })
+    Arc::new(ClusterNodes {
+        dist,
+        retain,
+        peers,
+    })
 }
 
 impl Nodes for ClusterNodes {
@@ -51,5 +61,38 @@ impl Nodes for ClusterNodes {
             let response = peers.call(owner.node, &request).await;
             matches!(response, Some(Response::Done))
         })
+    }
+
+    fn fence<'a>(
+        &'a self,
+        tenant: TenantId,
+        ended: NodeSession,
+        inbox: &'a Fences,
+    ) -> BoxFuture<'a, bool> {
+        Box::pin(async move { !inbox.is_enabled() || self.fence_all(tenant, ended, inbox).await })
+    }
+}
+
+impl ClusterNodes {
+    /// The other front ends refuse the session's messages once they show its end. They are asked first, so a fence in a
+    /// store proves that this is done, for all tenants that it covers.
+    async fn fence_all(&self, tenant: TenantId, ended: NodeSession, inbox: &Fences) -> bool {
+        let Some(up_to) = self.dist.ended_stamp(tenant, ended) else {
+            return false;
+        };
+        let mut unfenced = vec![self.dist.fences(), inbox, &self.retain];
+        unfenced.retain(|store| !store.is_fenced(tenant, up_to));
+        if unfenced.is_empty() {
+            return true;
+        }
+        self.peers.catch_up(&self.dist, tenant).await;
+        let Some(fence) = self.dist.fence_up_to(tenant, up_to) else {
+            return false;
+        };
+        let mut fencing = Vec::new();
+        for store in unfenced {
+            fencing.push(store.fence(tenant, &fence));
+        }
+        join_all(fencing).await.iter().all(Result::is_ok)
     }
 }

@@ -1,5 +1,7 @@
 //! One tenant's messages for the connections of another node. They travel in numbered batches, one at a time. A
-//! batch is sent again with the same number until the node answers or its session has ended.
+//! batch is sent again with the same number until the node answers or its session has ended. If this node
+//! loses its own session first, the stream ends, and all its messages fail. They also fail if the other node keeps its
+//! session but cannot be reached for long, so that their clients can go on through a third one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,12 +11,13 @@ use tessera_dist::{Dist, NodeSession};
 use tessera_limits::{Directory, TenantRate};
 use tessera_tenancy::TenantId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::Peers;
 use super::parts::{parts_of, take_large_payload};
 use super::wire::{Batch, Copies, Item, Request, Response};
+use super::{CALL_TIMEOUT, Peers};
 use crate::clock::Clock;
 
 /// Messages that may wait for one node.
@@ -27,6 +30,8 @@ const BATCH_MESSAGES_MAX: usize = 1_024;
 const BATCH_BYTES_MAX: usize = 1024 * 1024;
 /// Pause before a batch is sent again.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// A batch is not sent again after this time. Longer than it takes to find a relay, or to end the session of a dead node.
+const UNANSWERED_MAX: Duration = Duration::from_secs(10);
 
 /// Why a message was not sent to another node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -34,8 +39,8 @@ pub(crate) enum PeerStreamError {
     /// Too much waits for the node already.
     #[error("{STREAM_MESSAGES_MAX} messages or {STREAM_BYTES_MAX} bytes wait for another node")]
     Full,
-    /// This node is shutting down.
-    #[error("this node is shutting down")]
+    /// This node is shutting down or has lost its node session, or the other node does not answer.
+    #[error("the stream to another node was interrupted")]
     Ended,
 }
 
@@ -48,10 +53,26 @@ pub(crate) struct PeerStream {
 
 #[derive(Debug)]
 struct Outgoing {
-    item: Item,
-    large_payload: Option<Bytes>,
+    /// `None`: the caller only waits for the messages before.
+    item: Option<(SplitItem, OwnedSemaphorePermit)>,
     delivered: oneshot::Sender<()>,
-    _room: OwnedSemaphorePermit,
+}
+
+/// Why a batch is not sent any more, although it was not answered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Undelivered {
+    /// This node has lost its session, so the other one may refuse the batch for ever.
+    SessionLost,
+    /// There was no answer for [`UNANSWERED_MAX`].
+    Unanswered,
+}
+
+/// Who waits for the outcome of a batch.
+#[derive(Debug, Default)]
+struct Waiting {
+    publishers: Vec<oneshot::Sender<()>>,
+    /// Callers of [`PeerStream::flush`].
+    flushes: Vec<oneshot::Sender<()>>,
 }
 
 /// An item, and the large payload that was taken out of it.
@@ -75,19 +96,26 @@ impl PeerStream {
         let bytes = item.bytes().min(STREAM_BYTES_MAX);
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let room = Arc::clone(&self.room).try_acquire_many_owned(permits);
-        let _room = room.map_err(|_full| PeerStreamError::Full)?;
+        let room = room.map_err(|_full| PeerStreamError::Full)?;
         let (delivered, outcome) = oneshot::channel();
         let outgoing = Outgoing {
-            item,
-            large_payload,
+            item: Some(((item, large_payload), room)),
             delivered,
-            _room,
         };
         self.queue.try_send(outgoing).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => PeerStreamError::Full,
             mpsc::error::TrySendError::Closed(_) => PeerStreamError::Ended,
         })?;
         Ok(outcome)
+    }
+
+    /// Returns when each message that was queued before is delivered, or is not sent any more.
+    pub(crate) async fn flush(&self) -> Result<(), PeerStreamError> {
+        let (delivered, outcome) = oneshot::channel();
+        let item = None;
+        let queued = self.queue.send(Outgoing { item, delivered }).await;
+        queued.map_err(|_closed| PeerStreamError::Ended)?;
+        outcome.await.map_err(|_dropped| PeerStreamError::Ended)
     }
 }
 
@@ -100,6 +128,8 @@ pub(crate) struct BatchSender {
     pub(crate) clock: Clock,
     pub(crate) shutdown: CancellationToken,
     pub(crate) tenant: TenantId,
+    /// This node's session when the stream began. Its messages are never sent under a later one.
+    pub(crate) from: NodeSession,
     pub(crate) to: NodeSession,
     /// The number of this stream: larger than that of every earlier one.
     pub(crate) stream: u64,
@@ -110,34 +140,33 @@ pub(crate) struct BatchSender {
 impl BatchSender {
     async fn run(mut self, mut outgoing: mpsc::Receiver<Outgoing>) {
         let shutdown = self.shutdown.clone();
-        loop {
-            let first = tokio::select! {
-                biased;
-                () = shutdown.cancelled() => return,
-                first = outgoing.recv() => first,
-            };
-            let Some(first) = first else { return };
-            let (messages, waiting) = next_batch(first, &mut outgoing);
-            tokio::select! {
-                biased;
-                () = shutdown.cancelled() => return,
-                is_done = self.deliver_all(messages) => if !is_done { continue },
+        let sending = async {
+            while let Some(first) = outgoing.recv().await {
+                let (messages, mut waiting) = next_batch(first, &mut outgoing);
+                match self.deliver_all(messages).await {
+                    Ok(()) => {}
+                    Err(Undelivered::SessionLost) => return,
+                    Err(Undelivered::Unanswered) => give_up(&mut waiting, &mut outgoing).await,
+                }
+                for caller in waiting.publishers.into_iter().chain(waiting.flushes) {
+                    // Nobody waits for a QoS 0 message.
+                    caller.send(()).unwrap_or_default();
+                }
             }
-            for publisher in waiting {
-                // Nobody waits for a QoS 0 message.
-                publisher.send(()).unwrap_or_default();
-            }
+        };
+        tokio::select! {
+            biased;
+            () = shutdown.cancelled() => {}
+            () = sending => {}
         }
     }
 
-    /// Sends messages in one batch, and further ones for the parts of large payloads. Returns as [`deliver`](Self::deliver).
-    async fn deliver_all(&mut self, messages: Vec<SplitItem>) -> bool {
+    /// Sends messages in one batch, and further ones for the parts of large payloads.
+    async fn deliver_all(&mut self, messages: Vec<SplitItem>) -> Result<(), Undelivered> {
         let mut items = Vec::with_capacity(messages.len());
         for (item, large_payload) in messages {
             for part in parts_of(&large_payload.unwrap_or_default()) {
-                if !items.is_empty() && !self.deliver(std::mem::take(&mut items)).await {
-                    return false;
-                }
+                self.deliver(std::mem::take(&mut items)).await?;
                 items.push(part);
             }
             items.push(item);
@@ -145,14 +174,16 @@ impl BatchSender {
         self.deliver(items).await
     }
 
-    /// Sends a batch until it is answered or the node's session has ended. `false`: this node has given the tenant up, and
-    /// would never learn of that end.
-    async fn deliver(&mut self, items: Vec<Item>) -> bool {
+    /// Sends a batch until it is answered or the other node's session has ended.
+    async fn deliver(&mut self, items: Vec<Item>) -> Result<(), Undelivered> {
+        if items.is_empty() {
+            return Ok(());
+        }
+        let deadline = Instant::now() + UNANSWERED_MAX;
         self.sequence += 1;
-        let own = self.dist.node_session(self.tenant);
         let mut request = Request::Deliver(Batch {
             tenant: self.tenant.into(),
-            from: (own.node.0, own.number),
+            from: (self.from.node.0, self.from.number),
             to: self.to.number,
             stream: self.stream,
             sequence: self.sequence,
@@ -169,13 +200,20 @@ impl BatchSender {
                     break;
                 }
                 Some(Response::Gone) => break,
-                Some(_) | None if self.dist.has_given_up(self.tenant) => return false,
+                Some(_) | None if self.has_lost_session() => return Err(Undelivered::SessionLost),
+                Some(_) | None if Instant::now() >= deadline => {
+                    return Err(Undelivered::Unanswered);
+                }
                 Some(Response::Renewed(_) | Response::Done | Response::Unavailable) | None => {
-                    tokio::time::sleep(RETRY_PAUSE).await;
+                    sleep(RETRY_PAUSE).await;
                 }
             }
         }
-        true
+        Ok(())
+    }
+
+    fn has_lost_session(&self) -> bool {
+        self.dist.has_lost_session(self.tenant) || self.dist.node_session(self.tenant) != self.from
     }
 
     fn charge(&self, copies: Copies) {
@@ -191,25 +229,41 @@ impl BatchSender {
     }
 }
 
-/// The items of the next batch with their large payloads, and the publishers that wait for them.
+/// The items of the next batch with their large payloads, and who waits for them.
 fn next_batch(
     first: Outgoing,
     outgoing: &mut mpsc::Receiver<Outgoing>,
-) -> (Vec<SplitItem>, Vec<oneshot::Sender<()>>) {
-    let mut bytes = first.item.bytes();
-    let (mut items, mut waiting) = (
-        vec![(first.item, first.large_payload)],
-        vec![first.delivered],
-    );
-    // A large message ends the batch, so that its publisher does not wait for further ones.
-    while items.len() < BATCH_MESSAGES_MAX
-        && matches!(items.last(), Some((_, None)))
-        && bytes < BATCH_BYTES_MAX
-        && let Ok(next) = outgoing.try_recv()
-    {
-        bytes += next.item.bytes();
-        items.push((next.item, next.large_payload));
-        waiting.push(next.delivered);
+) -> (Vec<SplitItem>, Waiting) {
+    let (mut items, mut waiting, mut bytes) = (Vec::new(), Waiting::default(), 0);
+    let mut next = Some(first);
+    while let Some(Outgoing { item, delivered }) = next {
+        let Some((item, _room)) = item else {
+            waiting.flushes.push(delivered);
+            break;
+        };
+        bytes += item.0.bytes();
+        // A large message ends the batch, so that its publisher does not wait for further ones.
+        let is_last = item.1.is_some() || bytes >= BATCH_BYTES_MAX;
+        items.push(item);
+        waiting.publishers.push(delivered);
+        let has_room = !is_last && items.len() < BATCH_MESSAGES_MAX;
+        next = has_room.then(|| outgoing.try_recv().ok()).flatten();
     }
     (items, waiting)
+}
+
+/// Lets the messages of an unanswered batch fail, and those behind it: none of them may arrive without the earlier ones.
+/// Flushes are done once a further call would have timed out too.
+async fn give_up(waiting: &mut Waiting, outgoing: &mut mpsc::Receiver<Outgoing>) {
+    sleep(CALL_TIMEOUT).await;
+    waiting.publishers.clear();
+    for _ in 0..outgoing.len() {
+        if let Ok(Outgoing {
+            item: None,
+            delivered,
+        }) = outgoing.try_recv()
+        {
+            waiting.flushes.push(delivered);
+        }
+    }
 }

@@ -21,7 +21,8 @@ pub(crate) enum Request {
     },
     /// Answer when you show every route that was committed before this request.
     CatchUp { tenant: TenantBytes },
-    /// The client has connected elsewhere, under this number: close its earlier connections.
+    /// The client has connected elsewhere, under this number: close its earlier connections. Answer when nothing of
+    /// them can take effect any more.
     Fence {
         tenant: TenantBytes,
         client: Vec<u8>,

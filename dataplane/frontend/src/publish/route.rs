@@ -12,7 +12,7 @@ mod stored;
 pub(crate) use share::return_loan;
 pub(crate) use stored::submit_batches;
 
-pub(crate) use crate::tenant::store_future::{DeliveryError, StoreFuture};
+pub(crate) use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture, Transient};
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -91,6 +91,13 @@ pub(crate) struct FanOut {
     /// More messages follow at once, so sessions of this node are woken later. The publisher must call
     /// [`DeferredWakeups::end_burst`](crate::outbox::DeferredWakeups::end_burst).
     pub(crate) is_in_burst: bool,
+    /// The publisher can wait for the lease, and for room in the queue to a store or another node. Otherwise the message
+    /// fails without them.
+    pub(crate) can_wait: bool,
+    /// Room in the stores' queues was checked for an earlier message that is not submitted yet.
+    pub(crate) is_room_checked: bool,
+    /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
+    is_blocked: bool,
 }
 
 impl FanOut {
@@ -100,6 +107,16 @@ impl FanOut {
             retained,
             ..Self::default()
         }
+    }
+
+    /// Whether the last turn has ended because the publisher has to wait.
+    pub(crate) const fn is_blocked(&self) -> bool {
+        self.is_blocked
+    }
+
+    /// Whether a receiver has had its turn. Until then, the next turn may get other targets.
+    pub(crate) const fn has_begun(&self) -> bool {
+        self.done > 0
     }
 
     /// Hands the message to the next [`RECEIVERS_PER_TURN`] of `targets`, and in the first turn to the retained
@@ -114,8 +131,15 @@ impl FanOut {
         now: Duration,
     ) -> bool {
         if self.done == 0 && !state.dist.holds_lease(tenant.id) {
-            self.routed = without_lease(publication.message.qos);
-            return true;
+            self.is_blocked = self.can_wait;
+            if !self.can_wait {
+                self.routed = without_lease(publication.message.qos);
+            }
+            return !self.can_wait;
+        }
+        self.is_blocked = self.lacks_room(state, tenant, publication, targets);
+        if self.is_blocked {
+            return false;
         }
         let mut walk = Walk {
             state,
@@ -134,14 +158,35 @@ impl FanOut {
         }
         is_over
     }
+
+    /// Whether the message has to wait before it begins, because the queue of a store that it needs is almost full.
+    #[inline]
+    fn lacks_room(
+        &self,
+        state: &FrontendState,
+        tenant: &Tenant,
+        publication: &Publication,
+        targets: &Targets,
+    ) -> bool {
+        let needs_inbox = || {
+            publication.message.qos > Qos::AtMostOnce
+                && (!targets.inboxes.is_empty()
+                    || targets.groups.iter().any(|group| !group.stored.is_empty()))
+        };
+        self.can_wait
+            && !self.is_room_checked
+            && self.done == 0
+            && ((self.retained.is_some() && !state.retain.accepts_more(tenant.id))
+                || (needs_inbox() && !state.inbox.accepts_more(tenant.id)))
+    }
 }
 
 /// Without its lease this node may not know all receivers, so none of them gets the message.
 fn without_lease(qos: Qos) -> Routed {
     let mut routed = Routed::default();
     if qos > Qos::AtMostOnce {
-        let refused = std::future::ready(Err(DeliveryError::NoLease));
-        routed.store_futures.push(Box::pin(refused));
+        let failed = std::future::ready(Err(Transient::NoLease.into()));
+        routed.store_futures.push(Box::pin(failed));
     }
     routed
 }
@@ -171,6 +216,9 @@ impl Walk<'_> {
         let end = targets.len().min(self.fan_out.done + RECEIVERS_PER_TURN);
         while self.fan_out.done < end {
             self.give_to(targets, self.fan_out.done);
+            if self.fan_out.is_blocked {
+                return false;
+            }
             self.fan_out.done += 1;
             // A publish that may come again goes to all its queues with one command.
             if self.fan_out.inboxes.len() >= QUEUES_PER_INSERT && self.publication.origin.is_none()
@@ -259,7 +307,7 @@ impl Walk<'_> {
         }
         self.fan_out.routed.store_futures.push(Box::pin(async move {
             match outcome.await {
-                Ok(HeldOutcome::Refused(full)) => Err(DeliveryError::QueueFull(full)),
+                Ok(HeldOutcome::Refused(full)) => Err(Refused::QueueFull(full).into()),
                 // An error means that the receiver's connection has ended.
                 Ok(HeldOutcome::Queued) | Err(_) => Ok(()),
             }

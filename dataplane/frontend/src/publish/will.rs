@@ -1,57 +1,73 @@
 //! Publishes the wills of clients whose connections ended without DISCONNECT (MQTT 5, 3.1.2.5).
 //!
-//! The inbox stores wills and says when one is due, also after a crash. This task publishes them, tenant by
-//! tenant. The inbox forgets a will only after all receivers have it. If the process dies before that, the will
+//! The inbox stores wills and says when one is due, also after a crash. This task publishes them, for several
+//! tenants at a time. The inbox forgets a will only after all receivers have it. If the process dies before that, the will
 //! is published again with the same number, and receivers that have it skip it (PROTOCOLS.md, Wills).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use tessera_inbox::{DueWill, SessionRef};
+use futures_util::{FutureExt as _, StreamExt as _};
+use tessera_inbox::{DueWill, SessionError, SessionRef};
+use tessera_mqtt::Qos;
+use tessera_shard::ReadError;
 use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
-use crate::publish::route::{DeliveryError, Publication, Routed, route};
-use crate::publish::targets::{Origin, Targets};
+use crate::publish::route::{DeliveryError, Publication, Refused, Routed, route};
+use crate::publish::targets::{InboxTarget, Origin, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// Wills of one tenant that are published before the next tenant's turn.
 const WILLS_PER_TURN: usize = 32;
+/// Tenants whose turns run at the same time. A turn can wait for seconds, if a store or another node does not answer.
+const TENANTS_AT_ONCE: usize = 16;
 /// Pause before a will that was not stored is published again.
 const RETRY_PAUSE_MS: u64 = 1_000;
-/// The longest time between two checks for due wills.
-const WAIT_MAX: Duration = Duration::from_secs(60);
+/// The longest time between two checks for due wills. The time of the stores steps forward when its clock is set.
+const WAIT_MAX: Duration = Duration::from_secs(1);
+
+/// Why a will has to be published again.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum WillError {
+    #[error("wills not read: {0}")]
+    Read(#[from] ReadError),
+    #[error("a will has not reached all receivers: {0}")]
+    Deliver(#[from] DeliveryError),
+    #[error("a published will was not removed: {0}")]
+    Forget(#[from] SessionError),
+}
 
 /// Publishes due wills until the front end shuts down.
 pub(crate) async fn publish_due(state: Arc<FrontendState>) {
+    let (mut waiting, mut turns) = (VecDeque::new(), FuturesUnordered::new());
+    // The tenants that wait or have their turn. At the end of its last turn, a tenant looks for further wills itself.
+    let mut taken = BTreeSet::new();
     loop {
+        let now_ms = state.environment.now_ms();
+        let due = state.inbox.take_tenants_with_wills(now_ms);
+        waiting.extend(due.into_iter().filter(|tenant| taken.insert(*tenant)));
+        while turns.len() < TENANTS_AT_ONCE
+            && let Some(tenant) = waiting.pop_front()
+        {
+            turns.push(turn(&state, tenant).map(move |outcome| (tenant, outcome)));
+        }
         let wait = state.inbox.next_will_due().map_or(WAIT_MAX, |due_ms| {
-            Duration::from_millis(due_ms.saturating_sub(state.environment.now_ms())).min(WAIT_MAX)
+            Duration::from_millis(due_ms.saturating_sub(now_ms)).min(WAIT_MAX)
         });
         tokio::select! {
             biased;
             () = state.shutdown.cancelled() => return,
+            Some((tenant, outcome)) = turns.next() => match outcome {
+                TurnOutcome::More => waiting.push_back(tenant),
+                TurnOutcome::Done => { taken.remove(&tenant); }
+            },
             () = tokio::time::sleep(wait) => {}
-            () = state.inbox.next_will_due_changed() => continue,
-        }
-        let mut tenants = VecDeque::from(
-            state
-                .inbox
-                .take_tenants_with_wills(state.environment.now_ms()),
-        );
-        while let Some(tenant) = tenants.pop_front() {
-            if state.shutdown.is_cancelled() {
-                return;
-            }
-            match turn(&state, tenant).await {
-                TurnOutcome::More => tenants.push_back(tenant),
-                TurnOutcome::Done => {}
-            }
+            () = state.inbox.next_will_due_changed() => {}
         }
     }
 }
@@ -76,8 +92,10 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
     let is_full = wills.len() >= WILLS_PER_TURN;
     let published: FuturesUnordered<_> =
         wills.into_iter().map(|will| publish(state, will)).collect();
-    let failed = published.filter(|outcome| std::future::ready(outcome.is_err()));
-    let failed = failed.count().await;
+    let errors = published.filter_map(|outcome| std::future::ready(outcome.err()));
+    let errors =
+        errors.inspect(|error| tracing::warn!(%tenant, %error, "a will is published again"));
+    let failed = errors.count().await;
     if is_full && failed == 0 {
         return TurnOutcome::More;
     }
@@ -96,18 +114,24 @@ fn check_again(state: &FrontendState, tenant: TenantId, earliest_ms: u64) {
     }
 }
 
-/// Publishes one will, then has the inbox forget it. An error: it must be published again.
-async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), ()> {
-    let tenant = will.tenant;
-    if is_allowed(state, &will)
-        && let Err(error) = deliver(state, &will).await
-    {
-        tracing::warn!(%tenant, %error, "will not stored yet");
-        return Err(());
+/// Publishes the wills of a client's earlier connections, the oldest first. When this succeeds, all receivers have them,
+/// and the inbox has forgotten them. The node that publishes due wills may do the same meanwhile.
+pub(crate) async fn publish_earlier(
+    state: &Arc<FrontendState>,
+    session: &SessionRef,
+) -> Result<(), WillError> {
+    for will in state.inbox.earlier_wills(session)? {
+        publish(state, will).await?;
     }
-    state.inbox.forget_will(&will).await.map_err(|error| {
-        tracing::warn!(%tenant, %error, "a published will could not be removed yet");
-    })
+    Ok(())
+}
+
+/// Publishes one will, then has the inbox forget it.
+async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillError> {
+    if is_allowed(state, &will) {
+        deliver(state, &will).await?;
+    }
+    Ok(state.inbox.forget_will(&will).await?)
 }
 
 /// Whether the tenant is active and the credential may publish the will now.
@@ -127,7 +151,7 @@ fn is_allowed(state: &FrontendState, will: &DueWill) -> bool {
 }
 
 async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {
-    let unavailable = |error: &dyn std::fmt::Display| DeliveryError::Store(error.to_string());
+    let unavailable = |error: &dyn std::fmt::Display| DeliveryError::store(&error);
     // The tenant was deleted: its wills have no receivers.
     let Some(limits) = state.limits.tenant(will.tenant) else {
         return Ok(());
@@ -141,39 +165,14 @@ async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), Deliv
     let mut outcome = Ok(());
     for pending in routed.store_futures {
         // Waits for all of them, also if one fails.
-        outcome = pending.await.and(outcome);
-    }
-    match outcome {
-        // The tenant has too many retained messages. Nobody can be told, so the will is dropped.
-        Err(DeliveryError::RetainedFull(_)) => Ok(()),
-        other => other,
-    }
-}
-
-/// Publishes the wills of a client's earlier connections before its new messages. Each is published again when it
-/// is due, and forgotten then. Receivers take it only once.
-pub(crate) fn publish_earlier(
-    state: &Arc<FrontendState>,
-    tenant: &Arc<Tenant>,
-    session: &SessionRef,
-) {
-    let wills = match state.inbox.earlier_wills(session) {
-        Ok(wills) => wills,
-        Err(error) => {
-            tracing::warn!(tenant = %tenant.id, %error, "wills not read: they may be published late");
-            return;
+        match pending.await {
+            // Another attempt would not help and nobody can be told, so this copy is dropped.
+            Ok(())
+            | Err(DeliveryError::Refused(Refused::RetainedFull(_) | Refused::Unstorable(_))) => {}
+            Err(error) => outcome = outcome.and(Err(error)),
         }
-    };
-    for will in wills.iter().filter(|will| is_allowed(state, will)) {
-        let routed = publish_to_receivers(state, tenant, will);
-        state.detach(async move {
-            for pending in routed.store_futures {
-                if let Err(error) = pending.await {
-                    tracing::debug!(%error, "will not stored yet");
-                }
-            }
-        });
     }
+    outcome
 }
 
 /// Hands the will to its receivers. Stores get it in the order of the calls.
@@ -187,7 +186,15 @@ fn publish_to_receivers(
         principal: will.writer,
     };
     let retained = RetainedPublish::begin(&tenant.retained_in_flight, &will.message);
-    let targets = Targets::resolve(tenant, &will.message.topic, origin);
+    let mut targets = Targets::resolve(tenant, &will.message.topic, origin);
+    // No queue remembers which member got a copy of QoS 0. So each attempt must choose the same member.
+    let gets_qos0 =
+        |member: &InboxTarget| member.terms.qos.min(will.message.qos) == Qos::AtMostOnce;
+    for group in &mut targets.groups {
+        if group.stored.iter().any(gets_qos0) {
+            group.spread_by_publisher(&will.client);
+        }
+    }
     let publication = Publication {
         message: will.message.clone(),
         expires_at: expiry_of(&will.message, state.clock.now()),

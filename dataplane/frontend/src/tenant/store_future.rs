@@ -1,5 +1,6 @@
 //! The futures that a publisher's acknowledgement waits for, and their error.
 
+use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
@@ -12,11 +13,23 @@ use crate::outbox::bounds::Full;
 use crate::peers::PeerStreamError;
 
 /// How long a message may take to be stored. After this the publisher gets an error.
-const STORE_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Why a message was not stored for all receivers.
+/// Why a message was not stored for all receivers. Clients do not send a refused message again, so each cause must be of
+/// one of these two kinds.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum DeliveryError {
+    /// The client is told the reason in the acknowledgement.
+    #[error(transparent)]
+    Refused(#[from] Refused),
+    /// The publish gets no acknowledgement. The connection ends, so that the client sends it again.
+    #[error(transparent)]
+    Transient(#[from] Transient),
+}
+
+/// A receiver does not have the message and will not get it, because of a limit.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Refused {
     /// The tenant has as many retained messages as it may have.
     #[error("the tenant's retained messages are full: {0}")]
     RetainedFull(Full),
@@ -26,13 +39,18 @@ pub(crate) enum DeliveryError {
     /// The node's disk is full.
     #[error("the server has no room to store the message")]
     DiskFull,
+    /// No shard can ever take this message for these receivers.
+    #[error("not stored: {0}")]
+    Unstorable(String),
+}
+
+/// A state that passes by itself. The message may be stored or not.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Transient {
     /// A shard did not accept the message, or did not say whether it did.
     #[error("not stored: {0}")]
     Store(String),
-    /// A shard has no leader, or cannot commit.
-    #[error("not stored: the shard does not answer")]
-    Unavailable,
-    /// A shard did not answer in time.
+    /// A shard or a node did not answer in time.
     #[error("not stored within {STORE_TIMEOUT:?}")]
     Timeout,
     /// This node has lost its lease, so it may not know all receivers.
@@ -40,47 +58,64 @@ pub(crate) enum DeliveryError {
     NoLease,
     /// The message could not be sent to another node.
     #[error(transparent)]
-    Peer(#[from] PeerStreamError),
+    Peer(PeerStreamError),
 }
 
 impl DeliveryError {
-    /// Whether the message was refused because something is full. Then that receiver does not have it.
-    pub(crate) const fn is_refusal(&self) -> bool {
-        match self {
-            Self::RetainedFull(_) | Self::QueueFull(_) | Self::DiskFull => true,
-            Self::Store(_) | Self::Unavailable | Self::Timeout | Self::NoLease | Self::Peer(_) => {
-                false
-            }
-        }
+    /// A transient failure of a store.
+    pub(crate) fn store(cause: &impl fmt::Display) -> Self {
+        Transient::Store(cause.to_string()).into()
     }
 
-    /// Whether the message is still on its way to a shard.
-    pub(crate) const fn may_be_stored_later(&self) -> bool {
-        matches!(self, Self::Unavailable | Self::Timeout)
+    /// Whether the message was refused. Then that receiver does not have it.
+    pub(crate) const fn is_refusal(&self) -> bool {
+        matches!(self, Self::Refused(_))
+    }
+}
+
+impl From<ProposeError> for DeliveryError {
+    fn from(error: ProposeError) -> Self {
+        match error {
+            ProposeError::DiskFull => Refused::DiskFull.into(),
+            ProposeError::TooLarge { .. } => Refused::Unstorable(error.to_string()).into(),
+            ProposeError::Busy { .. }
+            | ProposeError::OutsideRange { .. }
+            | ProposeError::Unavailable
+            | ProposeError::RangeMoved { .. }
+            | ProposeError::AnswerForgotten
+            | ProposeError::SessionEnded
+            | ProposeError::Fenced
+            | ProposeError::Closed => Self::store(&error),
+        }
     }
 }
 
 impl From<InsertError> for DeliveryError {
     fn from(error: InsertError) -> Self {
-        if error == InsertError::Propose(ProposeError::Unavailable) {
-            return Self::Unavailable;
+        match error {
+            InsertError::Propose(error) => error.into(),
+            InsertError::Qos { .. } | InsertError::TooManySubscriptionIds { .. } => {
+                Refused::Unstorable(error.to_string()).into()
+            }
+            InsertError::Unsettled { .. }
+            | InsertError::PayloadRemoved
+            | InsertError::UnexpectedReply => Self::store(&error),
         }
-        if error == InsertError::Propose(ProposeError::DiskFull) {
-            return Self::DiskFull;
-        }
-        Self::Store(error.to_string())
     }
 }
 
 impl From<PutError> for DeliveryError {
     fn from(error: PutError) -> Self {
-        if error == PutError::Propose(ProposeError::Unavailable) {
-            return Self::Unavailable;
+        match error {
+            PutError::Propose(error) => error.into(),
+            PutError::PayloadRemoved | PutError::UnexpectedReply => Self::store(&error),
         }
-        if error == PutError::Propose(ProposeError::DiskFull) {
-            return Self::DiskFull;
-        }
-        Self::Store(error.to_string())
+    }
+}
+
+impl From<PeerStreamError> for DeliveryError {
+    fn from(error: PeerStreamError) -> Self {
+        Transient::Peer(error).into()
     }
 }
 
@@ -93,6 +128,6 @@ pub(crate) async fn within_deadline<T, E: Into<DeliveryError>>(
     match tokio::time::timeout(STORE_TIMEOUT, pending).await {
         Ok(Ok(outcome)) => Ok(outcome),
         Ok(Err(error)) => Err(error.into()),
-        Err(_elapsed) => Err(DeliveryError::Timeout),
+        Err(_elapsed) => Err(Transient::Timeout.into()),
     }
 }

@@ -2,7 +2,9 @@
 
 mod failing;
 mod large_messages;
+mod late;
 mod limits;
 mod nodes;
+mod refusals;
 mod routing;
 mod takeover;

@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 use tessera_shard::{ApplyContext, KEY_BYTES_MAX, RowError, Rows, RowsMut, Scope, StateMachine};
-use tessera_store_base::{NodeSession, OwnerEpoch};
+use tessera_store_base::{NodeSession, OwnerEpoch, fences};
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
@@ -68,6 +68,9 @@ impl StateMachine for Routes {
         scope: Scope,
         command: &[u8],
     ) -> Result<Bytes, RowError> {
+        let Some(command) = fences::admit(rows, scope, command)? else {
+            return Ok(Bytes::new());
+        };
         let reply = match (Command::decode(command), scope) {
             (
                 Ok(Command::OpenNodeSession {

@@ -11,6 +11,7 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use tessera_shard::{RowError, Rows};
 use tessera_store_base::NodeSession;
+use tessera_store_base::fences::SessionStamp;
 use tessera_tenancy::NodeId;
 
 use crate::keys::{
@@ -66,6 +67,16 @@ impl NodeSessions {
             Ordering::Less => false,
             Ordering::Equal => row.has_ended,
             Ordering::Greater => true,
+        })
+    }
+
+    /// The stamp of the node's last session that has ended, with all before it.
+    pub(crate) fn last_ended(&self, node: NodeId) -> Option<SessionStamp> {
+        let row = *self.rows.load().get(&node)?;
+        let number = row.number.saturating_sub(u64::from(!row.has_ended));
+        Some(SessionStamp {
+            incarnation: row.incarnation,
+            session: NodeSession { node, number },
         })
     }
 
@@ -141,6 +152,8 @@ mod tests {
             let ended = [1, 2, 3].map(|number| sessions.has_ended(session(number)));
             assert_eq!(ended, [true, has_ended, false]);
             assert_eq!(sessions.is_live(session(2)), !has_ended);
+            let last_ended = sessions.last_ended(NodeId(1)).unwrap().session;
+            assert_eq!(last_ended, session(1 + u64::from(has_ended)));
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The service that a node calls: opens the store, adds and removes routes, and gives readers the
 //! routes of a tenant.
 
+mod fences;
 mod leases;
 
 use std::ops::ControlFlow;
@@ -13,6 +14,7 @@ use tessera_shard::{
     ChangeError, Engine, KEY_BYTES_MAX, OpenError, Proposal, ProposeError, ReadError, RowError,
     Scope, Shard, ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
 };
+use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::{NodeSession, OwnerEpoch};
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
 use tokio::time::Instant;
@@ -37,6 +39,7 @@ const ROUTE_BYTES_MAX: usize = 256 * 1024;
 #[derive(Debug, Clone)]
 pub struct Dist {
     pub(crate) store: Store<Routes>,
+    fences: Fences,
     node: NodeId,
     /// This life of its process: larger at each start.
     incarnation: Incarnation,
@@ -106,8 +109,10 @@ impl Dist {
         let (generation, memory, own) = Default::default();
         let make = maker(&generation, &memory, &own);
         let store = engine.open_or_join_store(StoreKind::Dist, ranges, make);
+        let store = store.await?;
         let dist = Self {
-            store: store.await?,
+            fences: Fences::new(store.clone()),
+            store,
             node: engine.node(),
             incarnation: engine.incarnation(),
             own,
@@ -230,7 +235,7 @@ impl Dist {
         let routes = routes.map(|(filter, options)| (RouteName::new(filter, receiver), *options));
         let cuts = cut(routes.collect(), |(route, _)| route).into_iter();
         let commands = cuts.map(|routes| Command::AddRoutes { routes, owner });
-        self.change_routes(tenant, &commands.collect::<Vec<_>>())
+        self.change_routes(tenant, owner, &commands.collect::<Vec<_>>())
     }
 
     /// Removes one route, whoever has set it: see [`remove_routes`](Self::remove_routes).
@@ -257,7 +262,7 @@ impl Dist {
         let routes = routes.map(|filter| RouteName::new(filter, receiver));
         let cuts = cut(routes.collect(), |route| route).into_iter();
         let commands = cuts.map(|routes| Command::RemoveRoutes { routes, owner });
-        self.change_routes(tenant, &commands.collect::<Vec<_>>())
+        self.change_routes(tenant, owner, &commands.collect::<Vec<_>>())
     }
 
     /// Whether this route can be stored. If filter and client identifier are very long, its key is
@@ -310,11 +315,17 @@ impl Dist {
     fn change_routes(
         &self,
         tenant: TenantId,
+        owner: OwnerEpoch,
         commands: &[Command],
     ) -> impl Future<Output = Result<(), RouteError>> + Send + use<> {
-        let submit = |command| {
-            self.store
+        // Only a connection's changes must not come late. A transient route names its node session itself.
+        let is_of_connection = ![OwnerEpoch::NONE, OwnerEpoch::LAST].contains(&owner);
+        let submit = |command| match is_of_connection {
+            true => self.fences.submit(tenant, Submission::from(command)),
+            false => self
+                .store
                 .submit(tenant, Vec::new(), Submission::from(command))
+                .into(),
         };
         all_done(commands.iter().map(submit).collect())
     }
@@ -439,7 +450,7 @@ fn cut<T>(routes: Vec<T>, name: impl Fn(&T) -> &RouteName) -> Vec<Vec<T>> {
     cuts
 }
 
-async fn all_done(submitted: Vec<Proposal>) -> Result<(), RouteError> {
+async fn all_done(submitted: Vec<StampedProposal>) -> Result<(), RouteError> {
     for proposal in submitted {
         done(&proposal.await?)?;
     }

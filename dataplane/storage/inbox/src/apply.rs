@@ -25,7 +25,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_shard::{ApplyContext, RowError, Rows, RowsMut, Scope, StateMachine};
-use tessera_store_base::DueTenants;
+use tessera_store_base::{DueTenants, fences};
 use tessera_tenancy::TenantId;
 
 use crate::command::Command;
@@ -143,6 +143,9 @@ impl StateMachine for Machine {
         scope: Scope,
         command: &[u8],
     ) -> Result<Bytes, RowError> {
+        let Some(command) = fences::admit(rows, scope, command)? else {
+            return Ok(Bytes::new());
+        };
         let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
             return Ok(Reply::Malformed.encode());
         };

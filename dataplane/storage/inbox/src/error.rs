@@ -72,13 +72,11 @@ pub enum SessionError {
 }
 
 impl SessionError {
-    /// Whether a limit was reached, so that nothing has changed.
+    /// Whether a limit was reached, so that nothing has changed. Other errors pass by themselves.
     pub const fn is_refusal(&self) -> bool {
         match self {
             Self::TooManyPacketIds { .. } => true,
-            Self::Propose(error) => {
-                matches!(error, ProposeError::DiskFull | ProposeError::Busy { .. })
-            }
+            Self::Propose(error) => matches!(error, ProposeError::DiskFull),
             Self::Stale
             | Self::Transient
             | Self::Unknown

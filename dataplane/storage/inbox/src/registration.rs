@@ -3,12 +3,14 @@
 //! are found.
 //!
 //! An attach through another node is accepted only after the old connection was closed. So this row
-//! always names the only node that may have a connection of the client.
+//! always names the only node that may have a connection of the client. It stays until nothing of
+//! that connection can take effect any more: see `dataplane/PROTOCOLS.md, Late commands`.
 
 use std::fmt;
 
 use futures_util::future::BoxFuture;
 use tessera_mqtt::ClientId;
+use tessera_store_base::fences::Fences;
 use tessera_store_base::{NodeSession, Reader, Writer};
 use tessera_tenancy::{NodeId, PrincipalId, TenantId};
 
@@ -36,6 +38,15 @@ pub trait Nodes: fmt::Debug + Send + Sync {
         client: ClientId,
         registration: Registration,
     ) -> BoxFuture<'static, bool>;
+
+    /// Makes all stores and nodes refuse what a node session that has ended still has under way for
+    /// the tenant. `inbox` is one of those stores. `false`: not all of them refuse it yet.
+    fn fence<'a>(
+        &'a self,
+        tenant: TenantId,
+        ended: NodeSession,
+        inbox: &'a Fences,
+    ) -> BoxFuture<'a, bool>;
 }
 
 /// The row of a connected client.

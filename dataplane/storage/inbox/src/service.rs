@@ -1,5 +1,6 @@
 //! The service that a node calls.
 
+mod abandoned;
 mod attach;
 mod backup;
 mod clients;
@@ -25,6 +26,7 @@ use tessera_shard::{
     ChangeError, DiskState, Engine, OpenError, ProposeError, ReadError, RowError, Rows, Shard,
     ShardId, ShardStatus, Store, StoreKind,
 };
+use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
 use tessera_store_base::{DueTenants, NodeSession, SessionIncarnation};
 use tessera_tenancy::TenantId;
@@ -63,6 +65,7 @@ pub struct Inbox {
 
 struct Inner {
     store: Store<Machine>,
+    fences: Fences,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
     owners: Arc<Owners>,
@@ -121,6 +124,7 @@ impl Inbox {
         memory.full_scan_due.store(true, Ordering::Release);
         let inner = Inner {
             payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
+            fences: Fences::new(store.clone()),
             store,
             bounds_of: OnceLock::new(),
             owners: memory.owners,
@@ -145,6 +149,16 @@ impl Inbox {
     /// Whether this node has a replica of the tenant's sessions.
     pub fn has(&self, tenant: TenantId) -> bool {
         self.inner.store.has(tenant)
+    }
+
+    /// Whether this node can queue more messages of the tenant without the risk that they are refused.
+    pub fn accepts_more(&self, tenant: TenantId) -> bool {
+        self.inner.store.has_room(tenant)
+    }
+
+    /// The fences of this store.
+    pub fn fences(&self) -> &Fences {
+        &self.inner.fences
     }
 
     /// Says where the limits of tenants are found. Until then they have none. The first call counts.

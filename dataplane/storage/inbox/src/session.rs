@@ -91,6 +91,12 @@ pub trait Owner: Send + Sync {
         Box::pin(std::future::ready(()))
     }
 
+    /// Returns when the connection is [`closed`](Self::closed), and none of its commands and messages
+    /// can take effect later.
+    fn flushed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        self.closed()
+    }
+
     /// The queue has new messages: read them with [`Inbox::fetch`](crate::Inbox::fetch). It may
     /// also be called when there is nothing new.
     fn available(&self);
@@ -161,6 +167,12 @@ impl FormerOwner {
     /// safe.
     pub async fn closed(&self) {
         self.0.closed().await;
+    }
+
+    /// Waits until nothing of that connection can take effect any more. This may never return if a
+    /// later connection on this node has replaced it: that one flushes for both. Cancel safe.
+    pub async fn flushed(&self) {
+        self.0.flushed().await;
     }
 }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_shard::{ApplyContext, RowError, RowsMut, Scope, StateMachine};
+use tessera_store_base::fences;
 use tessera_store_base::payloads::{PayloadRef, PayloadRows};
 use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span};
 use tessera_tenancy::TenantId;
@@ -51,6 +52,9 @@ impl StateMachine for Machine {
         scope: Scope,
         command: &[u8],
     ) -> Result<Bytes, RowError> {
+        let Some(command) = fences::admit(rows, scope, command)? else {
+            return Ok(Bytes::new());
+        };
         let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
             return Ok(Reply::Malformed.encode());
         };

@@ -9,12 +9,13 @@ use std::sync::Arc;
 
 use tessera_mqtt::TopicFilter;
 use tessera_shard::{
-    ChangeError, Engine, OpenError, Proposal, ReadError, Rows, Shard, ShardId, ShardStatus,
-    StepBudget, Store, StoreKind,
+    ChangeError, Engine, OpenError, ReadError, Rows, Shard, ShardId, ShardStatus, StepBudget,
+    Store, StoreKind,
 };
+use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::payloads::{Payloads, Upload};
 use tessera_store_base::{DueTenants, ExpiryRound};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 
 use crate::apply::Machine;
 use crate::body::{encode_body, encode_large_body};
@@ -26,7 +27,7 @@ use crate::publisher::Origin;
 use crate::query;
 use crate::search::Search;
 
-pub use backup::{RetainedPage, RetainedPages};
+pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;
@@ -35,6 +36,7 @@ type Round = ExpiryRound<[u8; 16]>;
 #[derive(Clone)]
 pub struct Retain {
     store: Store<Machine>,
+    fences: Fences,
     payloads: Arc<Payloads<Machine>>,
     due: Arc<DueTenants>,
     round: Arc<tokio::sync::Mutex<Round>>,
@@ -52,6 +54,7 @@ impl Retain {
         let store = store.await?;
         Ok(Self {
             payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
+            fences: Fences::new(store.clone()),
             store,
             due,
             round: Arc::new(tokio::sync::Mutex::new(Round::with_scan())),
@@ -62,6 +65,16 @@ impl Retain {
     /// Whether this node has a replica of the tenant's retained messages.
     pub fn has(&self, tenant: TenantId) -> bool {
         self.store.has(tenant)
+    }
+
+    /// Whether this node can queue more messages of the tenant without the risk that they are refused.
+    pub fn accepts_more(&self, tenant: TenantId) -> bool {
+        self.store.has_room(tenant)
+    }
+
+    /// The fences of this store.
+    pub const fn fences(&self) -> &Fences {
+        &self.fences
     }
 
     /// The state of this node's replicas, in key order.
@@ -168,11 +181,11 @@ impl Retain {
                 origin,
             }
         };
-        let proposal = self.store.submit(tenant, Vec::new(), (&command).into());
+        let proposal = self.submit(tenant, command, std::slice::from_ref(request));
         Submitted { proposal, upload }
     }
 
-    fn submit_all(&self, tenant: TenantId, requests: &[PutRequest]) -> Proposal {
+    fn submit_all(&self, tenant: TenantId, requests: &[PutRequest]) -> StampedProposal {
         let encoded = requests.iter().map(|request| {
             let body = encode_body(&request.message, request.writer, request.waited);
             (path_of(&request.message.topic), body)
@@ -185,7 +198,27 @@ impl Retain {
                 .map_or_else(RetainBounds::default, |first| first.bounds),
             messages: messages.collect(),
         };
-        self.store.submit(tenant, Vec::new(), (&command).into())
+        self.submit(tenant, command, requests)
+    }
+
+    /// Submits the command for these requests. If one of their messages expires, it says when it was sent.
+    fn submit(
+        &self,
+        tenant: TenantId,
+        command: Command<'_>,
+        requests: &[PutRequest],
+    ) -> StampedProposal {
+        let expiring = requests.iter().filter(|request| {
+            request.message.expiry_seconds.is_some() && !request.message.payload.is_empty()
+        });
+        let command = match expiring.filter_map(|request| request.sent_at_ms).min() {
+            Some(sent_at_ms) if self.store.level().allows(ClusterLevel::ORDERED_DELIVERY) => {
+                let put = Box::new(command);
+                Command::Timed { sent_at_ms, put }
+            }
+            Some(_) | None => command,
+        };
+        self.fences.submit(tenant, (&command).into())
     }
 
     /// One page of the messages that a filter matches: at most `limit`, and at most 4 `MiB`, but at
@@ -243,7 +276,7 @@ impl Retain {
 
 /// A command that was submitted, behind the parts of its large payload.
 struct Submitted {
-    proposal: Proposal,
+    proposal: StampedProposal,
     upload: Option<Upload>,
 }
 

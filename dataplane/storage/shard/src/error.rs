@@ -100,6 +100,10 @@ pub enum ProposeError {
     /// The command was applied earlier, and its answer is no longer stored.
     #[error("the command was applied earlier, but its answer is no longer stored")]
     AnswerForgotten,
+    /// The command was submitted under a node session that has ended, and the shard refuses that
+    /// session. It was not applied.
+    #[error("the node session has ended")]
+    SessionEnded,
     /// The storage failed and the node is fenced. Only a restart shows whether the command took
     /// effect.
     #[error("the node is fenced after a storage failure")]

@@ -102,6 +102,11 @@ impl<T> FairQueue<T> {
         self.ring.is_empty()
     }
 
+    /// Whether an item of this scope is queued.
+    pub(crate) fn has(&self, scope: Scope) -> bool {
+        self.flows.contains_key(&scope)
+    }
+
     /// All queued items, in no particular order of the scopes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Scope, &T)> {
         let flows = self.flows.iter();

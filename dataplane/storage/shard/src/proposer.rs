@@ -250,6 +250,20 @@ impl Proposer {
             || waiting.any(|(scope, pending)| pending.epoch < epoch && is_meant(scope))
     }
 
+    /// Whether the outcome of a command of this scope is not known yet, also if its caller was told
+    /// that the shard does not answer. This looks at all commands in flight.
+    pub(crate) fn has_unfinished(&self, scope: Scope) -> bool {
+        let queue = self.queue.lock();
+        queue.waiting.has(scope) || queue.in_flight.has(scope)
+    }
+
+    /// Whether the scope's next commands are far from being refused as [`ProposeError::Busy`].
+    pub(crate) fn has_room(&self, scope: Scope) -> bool {
+        let bytes_max = self.limits.queue_bytes_max;
+        let queue = self.queue.lock();
+        queue.waiting.has_room(scope, bytes_max / 4, bytes_max)
+    }
+
     /// Bytes of the commands that were accepted but are not applied yet.
     pub(crate) fn pending_bytes(&self) -> usize {
         let queue = self.queue.lock();
@@ -339,6 +353,7 @@ fn after_sending(why: &ProposeError) -> ProposeError {
         | ProposeError::TooLarge { .. }
         | ProposeError::OutsideRange { .. }
         | ProposeError::DiskFull
+        | ProposeError::SessionEnded
         | ProposeError::Unavailable
         | ProposeError::RangeMoved { .. } => ProposeError::Unavailable,
         ProposeError::AnswerForgotten | ProposeError::Fenced | ProposeError::Closed => why.clone(),

@@ -162,6 +162,17 @@ impl Rerouting {
         next
     }
 
+    /// Takes all waiting commands of a tenant, in order. Its queue stays, as after [`next`](Self::next).
+    pub(crate) fn take_all(
+        &self,
+        tenant: TenantId,
+    ) -> impl Iterator<Item = WaitingCommand> + use<> {
+        let mut queues = self.queues.lock();
+        let queue = queues.by_tenant.get_mut(&tenant).map(std::mem::take);
+        let queue = queue.unwrap_or_default();
+        queue.refused.into_iter().chain(queue.new)
+    }
+
     /// Puts a command that [`next`](Self::next) returned back to the front, or answers it after
     /// [`end`](Self::end).
     pub(crate) fn put_back(&self, tenant: TenantId, command: WaitingCommand) {

@@ -28,7 +28,7 @@ use crate::replicas::{MakeMachine, Replicas};
 use crate::space::DiskState;
 use crate::state::{Extent, View};
 use crate::status::ShardStatus;
-use crate::submission::Submission;
+use crate::submission::{DiskUse, Submission};
 use crate::walks::{StepBudget, Walks};
 
 /// How long a read waits for its shard to have a leader: the time of a split or a hand-over, not that of an election.
@@ -191,6 +191,38 @@ impl<M: StateMachine> Store<M> {
             replicas.rerouting().add_new(tenant, responder, submission);
         }
         proposal
+    }
+
+    /// Returns when each command that was submitted for the tenant before the call is applied, or
+    /// never will be. That includes commands whose callers were told that the shard does not answer.
+    ///
+    /// If there may be such commands, an empty one is sent behind them. The state machine must answer
+    /// it without a change. Only for stores that keep all rows of a tenant in one shard.
+    pub async fn flush(&self, tenant: TenantId) -> Result<(), ProposeError> {
+        let replicas = &self.0.replicas;
+        // In the order in which a command passes these places when its range is split.
+        let is_flushed = |shard: Shard<M>| {
+            replicas.can_submit(tenant)
+                && !replicas.rerouting().has_waiting(tenant)
+                && !shard
+                    .0
+                    .replica
+                    .proposer
+                    .has_unfinished(Scope::Tenant(tenant))
+        };
+        if self.find_shard(tenant, &[]).is_some_and(is_flushed) {
+            return Ok(());
+        }
+        let empty = Submission::new(Bytes::new(), DiskUse::Frees);
+        self.propose(tenant, &[], empty).await.map(drop)
+    }
+
+    /// Whether the queue of the tenant's shard has room to spare. A caller that can wait does so
+    /// while it has none, so that its commands are not refused as [`ProposeError::Busy`].
+    pub fn has_room(&self, tenant: TenantId) -> bool {
+        let has_room = |shard: Shard<M>| shard.0.replica.proposer.has_room(Scope::Tenant(tenant));
+        self.find_shard(tenant, &[]).is_some_and(has_room)
+            && !self.0.replicas.rerouting().has_waiting(tenant)
     }
 
     /// Reads rows of a tenant for as long as needed, without blocking the caller's thread and in

@@ -6,8 +6,10 @@
 //! - [`tenants_after`], [`erase_span`]: which tenants there are, and removing one.
 //! - [`Pages`], [`read_page`]: the rows of a tenant in a backup.
 //! - [`payloads`]: large payloads, which are stored in parts. [`MemoryBudgets`]: the memory that a tenant has for them.
+//! - [`fences`]: how a shard refuses the late commands of a node session that has ended.
 //! - `MemoryRows` (feature `memory`): rows without an engine, for tests.
 
+pub mod fences;
 pub mod payloads;
 
 mod budget;

@@ -1,11 +1,12 @@
 //! Messages for clients that are connected to other nodes.
 
 use tessera_dist::NodeSession;
+use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{ClientId, Qos};
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 
-use super::{DeliveryError, Walk};
+use super::Walk;
 use crate::metrics::DropReason;
 use crate::peers::{Item, PeerStreamError};
 use crate::publish::targets::InboxTarget;
@@ -13,13 +14,18 @@ use crate::tenant::store_future::within_deadline;
 
 impl Walk<'_> {
     /// Sends a QoS 0 message to a persistent session that is connected to another node. `false`: it is not connected.
-    pub(super) fn owner_elsewhere(&self, target: &InboxTarget, retain: bool) -> bool {
+    pub(super) fn owner_elsewhere(
+        &mut self,
+        target: &InboxTarget,
+        retain: bool,
+        origin: Option<&PublishOrigin>,
+    ) -> bool {
         let Some(session) = self.elsewhere(&target.client) else {
             return false;
         };
         let item = Item::Owner {
             message: self.publication.encoded(),
-            origin: self.publication.origin.as_ref().map(Into::into),
+            origin: origin.map(Into::into),
             client: target.client.as_bytes().to_vec(),
             incarnation: target.incarnation.0,
             retain,
@@ -30,7 +36,13 @@ impl Walk<'_> {
                 .map(|id| id.get())
                 .collect(),
         };
-        self.send_to_node(session, item).is_ok()
+        let Ok(delivered) = self.send_to_node(session, item) else {
+            return false;
+        };
+        if self.publication.will().is_some() {
+            self.wait_for(delivered);
+        }
+        true
     }
 
     /// The node session of the other node that the client is connected to.
@@ -47,26 +59,34 @@ impl Walk<'_> {
             origin: self.publication.origin.as_ref().map(Into::into),
         };
         match self.send_to_node(session, item) {
-            Ok(delivered) if self.publication.message.qos > Qos::AtMostOnce => {
-                // The stream ends only when this node shuts down.
-                let ended = |error: RecvError| DeliveryError::Store(error.to_string());
-                let delivered = async move { delivered.await.map_err(ended) };
-                self.fan_out
-                    .routed
-                    .store_futures
-                    .push(Box::pin(within_deadline(delivered)));
+            // A will is forgotten after this wait. At QoS 0 too, the client's next message must not overtake it then.
+            Ok(delivered)
+                if self.publication.message.qos > Qos::AtMostOnce
+                    || self.publication.will().is_some() =>
+            {
+                self.wait_for(delivered);
             }
             Ok(_) => {}
             Err(error) => self.note_not_sent(error),
         }
     }
 
+    /// The publish is complete only when the other node has delivered it.
+    fn wait_for(&mut self, delivered: oneshot::Receiver<()>) {
+        let ended = |_: RecvError| PeerStreamError::Ended;
+        let delivered = async move { delivered.await.map_err(ended) };
+        let store_futures = &mut self.fan_out.routed.store_futures;
+        store_futures.push(Box::pin(within_deadline(delivered)));
+    }
+
     fn note_not_sent(&mut self, error: PeerStreamError) {
-        if self.publication.message.qos > Qos::AtMostOnce {
-            let refused = std::future::ready(Err(error.into()));
-            self.fan_out.routed.store_futures.push(Box::pin(refused));
-        } else {
+        if self.publication.message.qos == Qos::AtMostOnce {
             self.tenant.counts.add_dropped(DropReason::OutboxFull, 1);
+        } else if error == PeerStreamError::Full && self.fan_out.can_wait {
+            self.fan_out.is_blocked = true;
+        } else {
+            let failed = std::future::ready(Err(error.into()));
+            self.fan_out.routed.store_futures.push(Box::pin(failed));
         }
     }
 

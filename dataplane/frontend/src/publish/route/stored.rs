@@ -18,7 +18,7 @@ use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Added, Pending, Size};
-use crate::tenant::store_future::{DeliveryError, within_deadline};
+use crate::tenant::store_future::{DeliveryError, Refused, Transient, within_deadline};
 
 /// Submits the tenant's open batches to the inbox and to the store of retained messages.
 pub(crate) fn submit_batches(state: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
@@ -122,7 +122,7 @@ impl Walk<'_> {
 
 /// Whether a message is stored that was submitted with others.
 async fn result(stored: Added<Result<(), DeliveryError>>) -> Result<(), DeliveryError> {
-    let never_submitted = || Err(DeliveryError::Timeout);
+    let never_submitted = || Err(Transient::Timeout.into());
     stored.outcome().await.unwrap_or_else(never_submitted)
 }
 
@@ -216,7 +216,7 @@ fn check_put(
             };
             let events = &tenant.counts.events;
             events.report_sample(Sampled::LimitReached, now, event);
-            Err(DeliveryError::RetainedFull(full))
+            Err(Refused::RetainedFull(full).into())
         }
         PutOutcome::Stored { .. }
         | PutOutcome::Cleared { .. }
@@ -246,15 +246,13 @@ fn check_outcomes(
             InsertOutcome::Expired => counts.add_dropped(DropReason::Expired, 1),
             InsertOutcome::Refused { full } => {
                 counts.add_dropped(DropReason::QueueFull, 1);
-                outcome_of_all = Err(DeliveryError::QueueFull(Full::stored(
-                    &tenant.limits,
-                    *full,
-                )));
+                let full = Full::stored(&tenant.limits, *full);
+                outcome_of_all = Err(Refused::QueueFull(full).into());
             }
             InsertOutcome::Withheld => {
                 outcome_of_all = outcome_of_all.and_then(|()| {
                     let text = "not all of the publish was stored";
-                    Err(DeliveryError::Store(text.to_owned()))
+                    Err(DeliveryError::store(&text))
                 });
             }
             InsertOutcome::Stored | InsertOutcome::Duplicate => {}

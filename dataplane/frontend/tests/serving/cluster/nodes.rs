@@ -22,7 +22,7 @@ use tessera_tenancy::{
     ChangeBody, ClusterId, ClusterLevel, Incarnation, LimitCode, NodeId, TenantId,
 };
 
-use crate::client::{Device, Hello};
+use crate::client::{Device, Hello, TIMEOUT};
 use crate::harness::{ACME, Port, Push, free_but, remove_left, server_key, set_tenant, unix_ms};
 
 /// Fast, so that elections do not take long.
@@ -45,6 +45,7 @@ pub(super) struct Cluster {
 /// One of them.
 struct Node {
     engine: Engine,
+    stores: Stores,
     frontend: Frontend,
     port: Port,
     push: Mutex<Push>,
@@ -122,6 +123,43 @@ impl Cluster {
         &self.nodes[&node].frontend
     }
 
+    pub(super) fn stores(&self, node: u64) -> &Stores {
+        &self.nodes[&node].stores
+    }
+
+    /// Waits until something is so.
+    pub(super) async fn until(&self, is_so: impl Fn() -> bool) {
+        let waiting = async {
+            while !is_so() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(TIMEOUT, waiting).await.unwrap();
+    }
+
+    /// Until [`heal`](Self::heal), those requests of a node do not arrive whose bytes match.
+    pub(super) fn block(&self, node: u64, matches: fn(&[u8]) -> bool) {
+        self.peers.0.lock().blocking = Some((NodeId(node), matches));
+    }
+
+    /// Waits until so many more requests were blocked. Their senders repeat them after a few tens of milliseconds.
+    pub(super) async fn until_blocked(&self, count: usize) {
+        let blocked = || self.peers.0.lock().blocked;
+        let before = blocked();
+        self.until(|| blocked() >= before + count).await;
+    }
+
+    /// The last blocked request to a front end arrives after all.
+    pub(super) async fn deliver_blocked(&self) {
+        let (to, request) = self.peers.0.lock().last_blocked.take().unwrap();
+        self.frontend(to.0).handle_peer(request).await;
+    }
+
+    /// Whether a request to a front end was blocked.
+    pub(super) fn has_blocked_frontend_call(&self) -> bool {
+        self.peers.0.lock().last_blocked.is_some()
+    }
+
     /// Cuts a node off from the others; its devices still reach it.
     pub(super) fn isolate(&self, node: u64) {
         self.engines.isolate(NodeId(node));
@@ -159,7 +197,7 @@ impl Node {
         let inbox = stores.inbox.clone();
         let services = Services {
             config: config.clone(),
-            stores,
+            stores: stores.clone(),
             server_key: server_key(),
             login: LoginOptions::default(),
             events: Events::default(),
@@ -178,12 +216,20 @@ impl Node {
         });
         Self {
             engine,
+            stores,
             port: Port::open(&frontend).await,
             frontend,
             push: Mutex::new(push),
             background,
         }
     }
+}
+
+/// Whether a request has this text in it.
+pub(super) fn contains(request: &[u8], text: &str) -> bool {
+    request
+        .windows(text.len())
+        .any(|part| part == text.as_bytes())
 }
 
 fn open_engine(
@@ -226,7 +272,12 @@ struct Board {
     /// Of three answers one is lost, and of three requests one comes twice.
     is_faulty: bool,
     calls: u64,
+    blocking: Option<(NodeId, Matches)>,
+    blocked: usize,
+    last_blocked: Option<(NodeId, Bytes)>,
 }
+
+type Matches = fn(&[u8]) -> bool;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fate {
@@ -270,6 +321,16 @@ impl PeerBoard {
         let mut board = self.0.lock();
         board.isolated.clear();
         board.deaf.clear();
+        board.blocking = None;
+    }
+
+    /// Whether this request does not arrive. It is counted then.
+    fn blocks(&self, from: NodeId, request: &[u8]) -> bool {
+        let mut board = self.0.lock();
+        let blocking = board.blocking;
+        let is_blocked = blocking.is_some_and(|(node, matches)| node == from && matches(request));
+        board.blocked += usize::from(is_blocked);
+        is_blocked
     }
 
     /// What happens to the next call.
@@ -297,6 +358,9 @@ impl Transport for Line {
         lane: Lane,
         request: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
+        if self.board.blocks(self.from, &request) {
+            return Box::pin(std::future::ready(Err(TransportError::Timeout { to })));
+        }
         self.engines.call(to, lane, request)
     }
 
@@ -308,6 +372,10 @@ impl Transport for Line {
     ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
         let line = self.clone();
         Box::pin(async move {
+            if line.board.blocks(line.from, &request) {
+                line.board.0.lock().last_blocked = Some((to, request));
+                return Err(TransportError::Timeout { to });
+            }
             let frontend = line.board.reach(line.from, to);
             let frontend = frontend.ok_or(TransportError::Unreachable { to })?;
             let fate = line.board.fate();

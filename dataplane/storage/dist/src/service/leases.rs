@@ -118,7 +118,12 @@ impl Dist {
     /// Whether this node has neither a replica nor a session for a tenant. Before it acts for the tenant again, it gets
     /// all routes that are committed by then.
     pub fn has_given_up(&self, tenant: TenantId) -> bool {
-        self.own.get(tenant.as_bytes()).lease_until.is_none() && !self.has(tenant)
+        self.has_lost_session(tenant) && !self.has(tenant)
+    }
+
+    /// Whether this node has no session for a tenant that a renewal could bring back.
+    pub fn has_lost_session(&self, tenant: TenantId) -> bool {
+        self.own.get(tenant.as_bytes()).lease_until.is_none()
     }
 
     fn holds_lease_for(&self, shard: &Shard<Routes>, key: &[u8]) -> bool {

@@ -9,6 +9,7 @@ use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::{PrincipalId, TenantId};
 use tokio::time::Instant;
 
+use super::abandoned::Abandoned;
 use super::owner::done;
 use super::takeover::CLOSE_TIMEOUT;
 use super::{Inbox, key_of};
@@ -26,9 +27,6 @@ use crate::session::{
     AttachRequest, Attached, FormerOwner, SessionEnd, SessionKind, SessionRef, WillEnd,
 };
 use crate::will::WillNumber;
-
-/// Abandoned clients that memory keeps. If there are more, a full scan finds them.
-const ABANDONED_MAX: usize = 65_536;
 
 /// What the shard answered to an attach.
 #[derive(Debug, Default)]
@@ -68,10 +66,12 @@ impl Inbox {
         let key = SessionKey::new(request.tenant, &request.client);
         let _lock = self.inner.client_locks.lock(&key).await?;
         self.check_principal(request)?;
+        self.fence_before_attach(request.tenant).await?;
         let mut abandoned = Abandoned {
             inbox: self,
             key: Some(key.clone()),
             will: None,
+            has_lock: true,
         };
         let stored = match self.attach_stored(request, writer).await {
             Ok(stored) => stored,
@@ -101,6 +101,9 @@ impl Inbox {
     /// Ends the ownership of a session. `expiry_seconds` replaces its expiry: DISCONNECT may have
     /// one. A session without expiry ends now; then the result says why. `will` says what happens to
     /// the will. For a former owner the result is `Stale`, and nothing changes.
+    ///
+    /// Among several nodes the owner must be [flushed](crate::Owner::flushed): from now on the client
+    /// can attach anywhere without a question to this node.
     pub async fn detach(
         &self,
         session: &SessionRef,
@@ -129,6 +132,7 @@ impl Inbox {
             inbox: self,
             key: Some(key),
             will: Some(will),
+            has_lock: false,
         };
         if session.kind == SessionKind::Transient {
             self.end_will(session, will).await?;
@@ -146,6 +150,7 @@ impl Inbox {
         let mut reply = self.propose(tenant, command).await?;
         abandoned.key = None;
         if reply == Reply::Stale {
+            self.note_superseded(session);
             // Other nodes thought that this node had failed, and that the client might come back.
             self.end_will(session, will).await?;
         }
@@ -157,8 +162,19 @@ impl Inbox {
         Ok((reply == Reply::Ended).then_some(end))
     }
 
-    /// Decides about the will of a transient session.
-    async fn end_will(&self, session: &SessionRef, end: WillEnd) -> Result<(), SessionError> {
+    /// Whether no later connection on this node has replaced the caller.
+    pub fn is_owner(&self, session: &SessionRef) -> bool {
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let ownership = self
+            .inner
+            .owners
+            .with(tenant, client, |found| found.ownership);
+        ownership
+            .is_some_and(|own| (own.incarnation, own.epoch) == (session.incarnation, session.epoch))
+    }
+
+    /// Decides about the will of a connection that has ended, and changes nothing else.
+    pub async fn end_will(&self, session: &SessionRef, end: WillEnd) -> Result<(), SessionError> {
         let Some(number) = session.will else {
             return Ok(());
         };
@@ -190,6 +206,7 @@ impl Inbox {
         let reply = self.propose(session.tenant, command).await?;
         // Another connection may have registered the client since.
         if reply == Reply::Stale {
+            self.note_superseded(session);
             return Ok(());
         }
         done(&reply)
@@ -251,11 +268,7 @@ impl Inbox {
                 delay_seconds: *delay_seconds,
                 body,
             }),
-            owner: self
-                .inner
-                .nodes
-                .as_ref()
-                .map(|nodes| nodes.own(request.tenant)),
+            owner: self.own_session(request.tenant),
             closed: None,
             latest: self.latest(request)?,
             takes_over: self.ends_a_connection(request),
@@ -456,35 +469,6 @@ impl Inbox {
         let former = owners.insert(request.tenant, client, registered)?;
         former.owner.taken_over();
         Some(FormerOwner(former.owner))
-    }
-}
-
-/// When dropped, notes that a client may be online in the shard without a connection here.
-pub(super) struct Abandoned<'a> {
-    pub(super) inbox: &'a Inbox,
-    /// `None`: the client has a connection, or is offline.
-    pub(super) key: Option<SessionKey>,
-    /// What happens to the client's will. `None`: an attach has failed, which does not change how the connection before
-    /// it has ended.
-    pub(super) will: Option<WillEnd>,
-}
-
-impl Drop for Abandoned<'_> {
-    fn drop(&mut self) {
-        let Some(key) = self.key.take() else { return };
-        self.inbox.inner.taken_elsewhere.lock().remove(&key);
-        let mut abandoned = self.inbox.inner.abandoned.lock();
-        if abandoned.len() < ABANDONED_MAX {
-            let going_offline = self.inbox.inner.going_offline.lock();
-            let before = abandoned.get(&key).or_else(|| going_offline.get(&key));
-            let will = self.will.or_else(|| before.copied());
-            abandoned.insert(key, will.unwrap_or(WillEnd::PublishedUnlessBack));
-        } else {
-            self.inbox
-                .inner
-                .full_scan_due
-                .store(true, Ordering::Release);
-        }
     }
 }
 

@@ -1,26 +1,29 @@
 //! Background work: ends sessions that have expired, removes large payloads that no message needs, and sets sessions offline that have lost their
 //! owner.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use bytes::Bytes;
 use tessera_mqtt::ClientId;
-use tessera_shard::{Proposal, ReadError, Scope};
+use tessera_shard::{Proposal, Scope};
 use tessera_store_base::payloads::first_payload_due;
-use tessera_store_base::{ExpiryRound, NOT_LEADER_PAUSE_MS};
+use tessera_store_base::{ExpiryRound, NOT_LEADER_PAUSE_MS, NodeSession};
 use tessera_tenancy::TenantId;
+use tokio::time::{Instant, timeout_at};
 
 use super::Inbox;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::owners::SessionKey;
-use crate::query;
 use crate::reply::Reply;
 use crate::scan::{FoundOnline, Position, ScanFor, due_sessions, first_due, full_scan};
 use crate::session::{Expired, WillEnd};
 
-/// Clients without an owner that one step sets offline.
-const ABANDONED_PER_STEP: usize = 256;
+/// How long a step waits for other shards and nodes before it leaves a client for a later round.
+pub(super) const WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// Sessions of one tenant that one step ends. Then it is the next tenant's turn.
 const SESSIONS_PER_TURN: usize = 32;
@@ -151,59 +154,41 @@ impl Inbox {
         for tenant in scanned.ended {
             self.inner.ended.note(tenant, 0);
         }
-        if self.leads(shard) {
-            let gone = scanned
-                .online
-                .into_iter()
-                .filter(|found| self.is_gone(found));
-            let gone: Vec<_> = gone
-                .map(|found| (found, WillEnd::PublishedUnlessBack))
-                .collect();
-            self.set_all_offline(&gone, expired).await?;
-        }
+        let gone = self.gone_of(scanned.online, self.leads(shard)).await;
+        self.set_all_offline(&gone, expired).await?;
         round.continue_scan(scanned.next);
         Ok(())
     }
 
-    async fn set_abandoned_offline(&self, expired: &mut Expired) -> Result<(), SessionError> {
-        let going_offline: Vec<(SessionKey, WillEnd)> = {
-            let mut abandoned = self.inner.abandoned.lock();
-            let mut going_offline = self.inner.going_offline.lock();
-            // If a step was cancelled, its clients are still here.
-            for (key, will) in std::mem::take(&mut *going_offline) {
-                abandoned.entry(key).or_insert(will);
+    /// Those of these clients that this node may set offline now. That is the leader's work, and a node
+    /// session that has ended must be fenced first. While its clients are left, the scan is repeated:
+    /// the fence may succeed, or this node may become the leader.
+    async fn gone_of(&self, online: Vec<FoundOnline>, leads: bool) -> Vec<(FoundOnline, WillEnd)> {
+        let deadline = Instant::now() + WAIT_MAX;
+        let (mut gone, mut fenced) = (Vec::new(), BTreeMap::new());
+        for found in online.into_iter().filter(|found| self.is_gone(found)) {
+            let (tenant, mut is_released) = (found.key.tenant(), leads);
+            if let Some(owner) = self.ended_owner(&found) {
+                if leads && let Entry::Vacant(unknown) = fenced.entry((tenant, owner)) {
+                    let fencing = timeout_at(deadline, self.fence_session(tenant, owner));
+                    unknown.insert(fencing.await == Ok(true));
+                }
+                is_released = fenced.get(&(tenant, owner)) == Some(&true);
+                if !is_released {
+                    self.request_full_scan();
+                }
             }
-            let step = std::iter::from_fn(|| abandoned.pop_first());
-            let step: Vec<_> = step.take(ABANDONED_PER_STEP).collect();
-            going_offline.extend(step.iter().cloned());
-            step
-        };
-        let find = |(key, will): &(SessionKey, WillEnd)| {
-            let found = self.find_online(key)?;
-            Ok::<_, ReadError>(found.map(|found| (found, *will)))
-        };
-        let found: Result<Vec<_>, _> = going_offline.iter().map(find).collect();
-        let outcome = match found {
-            Ok(found) => {
-                let found: Vec<_> = found.into_iter().flatten().collect();
-                self.set_all_offline(&found, expired).await
-            }
-            Err(error) => Err(error.into()),
-        };
-        let mut since = self.inner.abandoned.lock();
-        if outcome.is_err() {
-            for (key, will) in going_offline {
-                since.entry(key).or_insert(will);
+            if is_released {
+                gone.push((found, WillEnd::PublishedUnlessBack));
             }
         }
-        self.inner.going_offline.lock().clear();
-        outcome
+        gone
     }
 
     /// Sets sessions offline that have no owner here. The lock of each client is held until the
     /// commit. So no attach of that client can be between its commit and its registration here. No
     /// client may be in the list twice.
-    async fn set_all_offline(
+    pub(super) async fn set_all_offline(
         &self,
         found: &[(FoundOnline, WillEnd)],
         expired: &mut Expired,
@@ -251,23 +236,11 @@ impl Inbox {
         !nodes.is_live(found.key.tenant(), row.owner)
     }
 
-    /// A client that may be online without an owner here. `None`: another node has it.
-    fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
-        let registered = match &self.inner.nodes {
-            None => None,
-            // The leader sets it offline when the session of this node ends.
-            Some(_) if !self.has(key.tenant()) => return Ok(None),
-            Some(nodes) => {
-                let (tenant, client) = (key.tenant(), key.client());
-                let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
-                let Some(row) = row.filter(|row| row.owner == nodes.own(tenant)) else {
-                    return Ok(None);
-                };
-                Some(row)
-            }
-        };
-        let key = key.clone();
-        Ok(Some(FoundOnline { key, registered }))
+    /// The node session under which a client is registered, if that has ended.
+    fn ended_owner(&self, found: &FoundOnline) -> Option<NodeSession> {
+        let (nodes, owner) = (self.inner.nodes.as_ref()?, found.registered?.owner);
+        let tenant = found.key.tenant();
+        (owner != nodes.own(tenant) && !nodes.is_live(tenant, owner)).then_some(owner)
     }
 
     pub(super) fn has_owner(&self, key: &SessionKey) -> bool {

@@ -55,7 +55,7 @@ impl Inbox {
         let (mut submitted, mut reservations) = (Vec::new(), Vec::new());
         for part in parts(request) {
             let command = self.encode_part(tenant, request, &body, &part, &mut reservations);
-            let reply = self.inner.store.submit(tenant, Vec::new(), command);
+            let reply = self.inner.fences.submit(tenant, command);
             submitted.push((reply, part.positions));
         }
         let outcomes = outcomes(submitted, request.targets.len());
@@ -93,10 +93,7 @@ impl Inbox {
             }
         });
         let command = self.bounded(tenant, Command::InsertAll(inserts.collect()));
-        let reply = self
-            .inner
-            .store
-            .submit(tenant, Vec::new(), (&command).into());
+        let reply = self.inner.fences.submit(tenant, (&command).into());
         let submitted = vec![(reply, (0..targets).collect())];
         outcomes(submitted, targets)
     }

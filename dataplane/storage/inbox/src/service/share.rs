@@ -7,7 +7,7 @@ use tessera_shard::ReadError;
 use tessera_store_base::{OwnerEpoch, PublishOrigin, SessionIncarnation};
 use tessera_tenancy::TenantId;
 
-use super::attach::Abandoned;
+use super::abandoned::Abandoned;
 use super::owner::{done, refusal};
 use super::{Inbox, key_of};
 use crate::command::{Command, StoreSession, TakeShared};
@@ -136,6 +136,7 @@ impl Inbox {
             inbox: self,
             key: Some(key.clone()),
             will: Some(WillEnd::PublishedUnlessBack),
+            has_lock: true,
         };
         let command = Command::StoreSession(StoreSession {
             client,

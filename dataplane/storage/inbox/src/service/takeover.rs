@@ -8,13 +8,13 @@ use std::time::Duration;
 use tessera_mqtt::ClientId;
 use tessera_store_base::NodeSession;
 use tessera_tenancy::TenantId;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::Inbox;
 use crate::error::AttachError;
 use crate::owners::SessionKey;
 use crate::registration::Registration;
-use crate::session::AttachRequest;
+use crate::session::{AttachRequest, FormerOwner};
 
 /// How long an attach waits until other nodes have closed their connection of the client. Longer
 /// than the lease of a failed node.
@@ -24,8 +24,9 @@ const CLOSE_PAUSE: Duration = Duration::from_millis(100);
 
 impl Inbox {
     /// Asks another node to close its connection of the client. When this returns, that connection
-    /// writes and acknowledges nothing. If the node does not answer, this waits until the node's
-    /// session has ended. Returns whether the node answered.
+    /// writes and acknowledges nothing, and none of its commands can take effect. If the node does not
+    /// answer, this waits until the node's session has ended, and fences it. Returns whether the node
+    /// answered.
     pub(super) async fn close_former(
         &self,
         request: &AttachRequest,
@@ -36,34 +37,79 @@ impl Inbox {
         let Some(nodes) = &self.inner.nodes else {
             return Ok(false);
         };
-        while nodes.is_live(request.tenant, former) {
-            let asked = nodes.close_connection(
-                former,
-                request.tenant,
-                ClientId::clone(&request.client),
-                registration,
-            );
-            if let Ok(true) = tokio::time::timeout_at(deadline, asked).await {
-                return Ok(true);
+        let (tenant, client) = (request.tenant, &*request.client);
+        loop {
+            let is_live = nodes.is_live(tenant, former);
+            let closing = match is_live {
+                true => nodes.close_connection(former, tenant, client.clone(), registration),
+                false => nodes.fence(tenant, former, &self.inner.fences),
+            };
+            if let Ok(true) = timeout_at(deadline, closing).await {
+                return Ok(is_live);
             }
             if Instant::now() + CLOSE_PAUSE >= deadline {
                 return Err(AttachError::FormerOwner { node: former.node });
             }
-            tokio::time::sleep(CLOSE_PAUSE).await;
+            sleep(CLOSE_PAUSE).await;
         }
-        Ok(false)
+    }
+
+    /// Makes all stores and nodes refuse what a node session that has ended still has under way for
+    /// the tenant. `false`: not all of them refuse it yet.
+    pub async fn fence_session(&self, tenant: TenantId, ended: NodeSession) -> bool {
+        match &self.inner.nodes {
+            None => true,
+            Some(nodes) => nodes.fence(tenant, ended, &self.inner.fences).await,
+        }
+    }
+
+    /// The same for all sessions that this node had before its present one. Registrations of theirs
+    /// look like those of the present session to an attach, and to a node that takes a client over.
+    pub async fn fence_former_sessions(&self, tenant: TenantId) -> bool {
+        let Some(NodeSession { node, number }) = self.own_session(tenant) else {
+            return true;
+        };
+        match number.checked_sub(1) {
+            // This process has no session yet, so the last one of the process before may be open.
+            None => false,
+            Some(0) => true,
+            Some(number) => {
+                self.fence_session(tenant, NodeSession { node, number })
+                    .await
+            }
+        }
+    }
+
+    /// Waits for [`fence_former_sessions`](Self::fence_former_sessions) before an attach.
+    pub(super) async fn fence_before_attach(&self, tenant: TenantId) -> Result<(), AttachError> {
+        let Some(own) = self.own_session(tenant) else {
+            return Ok(());
+        };
+        let fencing = Box::pin(async {
+            while !self.fence_former_sessions(tenant).await {
+                sleep(CLOSE_PAUSE).await;
+            }
+        });
+        let fenced = timeout(CLOSE_TIMEOUT, fencing).await;
+        fenced.map_err(|_elapsed| AttachError::FormerOwner { node: own.node })
+    }
+
+    /// `None`: this node is alone.
+    pub(super) fn own_session(&self, tenant: TenantId) -> Option<NodeSession> {
+        self.inner.nodes.as_ref().map(|nodes| nodes.own(tenant))
     }
 
     /// The client has attached to another node: closes its connection here, if it has this
     /// registration or an earlier one. When this returns, the connection writes and acknowledges
     /// nothing. This also works if the client is still attaching here. The connection then detaches
-    /// from the session as usual.
+    /// from the session as usual. The other node must not go on before the returned connection is
+    /// [flushed](FormerOwner::flushed).
     pub fn close_connection(
         &self,
         tenant: TenantId,
         client: &ClientId,
         registration: Registration,
-    ) {
+    ) -> Option<FormerOwner> {
         let key = SessionKey::new(tenant, client);
         // Noted before the owners are read: an attach that ends in between finds the note.
         if self.inner.client_locks.is_held(&key) {
@@ -71,9 +117,9 @@ impl Inbox {
             let latest = taken.entry(key.clone()).or_insert(registration);
             *latest = registration.max(*latest);
         }
-        if let Some(owner) = self.inner.owners.owner_up_to(&key, registration) {
-            owner.taken_over();
-        }
+        let owner = self.inner.owners.owner_up_to(&key, registration)?;
+        owner.taken_over();
+        Some(FormerOwner(owner))
     }
 
     /// Called at the end of an attach. Closes the connection if the client has meanwhile attached

@@ -125,6 +125,14 @@ impl BatchesInFlight {
         })
     }
 
+    /// Whether a batch has a command of this scope.
+    pub(super) fn has(&self, scope: Scope) -> bool {
+        let batches = self.in_flight.values();
+        let decoded = batches.filter_map(|batch| batch.batch.decode());
+        let mut commands = decoded.flat_map(|(_, commands)| commands).flatten();
+        commands.any(|(of, _)| of == scope)
+    }
+
     /// Takes all responders. The batches stay in flight, because the group needs every number.
     pub(super) fn take_responders(&mut self) -> Vec<Responder> {
         let in_flight = self.in_flight.values_mut();
@@ -212,6 +220,8 @@ mod tests {
             !is_former(&in_flight, 2, 7),
             "it will not be submitted again"
         );
+        assert!(in_flight.has(tenant(7)), "but it may still be applied");
+        assert!(!in_flight.has(tenant(8)));
     }
 
     #[test]

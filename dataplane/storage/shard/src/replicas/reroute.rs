@@ -76,7 +76,11 @@ impl Replicas {
     /// earlier commands of the tenant must go first.
     fn reroute_one(&self, tenant: TenantId, command: WaitingCommand) -> Result<(), WaitingCommand> {
         if command.since.elapsed() >= WAIT_MAX {
-            command.responder.respond(Err(ProposeError::Unavailable));
+            // The later commands fail too, so that none of them is applied without this one.
+            let later = self.rerouting().take_all(tenant);
+            for command in std::iter::once(command).chain(later) {
+                command.responder.respond(Err(ProposeError::Unavailable));
+            }
             return Ok(());
         }
         let Some((replica, epoch)) = self.find_for(tenant, &command) else {

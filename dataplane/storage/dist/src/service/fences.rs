@@ -1,0 +1,44 @@
+//! What the stores need to know of node sessions to refuse late commands (`dataplane/PROTOCOLS.md, Late commands`).
+
+use std::sync::Arc;
+
+use tessera_shard::ShardStatus;
+use tessera_store_base::NodeSession;
+use tessera_store_base::fences::{Fence, Fences, SessionStamp};
+use tessera_tenancy::TenantId;
+
+use super::Dist;
+
+impl Dist {
+    /// The fences of this store.
+    pub const fn fences(&self) -> &Fences {
+        &self.fences
+    }
+
+    /// Returns the stamp of this node's present session for a tenant. It does not keep the store open.
+    pub fn stamps(&self) -> impl Fn(TenantId) -> SessionStamp + Send + Sync + use<> {
+        let (own, node, incarnation) = (Arc::clone(&self.own), self.node, self.incarnation);
+        move |tenant: TenantId| {
+            let number = own.get(tenant.as_bytes()).number;
+            SessionStamp {
+                incarnation,
+                session: NodeSession { node, number },
+            }
+        }
+    }
+
+    /// The stamp up to which a fence for this session reaches. `None`: the session has not ended, as far as this node
+    /// has applied the log.
+    pub fn ended_stamp(&self, tenant: TenantId, session: NodeSession) -> Option<SessionStamp> {
+        let shard = self.store.find_shard(tenant, &[])?;
+        let last = shard.machine().nodes().last_ended(session.node)?;
+        (last.session >= session).then_some(last)
+    }
+
+    /// The fence for a stamp that [`ended_stamp`](Self::ended_stamp) has returned. It covers the tenant's range as it is
+    /// now. Ranges only shrink, so the session has ended for all tenants in it.
+    pub fn fence_up_to(&self, tenant: TenantId, up_to: SessionStamp) -> Option<Fence> {
+        let ShardStatus { start, end, .. } = self.store.find_shard(tenant, &[])?.status();
+        Some(Fence { up_to, start, end })
+    }
+}

@@ -1,0 +1,140 @@
+//! Clients that may be online in the shard although they have no connection here: their attach was
+//! cancelled, or their detach has failed. Background work sets them offline.
+
+use std::collections::BTreeSet;
+
+use futures_util::future::join_all;
+use tessera_shard::ReadError;
+use tessera_tenancy::TenantId;
+use tokio::time::timeout;
+
+use super::expire::WAIT_MAX;
+use super::{Inbox, key_of};
+use crate::error::SessionError;
+use crate::owners::SessionKey;
+use crate::query;
+use crate::scan::FoundOnline;
+use crate::session::{Expired, SessionRef, WillEnd};
+
+/// Abandoned clients that memory keeps. If there are more, a full scan finds them.
+const ABANDONED_MAX: usize = 65_536;
+/// Abandoned clients that one step sets offline.
+const ABANDONED_PER_STEP: usize = 256;
+
+/// When dropped, notes that a client may be online in the shard without a connection here.
+pub(super) struct Abandoned<'a> {
+    pub(super) inbox: &'a Inbox,
+    /// `None`: the client has a connection, or is offline.
+    pub(super) key: Option<SessionKey>,
+    /// What happens to the client's will. `None`: an attach has failed, which does not change how the connection before
+    /// it has ended.
+    pub(super) will: Option<WillEnd>,
+    /// The caller holds the client's lock, so a takeover that was noted meanwhile is for the caller.
+    pub(super) has_lock: bool,
+}
+
+impl Drop for Abandoned<'_> {
+    fn drop(&mut self) {
+        let Some(key) = self.key.take() else { return };
+        if self.has_lock {
+            self.inbox.inner.taken_elsewhere.lock().remove(&key);
+        }
+        self.inbox.note_abandoned(key, self.will);
+    }
+}
+
+impl Inbox {
+    /// The shard has a later attach than that of a connection that leaves. It may be an abandoned one of this node,
+    /// which was passed over because this connection was still there.
+    pub(super) fn note_superseded(&self, session: &SessionRef) {
+        self.note_abandoned(key_of(session), None);
+    }
+
+    fn note_abandoned(&self, key: SessionKey, will: Option<WillEnd>) {
+        let mut abandoned = self.inner.abandoned.lock();
+        if abandoned.len() >= ABANDONED_MAX {
+            return self.request_full_scan();
+        }
+        let going_offline = self.inner.going_offline.lock();
+        let before = abandoned.get(&key).or_else(|| going_offline.get(&key));
+        let will = will.or_else(|| before.copied());
+        abandoned.insert(key, will.unwrap_or(WillEnd::PublishedUnlessBack));
+    }
+
+    /// One step. Clients whose shard does not answer are kept for a later one.
+    pub(super) async fn set_abandoned_offline(
+        &self,
+        expired: &mut Expired,
+    ) -> Result<(), SessionError> {
+        let step = self.take_abandoned();
+        let tenants: BTreeSet<_> = step.iter().map(|(key, _)| key.tenant()).collect();
+        let shown = tenants.into_iter().map(async |tenant| {
+            let showing = timeout(WAIT_MAX, self.show_attaches(tenant));
+            (showing.await == Ok(true)).then_some(tenant)
+        });
+        let shown: BTreeSet<_> = join_all(shown).await.into_iter().flatten().collect();
+        let (mut found, mut kept) = (Vec::new(), Vec::new());
+        for (key, will) in step {
+            match shown
+                .contains(&key.tenant())
+                .then(|| self.find_online(&key))
+            {
+                Some(Ok(online)) => found.extend(online.map(|online| (online, will))),
+                Some(Err(_)) | None if self.has(key.tenant()) => kept.push((key, will)),
+                // The tenant has moved. The leader sets the client offline when the session of this node ends.
+                Some(Err(_)) | None => {}
+            }
+        }
+        let outcome = self.set_all_offline(&found, expired).await;
+        if outcome.is_err() {
+            kept.extend(found.into_iter().map(|(online, will)| (online.key, will)));
+        }
+        let mut abandoned = self.inner.abandoned.lock();
+        for (key, will) in kept {
+            abandoned.entry(key).or_insert(will);
+        }
+        self.inner.going_offline.lock().clear();
+        outcome
+    }
+
+    /// The clients of the next step.
+    fn take_abandoned(&self) -> Vec<(SessionKey, WillEnd)> {
+        let mut abandoned = self.inner.abandoned.lock();
+        let mut going_offline = self.inner.going_offline.lock();
+        // If a step was cancelled, its clients are still here.
+        for (key, will) in std::mem::take(&mut *going_offline) {
+            abandoned.entry(key).or_insert(will);
+        }
+        let step = std::iter::from_fn(|| abandoned.pop_first());
+        let step: Vec<_> = step.take(ABANDONED_PER_STEP).collect();
+        going_offline.extend(step.iter().cloned());
+        step
+    }
+
+    /// Waits until this node's replica shows every attach that this node has sent for the tenant, and their
+    /// registrations may be removed. An abandoned attach may be under way still, or applied only by other nodes.
+    async fn show_attaches(&self, tenant: TenantId) -> bool {
+        let store = &self.inner.store;
+        // A node that is alone reads nothing: its command is applied behind the attach.
+        self.inner.nodes.is_none()
+            || (store.flush(tenant).await.is_ok()
+                && store.catch_up(tenant).await.is_ok()
+                && self.fence_former_sessions(tenant).await)
+    }
+
+    /// A client that may be online without an owner here. `None`: it is offline, or another node has it.
+    fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
+        let (tenant, client) = (key.tenant(), key.client());
+        let online = |registered| FoundOnline {
+            key: key.clone(),
+            registered,
+        };
+        let Some(own) = self.own_session(tenant) else {
+            return Ok(Some(online(None)));
+        };
+        let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
+        // Also of an earlier session of this node: the attach may have come after the leader looked for its clients.
+        let row = row.filter(|row| row.owner.node == own.node);
+        Ok(row.map(|row| online(Some(row))))
+    }
+}

@@ -1,0 +1,123 @@
+//! Submits stamped commands and fences to one store.
+
+use std::fmt;
+use std::pin::Pin;
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use tessera_shard::{DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, Submission};
+use tessera_tenancy::{ClusterLevel, TenantId};
+
+use super::apply::{Fence, SessionStamp, is_fenced};
+
+/// The stamped commands and the fences of one store. Cheap to clone.
+#[derive(Clone)]
+pub struct Fences(Arc<Inner>);
+
+struct Inner {
+    store: Box<dyn AnyStore>,
+    level: KnownLevel,
+    stamp_of: OnceLock<Box<dyn Fn(TenantId) -> SessionStamp + Send + Sync>>,
+}
+
+impl Fences {
+    /// For a store whose state machine calls [`admit`](super::admit), and never answers with no bytes itself.
+    pub fn new<M: StateMachine>(store: Store<M>) -> Self {
+        Self(Arc::new(Inner {
+            level: store.level().clone(),
+            store: Box::new(store),
+            stamp_of: OnceLock::new(),
+        }))
+    }
+
+    /// Says where this node's stamps are found. Until then commands have none, as on a node that is alone. The first
+    /// call counts.
+    pub fn stamp_with(&self, stamp_of: impl Fn(TenantId) -> SessionStamp + Send + Sync + 'static) {
+        self.0.stamp_of.get_or_init(|| Box::new(stamp_of));
+    }
+
+    /// Whether all nodes of the cluster can read stamps and fences.
+    pub fn is_enabled(&self) -> bool {
+        self.0.level.allows(ClusterLevel::ORDERED_DELIVERY)
+    }
+
+    /// Submits a command that must not take effect once this node's present session is fenced. It keeps its order with
+    /// all other commands of the tenant.
+    pub fn submit(&self, tenant: TenantId, mut submission: Submission) -> StampedProposal {
+        if let Some(stamp_of) = self.0.stamp_of.get().filter(|_| self.is_enabled()) {
+            submission.command = stamp_of(tenant).on(&submission.command);
+        }
+        StampedProposal(self.0.store.submit(tenant, submission))
+    }
+
+    /// See [`Store::flush`].
+    pub async fn flush(&self, tenant: TenantId) -> Result<(), ProposeError> {
+        self.0.store.flush(tenant).await
+    }
+
+    /// Whether the tenant's shard refuses this stamp, as far as this node has applied the log.
+    pub fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool {
+        self.0.store.is_fenced(tenant, stamp)
+    }
+
+    /// Stores a fence in the tenant's shard. Only if [`is_enabled`](Self::is_enabled).
+    pub async fn fence(&self, tenant: TenantId, fence: &Fence) -> Result<(), ProposeError> {
+        // Sessions cannot end without it, and ending them frees space.
+        let submission = Submission::new(fence.encode(), DiskUse::Frees);
+        self.0.store.submit(tenant, submission).await.map(drop)
+    }
+}
+
+impl fmt::Debug for Fences {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Fences").finish_non_exhaustive()
+    }
+}
+
+/// A [`Proposal`] that fails with [`ProposeError::SessionEnded`] if a fence refuses its command.
+#[derive(Debug)]
+pub struct StampedProposal(Proposal);
+
+impl From<Proposal> for StampedProposal {
+    fn from(proposal: Proposal) -> Self {
+        Self(proposal)
+    }
+}
+
+impl Future for StampedProposal {
+    type Output = Result<Bytes, ProposeError>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        let answer = Pin::new(&mut self.0).poll(cx);
+        answer.map(|answer| match answer {
+            Ok(answer) if answer.is_empty() => Err(ProposeError::SessionEnded),
+            Ok(_) | Err(_) => answer,
+        })
+    }
+}
+
+/// A store, whatever its state machine is.
+trait AnyStore: Send + Sync {
+    fn submit(&self, tenant: TenantId, submission: Submission) -> Proposal;
+
+    fn flush(&self, tenant: TenantId) -> BoxFuture<'_, Result<(), ProposeError>>;
+
+    fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool;
+}
+
+impl<M: StateMachine> AnyStore for Store<M> {
+    fn submit(&self, tenant: TenantId, submission: Submission) -> Proposal {
+        Self::submit(self, tenant, Vec::new(), submission)
+    }
+
+    fn flush(&self, tenant: TenantId) -> BoxFuture<'_, Result<(), ProposeError>> {
+        Box::pin(Self::flush(self, tenant))
+    }
+
+    fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool {
+        let shard = self.find_shard(tenant, &[]);
+        shard.is_some_and(|shard| shard.read(|rows| is_fenced(rows, tenant, stamp)) == Ok(true))
+    }
+}
