@@ -74,8 +74,12 @@ impl Directory {
         tenants.sweep();
     }
 
-    /// Says how many nodes share the rates of each tenant. Each may always spend an equal part.
+    /// Says how many nodes share the rates of each tenant. Each may always spend an equal part. Only a new number
+    /// makes it visit the tenants, so it can be called often.
     pub fn share(&self, nodes: NonZeroU32) {
+        if self.tenants.read().nodes() == nodes {
+            return;
+        }
         let mut tenants = self.tenants.write();
         tenants.nodes = nodes.get();
         tenants
@@ -100,5 +104,35 @@ impl Tenants {
             self.removed.retain(|_, held| held.strong_count() > 0);
             self.sweep_at = 2 * self.removed.len();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_tenancy::{LimitValues, SettingValues, TenantStatus};
+
+    use super::*;
+
+    #[test]
+    fn tenants_are_visited_only_when_the_number_of_nodes_changes() {
+        let (directory, id) = (Directory::new(), TenantId::from_bytes([7; 16]));
+        let record = TenantRecord {
+            slug: "acme".parse().unwrap(),
+            status: TenantStatus::Active,
+            plan: "free".parse().unwrap(),
+            limits: LimitValues::UNSET,
+            settings: SettingValues::default(),
+        };
+        directory.set(id, &record);
+        let limits = directory.tenant(id).unwrap();
+        let [two, three, five] = [2, 3, 5].map(|nodes| NonZeroU32::new(nodes).unwrap());
+        directory.share(three);
+        // The tenant gets another number than the directory has, so that a visit shows as a new generation.
+        limits.share(five);
+        let generation = limits.generation();
+        directory.share(three);
+        assert_eq!(limits.generation(), generation);
+        directory.share(two);
+        assert!(limits.generation() > generation);
     }
 }
