@@ -56,8 +56,7 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
             let outcomes = state.dist.grant_renewals(&renewals).await;
             Response::Renewed(outcomes.into_iter().map(Into::into).collect())
         }
-        Request::CatchUp { tenant } if state.dist.has_given_up(tenant.into()) => Response::Done,
-        Request::CatchUp { tenant } => match state.dist.catch_up(tenant.into()).await {
+        Request::CatchUp { tenant } => match state.catch_up_here(tenant.into()).await {
             Ok(()) => Response::Done,
             Err(error) => {
                 tracing::debug!(%error, "this node does not show all routes yet");

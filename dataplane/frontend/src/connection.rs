@@ -14,6 +14,7 @@ mod attach;
 mod close;
 mod completions;
 mod connect;
+mod earlier_wills;
 mod events;
 mod fairness;
 mod forward;
@@ -216,6 +217,9 @@ impl Connection {
             return Ok(());
         }
         Box::pin(self.load_subscriptions()).await?;
+        if self.may_have_earlier_wills() {
+            Box::pin(self.publish_earlier_wills()).await?;
+        }
         // Another connection may have taken the session over meanwhile.
         self.take_messages()?;
         // A client may send packets before it has the CONNACK (MQTT 5, 3.1.4).

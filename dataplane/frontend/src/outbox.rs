@@ -13,7 +13,8 @@
 //! - `bounds` says how much may wait, and `held` keeps the messages that do not fit. `memory` counts what waits for the
 //!   tenant's limit, and `pace` limits how fast it is sent.
 //! - `filter` withholds messages that the client's policy does not allow.
-//! - `replay` and `live_topics` keep a retained message from following a newer live one.
+//! - `replay` and `live_topics` keep a retained message from following a newer live one. `wills` keeps a will from coming
+//!   twice.
 //! - `large` sends large payloads in parts, and `buffers` lends buffers for reading and writing.
 //! - `keep_alive` ends connections whose clients are silent for too long.
 
@@ -33,6 +34,7 @@ mod pace;
 mod replay;
 mod take;
 mod wake;
+mod wills;
 
 use std::future::{Future, poll_fn};
 use std::net::IpAddr;
@@ -56,6 +58,7 @@ use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
 use self::wake::Wake;
+use self::wills::RecentWills;
 use crate::counts::TenantCounts;
 use crate::metrics::DropReason;
 use crate::outbox::keep_alive::{KeepAlive, Watched};
@@ -65,6 +68,7 @@ pub(crate) use end_reason::EndReason;
 pub(crate) use held::{HeldMessage, HeldOutcome, STALL_MAX};
 pub(crate) use live_topics::Position;
 pub(crate) use wake::Woken;
+pub(crate) use wills::WillPath;
 
 /// The number of a connection. A process uses each number once. Its first half is the time of CONNECT, so that this takes
 /// no further memory.
@@ -181,6 +185,8 @@ struct Extras {
     filter: Option<Box<PolicyFilter>>,
     /// Set while retained messages are still to be sent.
     live_topics: Option<Box<LiveTopics>>,
+    /// Set once a persistent session has got a will.
+    wills: Option<Box<RecentWills>>,
 }
 
 impl Extras {
@@ -190,6 +196,7 @@ impl Extras {
             && self.closed.is_none()
             && self.filter.is_none()
             && self.live_topics.is_none()
+            && self.wills.is_none()
     }
 }
 

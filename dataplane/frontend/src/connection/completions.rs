@@ -14,7 +14,7 @@ use tessera_limits::Refusal;
 use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
 
-use super::replay::Page;
+use super::replay::{Page, TopicReplay};
 use crate::publish::route::DeliveryError;
 
 /// Work that is done, or failed.
@@ -47,6 +47,8 @@ pub(crate) enum Completion {
     Loaded(Option<Bytes>),
     /// Retained messages for a new subscription.
     Retained(Page),
+    /// A retained message is in the session's queue. `Some`: it is not, and has to be read again.
+    RetainedQueued(Option<Box<TopicReplay>>),
     /// The inbox was told which messages the client has acknowledged.
     Acknowledged { outcome: Result<(), SessionError> },
 }

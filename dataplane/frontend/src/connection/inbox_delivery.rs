@@ -13,8 +13,8 @@ use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::metrics::DropReason;
-use crate::outbox::EndReason;
 use crate::outbox::bounds::MEMORY_STEP_BYTES;
+use crate::outbox::{EndReason, WillPath};
 use crate::publish::system_topics::send_current_values;
 use crate::state::FrontendState;
 
@@ -105,7 +105,8 @@ impl Session {
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
         let denied = self.denied(state, fetched);
-        let superseded = self.superseded(&fetched.messages, &denied);
+        let mut superseded = self.superseded(&fetched.messages, &denied);
+        self.add_repeated_wills(&fetched.messages, &mut superseded);
         let (mut delivered, mut too_large, mut expired) = (0, 0, 0);
         let no_room_for = self.outbox.with(|outbound, out| {
             let skipped = fetched.skipped.iter().cloned().flatten();
@@ -166,9 +167,27 @@ impl Session {
         no_room_for.is_none()
     }
 
+    /// Adds the sequence numbers of wills that the client has got at QoS 0 already, and keeps the list in order.
+    fn add_repeated_wills(&self, messages: &[Queued], superseded: &mut Vec<u64>) {
+        for queued in messages {
+            if let Some(will) = queued.will
+                && !self.outbox.admit_will(will, WillPath::Queue)
+                && !self.may_be_in_handshake(queued)
+            {
+                superseded.push(queued.sequence);
+                superseded.sort_unstable();
+            }
+        }
+    }
+
+    /// Whether an earlier connection may have sent this QoS 2 message. Then its handshake must be finished.
+    fn may_be_in_handshake(&self, queued: &Queued) -> bool {
+        queued.qos == Qos::ExactlyOnce && queued.sequence < self.inbox.resumed_below
+    }
+
     /// Has the inbox mark QoS 2 messages that were skipped while an earlier message is not acknowledged. Without the
     /// mark, the session's next owner would think that they were sent, and would continue their handshake. Superseded
-    /// retained messages are marked at every QoS, because the next owner would send them.
+    /// messages are marked at every QoS, because the next owner would send them.
     fn mark_skipped(
         &mut self,
         state: &Arc<FrontendState>,
@@ -221,15 +240,13 @@ impl Session {
     fn denied(&self, state: &FrontendState, fetched: &Fetched) -> Vec<u64> {
         let tenant = self.tenant.id;
         let is_denied = |queued: &&Queued| {
-            let may_be_sent =
-                queued.qos == Qos::ExactlyOnce && queued.sequence < self.inbox.resumed_below;
             let topic = &queued.message.topic;
             let publisher_rights = &state.publisher_rights;
             let is_allowed = || {
                 self.may_receive(queued)
                     && publisher_rights.may_deliver(tenant, queued.writer, topic)
             };
-            !may_be_sent && !is_allowed()
+            !self.may_be_in_handshake(queued) && !is_allowed()
         };
         let denied = fetched.messages.iter().filter(is_denied);
         denied.map(|queued| queued.sequence).collect()
@@ -325,12 +342,13 @@ impl Connection {
             return Ok(None);
         };
         let (inbox, session) = (self.state.inbox.clone(), session.inbox.session.clone());
+        let is_repeated = publish.dup && inbox.qos2_has_begun(&session, id).unwrap_or(true);
         let numbered = inbox.qos2_publishing(&session, id);
         let numbered = self.write_during(numbered).await;
         self.now = self.state.clock.now();
         self.complete_ready()?;
         match numbered {
-            Ok(origin) => self.fan_out_qos2(received, origin),
+            Ok(origin) => self.fan_out_qos2(received, origin, is_repeated),
             // After a refusal the client might send it again behind later messages. So the connection ends, and the
             // client sends all of them again in order. MQTT 3 cannot be told of a refusal.
             Err(error) if !(error.is_refusal() && self.is_v5()) => {

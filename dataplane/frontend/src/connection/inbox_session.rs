@@ -24,6 +24,8 @@ pub(crate) struct InboxSession {
     pub(super) next_fetch: u64,
     /// The session existed before this connection and may have subscriptions.
     is_resumed: bool,
+    /// See [`Attached::may_have_earlier_wills`].
+    pub(super) may_have_earlier_wills: bool,
     /// Messages below this number may have been sent by an earlier connection.
     pub(super) resumed_below: u64,
     /// The queue may have more messages.
@@ -45,6 +47,7 @@ impl InboxSession {
             has_shared_queue: false,
             next_fetch: attached.cursor,
             is_resumed: attached.session_present,
+            may_have_earlier_wills: attached.may_have_earlier_wills,
             resumed_below: attached.sent_below,
             available: true,
             is_loading: false,

@@ -210,6 +210,12 @@ impl Connection {
                 }
                 Ok(())
             }
+            Completion::RetainedQueued(failed) => {
+                if let Some(session) = &mut self.session {
+                    session.note_retained_queued(failed);
+                }
+                Ok(())
+            }
             Completion::Acknowledged { outcome } => {
                 if let Some(session) = &mut self.session {
                     session.inbox.note_acknowledged(outcome.is_ok());

@@ -35,6 +35,8 @@ pub(super) struct Replays {
     pub(super) queued: usize,
     /// Those that were put into the session's queue and have not been fetched from it yet, in order.
     pub(super) awaiting_fetch: VecDeque<QueuedRetained>,
+    /// Those for which the inbox has not answered yet.
+    queueing: usize,
     /// The outbox records the topics of live messages.
     is_recording: bool,
     /// Subscriptions to `$SYS` topics, which get the current values.
@@ -71,6 +73,16 @@ pub(super) struct SubscriptionReplay {
     pub(super) is_read_to_end: bool,
     /// How often the topic was read again.
     reads: usize,
+}
+
+/// One topic of a subscription, which can be read again.
+#[derive(Debug)]
+pub(crate) struct TopicReplay {
+    topic: TopicName,
+    pub(super) subscription: FilterSpec,
+    options: SubscriptionOptions,
+    subscription_id: Option<SubscriptionId>,
+    since: Position,
 }
 
 /// Some retained messages from the store.
@@ -117,7 +129,9 @@ impl Replay {
         let Some(replays) = &mut self.0 else {
             return false;
         };
-        let is_sent = replays.pending.is_empty() && replays.awaiting_fetch.is_empty();
+        let is_sent = replays.pending.is_empty()
+            && replays.awaiting_fetch.is_empty()
+            && replays.queueing == 0;
         let ends = is_sent && std::mem::take(&mut replays.is_recording);
         self.free_if_done();
         ends
@@ -186,29 +200,39 @@ impl Replay {
         let Some(replays) = &mut self.0 else {
             return;
         };
-        let number = replays.number();
-        let Some(first) = replays.pending.front() else {
-            return;
-        };
-        let Ok(filter) = TopicFilter::try_from(topic.as_str()) else {
-            return;
-        };
         // The client gets each newer message when it is published.
-        if first.reads >= READS_MAX {
-            return;
+        if let Some(first) = replays
+            .pending
+            .front()
+            .filter(|first| first.reads < READS_MAX)
+        {
+            let (again, reads) = (first.of_topic(topic.clone()), first.reads + 1);
+            replays.read_next(again, reads);
         }
-        let again = SubscriptionReplay {
-            filter,
-            reads: first.reads + 1,
-            ..SubscriptionReplay::new(
-                number,
-                first.subscription.clone(),
-                first.options,
-                first.subscription_id,
-                first.since,
-            )
+    }
+
+    /// A message of the first subscription is put into the session's queue. Returns what to read again if that fails.
+    pub(super) fn begin_queueing(&mut self, topic: TopicName) -> Option<TopicReplay> {
+        let replays = self.0.as_deref_mut()?;
+        let again = replays.pending.front()?.of_topic(topic);
+        replays.queueing += 1;
+        Some(again)
+    }
+
+    /// The inbox has answered for such a message. `again`: it is not in the queue, and is still wanted.
+    pub(super) fn note_queued(&mut self, again: Option<TopicReplay>) {
+        let Some(replays) = &mut self.0 else {
+            return;
         };
-        replays.pending.push_front(again);
+        replays.queueing -= 1;
+        let Some(again) = again else {
+            return;
+        };
+        let is_it = |one: &QueuedRetained| one.topic == again.topic && one.sequence.is_none();
+        if let Some(at) = replays.awaiting_fetch.iter().position(is_it) {
+            replays.awaiting_fetch.remove(at);
+        }
+        replays.read_next(again, 0);
     }
 
     /// The requested page has arrived.
@@ -230,6 +254,26 @@ impl Replays {
     fn number(&mut self) -> u64 {
         self.next_number += 1;
         self.next_number
+    }
+
+    /// Has a topic read before all others, except for the page that is being read.
+    fn read_next(&mut self, again: TopicReplay, reads: usize) {
+        let Ok(filter) = TopicFilter::try_from(again.topic.as_str()) else {
+            return;
+        };
+        let replay = SubscriptionReplay {
+            filter,
+            reads,
+            ..SubscriptionReplay::new(
+                self.number(),
+                again.subscription,
+                again.options,
+                again.subscription_id,
+                again.since,
+            )
+        };
+        let at = usize::from(self.is_reading).min(self.pending.len());
+        self.pending.insert(at, replay);
     }
 
     /// When the client subscribed to the retained message that a fetch shows. `None`: an earlier connection queued it.
@@ -279,6 +323,16 @@ impl SubscriptionReplay {
             mark: None,
             is_read_to_end: false,
             reads: 0,
+        }
+    }
+
+    fn of_topic(&self, topic: TopicName) -> TopicReplay {
+        TopicReplay {
+            topic,
+            subscription: self.subscription.clone(),
+            options: self.options,
+            subscription_id: self.subscription_id,
+            since: self.since,
         }
     }
 

@@ -18,7 +18,7 @@ use tessera_session::{Delivery, Grant, delivered_qos};
 use tessera_shard::{ReadError, StepBudget};
 
 use super::completions::Completion;
-use super::replay::{Page, QueuedRetained, Replays};
+use super::replay::{Page, QueuedRetained, Replays, TopicReplay};
 use super::session::Session;
 use super::{Connection, End};
 use crate::clock::waited;
@@ -38,6 +38,8 @@ const QUEUED_MAX: usize = 64;
 const AWAITING_FETCH_MAX: usize = 256;
 /// One that has not shown in the queue after this time was not stored, or was dropped there.
 const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
+/// Pause before a retained message that the queue did not take is read again.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// How long the client's packet after a SUBSCRIBE waits for the first retained messages.
 const FIRST_WAIT_MAX: Duration = Duration::from_millis(500);
 
@@ -51,9 +53,12 @@ struct Sending {
 
 impl Session {
     /// Has the outbox record the topics of live messages, before new subscriptions take effect.
-    pub(super) fn start_recording(&mut self, state: &FrontendState) -> Result<Position, ReadError> {
+    pub(super) async fn start_recording(
+        &mut self,
+        state: &FrontendState,
+    ) -> Result<Position, ReadError> {
         let queue_end = match self.inbox.is_persistent() {
-            true => state.inbox.queue_end(&self.inbox.session)?,
+            true => state.inbox.queue_end(&self.inbox.session).await?,
             false => 0,
         };
         self.replay.note_recording();
@@ -292,13 +297,21 @@ impl Session {
         }
     }
 
-    /// Puts the message into the session's queue, which gives it its packet identifier.
+    /// The inbox has answered for a retained message. `failed`: it has not queued the message.
+    pub(super) fn note_retained_queued(&mut self, failed: Option<Box<TopicReplay>>) {
+        let failed = failed.filter(|failed| self.subscriptions.contains(&failed.subscription));
+        self.replay.note_queued(failed.map(|failed| *failed));
+    }
+
+    /// Puts the message into the session's queue, which gives it its packet identifier. If that fails, its topic is read
+    /// again: the client has its SUBACK, and could not tell that a message is missing.
     fn queue_retained(
-        &self,
+        &mut self,
         state: &Arc<FrontendState>,
         retained: RetainedMessage,
         sending: &Sending,
     ) {
+        let topic = retained.message.topic.clone();
         // See `is_replayed`.
         let message = Message {
             retain: false,
@@ -323,14 +336,18 @@ impl Session {
                 share: None,
             }],
         };
-        match state.inbox.submit_insert(self.tenant.id, &request) {
-            Ok(pending) => state.detach(async move {
-                if let Err(error) = pending.await {
-                    tracing::debug!(%error, "retained message not queued");
-                }
-            }),
-            Err(error) => tracing::debug!(%error, "retained message not queued"),
-        }
+        let Some(again) = self.replay.begin_queueing(topic) else {
+            return;
+        };
+        let submitted = state.inbox.submit_insert(self.tenant.id, &request);
+        self.completions.push(async move {
+            let Err(error) = async { submitted?.await }.await else {
+                return Completion::RetainedQueued(None);
+            };
+            tracing::debug!(%error, "retained message not queued yet");
+            tokio::time::sleep(RETRY_PAUSE).await;
+            Completion::RetainedQueued(Some(Box::new(again)))
+        });
     }
 }
 

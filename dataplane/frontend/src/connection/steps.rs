@@ -55,6 +55,8 @@ pub(super) struct Qos2Publish {
     pub(super) origin: PublishOrigin,
     /// The client has sent it before.
     pub(super) dup: bool,
+    /// An earlier connection has read it, and may have handed it to some receivers.
+    pub(super) is_repeated: bool,
 }
 
 /// A publish that is being handed to many receivers.

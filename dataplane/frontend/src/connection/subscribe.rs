@@ -168,7 +168,7 @@ impl Session {
         request: &SubscribeRequest,
     ) -> Result<SubscribeResults, UnknownOutcome> {
         self.filter_if_set(state);
-        let since = self.start_recording(state)?;
+        let since = self.start_recording(state).await?;
         let (mut accepted, mut results) = (Accepted::default(), SubscribeResults::default());
         for (at, entry) in request.entries.iter().enumerate() {
             let id = request.subscription_id;

@@ -5,6 +5,7 @@
 //! is returned as futures: the publisher is acknowledged when all of them have finished (PROTOCOLS.md,
 //! Publishing). Stores get messages in the order of the calls.
 
+mod direct;
 mod nodes;
 mod share;
 mod stored;
@@ -17,9 +18,9 @@ pub(crate) use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_inbox::{LiveGrant, LiveOutcome, PublishOrigin, SharedTarget, Target};
+use tessera_inbox::{PublishOrigin, SharedTarget, Target, WillNumber};
 use tessera_limits::TenantLimits;
-use tessera_mqtt::{ClientId, Message, Qos};
+use tessera_mqtt::{Message, Qos};
 use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
 use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
@@ -86,8 +87,8 @@ pub(crate) struct FanOut {
     /// For a shared subscription with stored and other members: the position of the stored member in `inboxes`, and
     /// the others. If that session has ended, one of them gets the message.
     fallbacks: Vec<(usize, Group)>,
-    /// Whether stored queues had the publish before this fan-out. `None`: nobody has asked yet.
-    is_known: Option<bool>,
+    /// A QoS 2 publish that an earlier connection has begun. Persistent sessions get no copy of QoS 0 of it.
+    pub(crate) is_repeated: bool,
     /// More messages follow at once, so sessions of this node are woken later. The publisher must call
     /// [`DeferredWakeups::end_burst`](crate::outbox::DeferredWakeups::end_burst).
     pub(crate) is_in_burst: bool,
@@ -321,26 +322,7 @@ impl Walk<'_> {
         let retain = delivered_retain(message.retain, false, terms.retain_as_published);
         let qos = delivered_qos(message.qos, terms.qos);
         if qos == Qos::AtMostOnce {
-            if self.had_before(&target.client) {
-                return true;
-            }
-            let grant = LiveGrant {
-                retain,
-                subscription_ids: &target.terms.subscription_ids,
-                expires_at: self.publication.expires_at,
-            };
-            let outcome = self.state.inbox.deliver_live(
-                self.tenant.id,
-                &target.client,
-                target.incarnation,
-                message,
-                &grant,
-            );
-            return match outcome {
-                LiveOutcome::Delivered => true,
-                LiveOutcome::Offline => self.owner_elsewhere(target, retain),
-                LiveOutcome::NoSubscription => false,
-            };
+            return self.direct(target, retain, share.as_ref());
         }
         if share.is_none() && self.is_filtered_out(target) {
             return true;
@@ -373,31 +355,13 @@ impl Walk<'_> {
             |reader| publisher_rights.is_denied_reading(tenant, reader, &target.client, topic);
         principal.ok().flatten().is_some_and(is_denied)
     }
-
-    /// Whether a persistent session may have this publish already. A subscription may have changed to QoS 0 since
-    /// its queue got the publish. QoS 0 allows to leave a message out, but not to deliver it twice.
-    fn had_before(&mut self, client: &ClientId) -> bool {
-        let Some(origin) = &self.publication.origin else {
-            return false;
-        };
-        let (inbox, tenant) = (&self.state.inbox, self.tenant.id);
-        let is_known = self.fan_out.is_known.get_or_insert_with(|| {
-            // If the store cannot be read, the publish fails there too.
-            inbox.is_publish_known(tenant, origin).unwrap_or(true)
-        });
-        *is_known || self.had_qos0(client)
-    }
-
-    /// Whether a persistent session that is connected here got this publish before, at QoS 0.
-    fn had_qos0(&self, client: &ClientId) -> bool {
-        let is_here = || self.state.inbox.has_room(self.tenant.id, client).is_some();
-        self.publication.origin.is_some()
-            && is_here()
-            && !self.is_first(|| Receivers::Owner(client.clone()))
-    }
 }
 
 impl Publication {
+    fn will(&self) -> Option<WillNumber> {
+        self.origin.as_ref().and_then(WillNumber::of)
+    }
+
     fn encoded(&self) -> WireMessage {
         WireMessage::new(&self.message, self.expires_at)
     }

@@ -178,31 +178,36 @@ impl Group {
     fn new(
         tenant: &Tenant,
         filter: FilterSpec,
-        (mut stored, mut local): (Vec<InboxTarget>, Vec<LocalTarget>),
+        (stored, local): (Vec<InboxTarget>, Vec<LocalTarget>),
         origin: Origin<'_>,
     ) -> Self {
-        let spread = tenant.spread_of(&filter);
-        match spread {
-            Spread::InTurns | Spread::AtRandom => {}
-            Spread::ByPublisher => {
-                let publisher = origin.client;
-                let weight = |target: &InboxTarget| preference(publisher, target.client.as_bytes());
-                stored.sort_by_cached_key(|target| Reverse(weight(target)));
-                let weight = |target: &LocalTarget| preference(publisher, target.outbox.id());
-                local.sort_by_cached_key(|target| Reverse(weight(target)));
-            }
-        }
         if !stored.is_empty() {
             for target in &local {
                 target.outbox.ask_to_join();
             }
         }
-        Self {
+        let spread = tenant.spread_of(&filter);
+        let mut group = Self {
             filter,
             stored,
             local,
             spread,
+        };
+        if spread == Spread::ByPublisher {
+            group.spread_by_publisher(origin.client);
         }
+        group
+    }
+
+    /// Puts the members into the order in which this publisher prefers them. It is the same on every node.
+    pub(crate) fn spread_by_publisher(&mut self, publisher: &ClientId) {
+        self.spread = Spread::ByPublisher;
+        let weight = |target: &InboxTarget| preference(publisher, target.client.as_bytes());
+        self.stored
+            .sort_by_cached_key(|target| Reverse(weight(target)));
+        let weight = |target: &LocalTarget| preference(publisher, target.outbox.id());
+        self.local
+            .sort_by_cached_key(|target| Reverse(weight(target)));
     }
 }
 

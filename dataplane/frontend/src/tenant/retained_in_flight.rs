@@ -10,6 +10,8 @@
 //! ```
 //! - When [`Mark::settled`] returns, everything that began before the mark is in the store.
 //! - If a topic got another message after the mark, the message in the page is not sent. The topic is read again.
+//!
+//! In a cluster, every node takes a mark and waits for it before the SUBACK leaves (`cluster::catch_up`).
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;

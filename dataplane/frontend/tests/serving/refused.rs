@@ -101,6 +101,7 @@ async fn retain_as_before(harness: &Harness, topic: &str) {
     let request = PutRequest {
         message: Arc::new(message),
         waited: Duration::ZERO,
+        sent_at_ms: None,
         writer: credential_id(ACME, "two").into(),
         bounds: RetainBounds::default(),
         origin: None,

@@ -165,9 +165,7 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
         Row::Tenant => marked(value).map(|value| (row, value)),
         Row::Block(block) => moved(block).map(|block| (Row::Block(block), value.to_vec())),
         Row::BlockRefs(block) => moved(block).map(|block| (Row::BlockRefs(block), value.to_vec())),
-        Row::Queue { .. } => {
-            Batch::with_index_raised(value, INDEX_OFFSET).map(|value| (row, value))
-        }
+        Row::Queue { .. } => Batch::for_backup(value, INDEX_OFFSET).map(|value| (row, value)),
         Row::Session { .. }
         | Row::Received { .. }
         | Row::Subscription { .. }

@@ -3,7 +3,7 @@
 //! ```text
 //! 01 · log index(8) · stored at ms(8) · references(4) · block of the last one(4) · reference…
 //! reference = block · offset · length · flags(1) · [identifiers · identifier…]     (numbers)
-//!             · [len(2) share · published flags(1)]
+//!             · [len(2) share · published flags(1)] · [will]
 //! ```
 //! The key of a batch has its last sequence number. Each reference is one sequence number, without
 //! gaps.
@@ -12,6 +12,7 @@ use tessera_mqtt::{Qos, SubscriptionId, SubscriptionIds};
 use tessera_store_base::{Reader, Writer};
 
 use crate::keys::BlockId;
+use crate::will::WillNumber;
 
 /// References in one batch. Adding a message rewrites the batch, so this bounds what it costs. More
 /// messages of the same entry start another batch.
@@ -31,6 +32,8 @@ const FLAG_QOS: u8 = 0b0000_0011;
 const FLAG_RETAIN: u8 = 0b0000_0100;
 const FLAG_IDS: u8 = 0b0000_1000;
 const FLAG_SHARE: u8 = 0b0001_0000;
+/// Needs [`ClusterLevel::ORDERED_DELIVERY`](tessera_tenancy::ClusterLevel::ORDERED_DELIVERY).
+const FLAG_WILL: u8 = 0b0010_0000;
 
 /// How a queued message is delivered.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +44,8 @@ pub(crate) struct Delivery {
     pub(crate) subscription_ids: SubscriptionIds,
     /// Set if the client has the message through a shared subscription.
     pub(crate) share: Option<Share>,
+    /// See [`Queued::will`](crate::Queued::will).
+    pub(crate) will: Option<WillNumber>,
 }
 
 /// The shared subscription that a message came through, and what is needed to return the message to
@@ -63,7 +68,8 @@ impl Delivery {
             FLAG_IDS
         };
         let share = if self.share.is_some() { FLAG_SHARE } else { 0 };
-        out.u8(flags_of(self.qos, self.retain) | ids | share);
+        let will = if self.will.is_some() { FLAG_WILL } else { 0 };
+        out.u8(flags_of(self.qos, self.retain) | ids | share | will);
         if ids != 0 {
             out.count(self.subscription_ids.len());
             for id in &self.subscription_ids {
@@ -74,11 +80,14 @@ impl Delivery {
             out.name(&share.filter)
                 .u8(flags_of(share.qos, share.retain));
         }
+        if let Some(WillNumber(number)) = self.will {
+            out.varint(number);
+        }
     }
 
     pub(crate) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let flags = reader.u8()?;
-        if flags & !(FLAG_QOS | FLAG_RETAIN | FLAG_IDS | FLAG_SHARE) != 0 {
+        if flags & !(FLAG_QOS | FLAG_RETAIN | FLAG_IDS | FLAG_SHARE | FLAG_WILL) != 0 {
             return None;
         }
         let mut subscription_ids = SubscriptionIds::new();
@@ -96,6 +105,10 @@ impl Delivery {
             retain: flags & FLAG_RETAIN != 0,
             subscription_ids,
             share,
+            will: match flags & FLAG_WILL {
+                0 => None,
+                _ => Some(WillNumber(reader.varint()?)),
+            },
         })
     }
 }
@@ -119,6 +132,7 @@ impl Share {
             retain: self.retain,
             subscription_ids: SubscriptionIds::new(),
             share: None,
+            will: None,
         }
     }
 }
@@ -173,12 +187,17 @@ impl Batch {
         })
     }
 
-    /// The bytes of a batch, with a larger log index.
-    pub(crate) fn with_index_raised(value: &[u8], by: u64) -> Option<Vec<u8>> {
+    /// The bytes of a batch in a backup: with a larger log index, and without the numbers of wills. They matter only to
+    /// connections that are open now, and a cluster of a lower level could not read them.
+    pub(crate) fn for_backup(value: &[u8], index_offset: u64) -> Option<Vec<u8>> {
         let header = Header::read(value)?;
-        let index = header.index.checked_add(by)?;
-        let header = Header { index, ..header };
-        Some([&header.write()[..], &value[HEADER_LEN..]].concat())
+        let index = header.index.checked_add(index_offset)?;
+        let mut bytes = Header { index, ..header }.write();
+        for mut reference in Self::decode(value)?.references {
+            reference.delivery.will = None;
+            bytes.extend(encode_reference(&reference));
+        }
+        Some(bytes)
     }
 
     /// The sequence number of the first reference, if that of the last one is `last`.
@@ -311,6 +330,7 @@ mod tests {
                     qos: Qos::ExactlyOnce,
                     retain: false,
                 }),
+                will: None,
             },
         }
     }
@@ -330,6 +350,22 @@ mod tests {
             "0100000000000000020000000000000003000000010000000000 01ac021e03050607 \
              000a2473686172652f672f6102"
                 .replace(' ', "")
+        );
+    }
+
+    #[test]
+    fn the_number_of_a_will_is_golden_and_stays_out_of_backups() {
+        let mut will = reference(0, &[]);
+        will.delivery.will = Some(WillNumber(300));
+        let batch = BatchBytes::new(2, 3, &will);
+        assert_eq!(
+            encode_hex(&batch.as_bytes()[HEADER_LEN..]),
+            "0001ac0226ac02"
+        );
+        assert_eq!(Batch::decode(batch.as_bytes()).unwrap().references, [will]);
+        assert_eq!(
+            Batch::for_backup(batch.as_bytes(), 10).unwrap(),
+            BatchBytes::new(12, 3, &reference(0, &[])).as_bytes()
         );
     }
 

@@ -12,10 +12,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
 use tessera_store_base::payloads::PayloadRef;
-use tessera_store_base::{Reader, Writer};
+use tessera_store_base::{Reader, Writer, transit_ms};
 use tessera_tenancy::PrincipalId;
-
-use crate::bounds::ON_ITS_WAY_MS_MAX;
 
 const FLAG_QOS: u8 = 0b0000_0011;
 const FLAG_RETAIN: u8 = 0b0000_0100;
@@ -53,9 +51,8 @@ struct Expiry {
 impl Expiry {
     fn left_ms(self, stored_at_ms: u64, now_ms: u64) -> u64 {
         let before_ms = self.age.map_or(0, |age| {
-            let on_its_way_ms = stored_at_ms.saturating_sub(age.sent_at_ms);
             age.waited_ms
-                .saturating_add(on_its_way_ms.min(ON_ITS_WAY_MS_MAX))
+                .saturating_add(transit_ms(age.sent_at_ms, stored_at_ms))
         });
         let since_ms = now_ms.saturating_sub(stored_at_ms);
         (u64::from(self.expiry_seconds) * 1_000)

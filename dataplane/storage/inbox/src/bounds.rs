@@ -61,7 +61,3 @@ pub(crate) const WILLS_MAX: usize = 16;
 /// If the server failed and not the client, a will waits at least so long: the client can come
 /// back.
 pub(crate) const WILL_GRACE_MS: u64 = 5_000;
-
-/// The longest time that a message can need from one node to a queue. A longer time means that the
-/// clocks of the nodes differ.
-pub(crate) const ON_ITS_WAY_MS_MAX: u64 = 10_000;

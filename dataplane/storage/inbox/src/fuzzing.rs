@@ -159,6 +159,7 @@ impl Shard {
             retain: false,
             subscription_ids: [].into_iter().collect(),
             share: None,
+            will: None,
         };
         self.apply(&Command::Insert(Insert {
             body: &encode_body(&message, PRINCIPAL, None),

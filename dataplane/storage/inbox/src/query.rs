@@ -7,7 +7,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use tessera_mqtt::{PacketId, Qos, RetainHandling, SubscriptionId, SubscriptionOptions};
 use tessera_shard::{RowError, Rows};
-use tessera_store_base::PublishOrigin;
 use tessera_tenancy::TenantId;
 
 use crate::batch::{Batch, Reference};
@@ -18,7 +17,7 @@ use crate::keys::{
 use crate::queue::{Fetched, Queued};
 use crate::registration::RegistrationRow;
 use crate::rows::{
-    Mark, PublisherRow, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
+    Mark, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
 };
 use crate::session::{StoredSubscription, SubscriptionState, TenantFigures};
 
@@ -35,24 +34,6 @@ pub(crate) fn session(
         None => Ok(None),
         Some(value) => decoded(SessionRow::decode(&value), "session").map(Some),
     }
-}
-
-/// Whether queues have this publish already, or it cannot be sent again.
-pub(crate) fn is_publish_known(
-    rows: &dyn Rows,
-    tenant: TenantId,
-    origin: &PublishOrigin,
-) -> Result<bool, RowError> {
-    let row = Row::Publisher {
-        client: origin.client.as_bytes(),
-        incarnation: origin.incarnation.0,
-    };
-    let Some(value) = rows.get(&row.key(tenant))? else {
-        return Ok(false);
-    };
-    let publisher = decoded(PublisherRow::decode(&value), "publisher")?;
-    let mut stored = publisher.stored.iter();
-    Ok(origin.number < publisher.floor || stored.any(|(number, _)| *number == origin.number))
 }
 
 /// The registration of a client.
@@ -79,6 +60,14 @@ pub(crate) fn is_known(rows: &dyn Rows, tenant: TenantId, client: &[u8]) -> Resu
         ControlFlow::Break(())
     })?;
     Ok(found)
+}
+
+/// The last number that the tenant has given to a session, a will or a registration.
+pub(crate) fn last_number(rows: &dyn Rows, tenant: TenantId) -> Result<u64, RowError> {
+    match rows.get(&Row::Tenant.key(tenant))? {
+        None => Ok(0),
+        Some(value) => Ok(decoded(TenantRow::decode(&value), "tenant")?.last_incarnation),
+    }
 }
 
 /// What a tenant has.
@@ -126,14 +115,23 @@ pub(crate) fn received_qos2(
     tenant: TenantId,
     of: SessionPrefix<'_>,
 ) -> Result<Vec<PacketId>, RowError> {
-    let Some(value) = rows.get(&Row::Received { of }.key(tenant))? else {
-        return Ok(Vec::new());
-    };
-    let row = decoded(ReceivedRow::decode(&value), "received identifiers")?;
+    let row = received(rows, tenant, of)?;
     let done = row.0.iter().filter(|received| received.done);
     Ok(done
         .filter_map(|received| PacketId::new(received.id))
         .collect())
+}
+
+/// The QoS 2 messages from the client that have a number, and wait for their PUBREL.
+pub(crate) fn received(
+    rows: &dyn Rows,
+    tenant: TenantId,
+    of: SessionPrefix<'_>,
+) -> Result<ReceivedRow, RowError> {
+    match rows.get(&Row::Received { of }.key(tenant))? {
+        None => Ok(ReceivedRow::default()),
+        Some(value) => decoded(ReceivedRow::decode(&value), "received identifiers"),
+    }
 }
 
 /// The marks of a session in this span of sequence numbers.
@@ -336,6 +334,7 @@ impl Fetch<'_> {
             retain: reference.delivery.retain,
             subscription_ids: reference.delivery.subscription_ids.clone(),
             is_shared: reference.delivery.share.is_some(),
+            will: reference.delivery.will,
             stored_at_ms: batch.stored_at_ms,
             left,
         });

@@ -9,6 +9,8 @@ use tessera_store_base::payloads::PayloadRef;
 use tessera_store_base::{PublishOrigin, SessionIncarnation};
 use tessera_tenancy::PrincipalId;
 
+use crate::will::WillNumber;
+
 /// Subscription Identifiers that one delivery may have. With more, the message is refused as
 /// [`InsertError::TooManySubscriptionIds`](crate::InsertError::TooManySubscriptionIds).
 pub const SUBSCRIPTION_IDS_MAX: usize = 255;
@@ -180,6 +182,9 @@ pub struct Queued {
     pub subscription_ids: SubscriptionIds,
     /// Whether the client has it through a shared subscription.
     pub is_shared: bool,
+    /// Set if it is a will for the client's own subscriptions. The same will may reach the connection at QoS 0 too, with
+    /// [`LiveGrant::will`](crate::LiveGrant::will).
+    pub will: Option<WillNumber>,
     /// When it was stored, in Unix milliseconds of the group's time.
     pub stored_at_ms: u64,
     /// How much of its Message Expiry Interval is left at the time of the fetch. `None`: it never

@@ -123,6 +123,8 @@ pub struct LiveGrant<'a> {
     pub subscription_ids: &'a [SubscriptionId],
     /// When the message expires, on the connection's clock.
     pub expires_at: Option<Duration>,
+    /// Set if it is a will for the client's own subscriptions: see [`Queued::will`](crate::Queued::will).
+    pub will: Option<WillNumber>,
 }
 
 /// A connection asks for a client's session.

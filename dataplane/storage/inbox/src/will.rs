@@ -23,6 +23,13 @@ pub(crate) const WILL_PUBLISH: u64 = u64::MAX;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WillNumber(pub u64);
 
+impl WillNumber {
+    /// The will that has this [origin](DueWill::origin). `None`: it is the origin of another publish.
+    pub fn of(origin: &PublishOrigin) -> Option<Self> {
+        (origin.number == WILL_PUBLISH).then_some(Self(origin.incarnation.0))
+    }
+}
+
 /// A will that is due. Publish it, then [remove it](crate::Inbox::forget_will).
 #[derive(Debug, Clone)]
 pub struct DueWill {

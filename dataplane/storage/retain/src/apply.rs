@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use tessera_shard::{ApplyContext, RowError, RowsMut, Scope, StateMachine};
 use tessera_store_base::fences;
 use tessera_store_base::payloads::{PayloadRef, PayloadRows};
-use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span};
+use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span, transit_ms};
 use tessera_tenancy::TenantId;
 
 use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
@@ -86,10 +86,20 @@ pub(crate) fn apply_command(
         return Ok((Reply::Erased(erase(rows, tenant)?), None));
     }
     let before = read_figures(rows.get(&Row::Figures.key(tenant))?.as_deref())?;
+    let (command, transit_ms) = match command {
+        Command::Timed { sent_at_ms, put } => (&**put, transit_ms(*sent_at_ms, cx.time_ms)),
+        Command::Put { .. }
+        | Command::PutAll { .. }
+        | Command::PutPart(_)
+        | Command::Clear { .. }
+        | Command::Expire
+        | Command::Erase => (command, 0),
+    };
     let mut change = Change {
         rows,
         tenant,
         now_ms: cx.time_ms,
+        stored_at_ms: cx.time_ms.saturating_sub(transit_ms),
         figures: before,
         due_ms: None,
     };
@@ -117,7 +127,7 @@ pub(crate) fn apply_command(
         }
         Command::Expire => change.expire()?,
         // Handled above.
-        Command::Erase => Reply::Malformed,
+        Command::Erase | Command::Timed { .. } => Reply::Malformed,
     };
     let due_ms = change.due_ms;
     change.finish(before)?;
@@ -139,6 +149,8 @@ struct Change<'a> {
     rows: &'a mut dyn RowsMut,
     tenant: TenantId,
     now_ms: u64,
+    /// Messages count as stored since then, so that their time in transit counts against their expiry.
+    stored_at_ms: u64,
     figures: TenantFigures,
     due_ms: Option<u64>,
 }
@@ -205,7 +217,7 @@ impl Change<'_> {
         bounds: RetainBounds,
         body: &[u8],
     ) -> Result<Option<PutOutcome>, RowError> {
-        let Some(due_ms) = due_of(body, self.now_ms) else {
+        let Some(due_ms) = due_of(body, self.stored_at_ms) else {
             return Ok(None);
         };
         if due_ms.is_some_and(|due_ms| due_ms <= self.now_ms) {
@@ -218,7 +230,7 @@ impl Change<'_> {
         {
             return Ok(None);
         }
-        let value = encode_value(body, self.now_ms);
+        let value = encode_value(body, self.stored_at_ms);
         let key = Row::Message { path }.key(self.tenant);
         let before = self.rows.get(&key)?;
         let before_cost = before.as_ref().map(|value| cost(path, value));

@@ -26,6 +26,7 @@ const CLEAR_ONCE: u8 = 5;
 const ERASE: u8 = 32;
 const PUT_ALL: u8 = 33;
 const PUT_PART: u8 = 34;
+const TIMED: u8 = 35;
 
 /// What [`Command::PutPart`] begins with.
 pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
@@ -57,13 +58,20 @@ pub(crate) enum Command<'a> {
     Expire,
     /// Removes some rows of a deleted tenant.
     Erase,
+    /// A put of messages that expire, with the Unix time in milliseconds at which it was sent. Needs
+    /// [`ClusterLevel::ORDERED_DELIVERY`](tessera_tenancy::ClusterLevel::ORDERED_DELIVERY).
+    Timed { sent_at_ms: u64, put: Box<Self> },
 }
 
 impl<'a> Command<'a> {
     /// The bytes for the log.
     pub(crate) fn encode(&self) -> Bytes {
         let mut out = Writer::with_capacity(64);
-        out.u8(FORM);
+        self.write(out.u8(FORM));
+        out.finish().into()
+    }
+
+    fn write(&self, out: &mut Writer) {
         match self {
             Self::Put {
                 path,
@@ -71,7 +79,7 @@ impl<'a> Command<'a> {
                 body,
                 origin,
             } => {
-                write_kind(&mut out, [PUT, PUT_ONCE], origin.as_ref())
+                write_kind(out, [PUT, PUT_ONCE], origin.as_ref())
                     .blob(path)
                     .varint(bounds.messages_max)
                     .varint(bounds.bytes_max);
@@ -88,7 +96,7 @@ impl<'a> Command<'a> {
             }
             Self::PutPart(part) => part.write(out.u8(PUT_PART)),
             Self::Clear { path, origin } => {
-                write_kind(&mut out, [CLEAR, CLEAR_ONCE], origin.as_ref()).blob(path);
+                write_kind(out, [CLEAR, CLEAR_ONCE], origin.as_ref()).blob(path);
             }
             Self::Expire => {
                 out.u8(EXPIRE);
@@ -96,15 +104,17 @@ impl<'a> Command<'a> {
             Self::Erase => {
                 out.u8(ERASE);
             }
+            Self::Timed { sent_at_ms, put } => put.write(out.u8(TIMED).u64(*sent_at_ms)),
         }
-        out.finish().into()
     }
 
     /// How the command uses the disk.
     pub(crate) const fn disk_use(&self) -> DiskUse {
         match self {
             Self::Clear { .. } | Self::Expire | Self::Erase => DiskUse::Frees,
-            Self::Put { .. } | Self::PutAll { .. } | Self::PutPart(_) => DiskUse::Stores,
+            Self::Put { .. } | Self::PutAll { .. } | Self::PutPart(_) | Self::Timed { .. } => {
+                DiskUse::Stores
+            }
         }
     }
 
@@ -114,32 +124,41 @@ impl<'a> Command<'a> {
         if reader.u8()? != FORM {
             return None;
         }
-        let kind = reader.u8()?;
+        let command = match reader.u8()? {
+            TIMED => Self::Timed {
+                sent_at_ms: reader.u64()?,
+                put: Box::new(Self::read_fields(reader.u8()?, &mut reader)?),
+            },
+            kind => Self::read_fields(kind, &mut reader)?,
+        };
+        reader.end(command)
+    }
+
+    fn read_fields(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {
         let origin = match kind {
-            PUT_ONCE | CLEAR_ONCE => Some(Origin::read(&mut reader)?),
+            PUT_ONCE | CLEAR_ONCE => Some(Origin::read(reader)?),
             _ => None,
         };
-        let command = match kind {
+        Some(match kind {
             PUT | PUT_ONCE => Self::Put {
                 path: reader.blob()?,
-                bounds: read_bounds(&mut reader)?,
+                bounds: read_bounds(reader)?,
                 body: reader.blob()?,
                 origin,
             },
             PUT_ALL => Self::PutAll {
-                bounds: read_bounds(&mut reader)?,
-                messages: read_messages(&mut reader)?,
+                bounds: read_bounds(reader)?,
+                messages: read_messages(reader)?,
             },
             CLEAR | CLEAR_ONCE => Self::Clear {
                 path: reader.blob()?,
                 origin,
             },
-            PUT_PART => Self::PutPart(Part::read(&mut reader)?),
+            PUT_PART => Self::PutPart(Part::read(reader)?),
             EXPIRE => Self::Expire,
             ERASE => Self::Erase,
             _ => return None,
-        };
-        reader.end(command)
+        })
     }
 }
 
@@ -270,7 +289,7 @@ mod tests {
     use proptest::prelude::*;
     use tessera_tenancy::encode_hex;
 
-    fn golden() -> [(Command<'static>, &'static str); 7] {
+    fn golden() -> [(Command<'static>, &'static str); 8] {
         let bounds = RetainBounds {
             messages_max: 3,
             bytes_max: 300,
@@ -297,6 +316,13 @@ mod tests {
             origin,
         };
         [
+            (
+                Command::Timed {
+                    sent_at_ms: 0x0102,
+                    put: Box::new(put.clone()),
+                },
+                "0123 0000000000000102 01 020161 03 ac02 04626f6479",
+            ),
             (put, "0101 020161 03 ac02 04626f6479"),
             (clear(None), "0102 020161"),
             (Command::Expire, "0103"),

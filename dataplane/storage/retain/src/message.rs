@@ -16,6 +16,8 @@ pub struct PutRequest {
     /// How long the server has had the message. This time counts against its Message Expiry
     /// Interval.
     pub waited: Duration,
+    /// The caller's Unix time in milliseconds, if the time from then until the message is stored counts too.
+    pub sent_at_ms: Option<u64>,
     /// Who published it. Before it is delivered, the policy is checked again.
     pub writer: PrincipalId,
     /// The limits of the tenant.
@@ -83,7 +85,8 @@ pub struct RetainedMessage {
     pub message: Message,
     /// Who published it.
     pub writer: PrincipalId,
-    /// When it was stored, in Unix milliseconds of the group's time.
+    /// When it was stored, in Unix milliseconds of the group's time. For a message that expires, the time that it was in
+    /// transit counts as stored.
     pub stored_at_ms: u64,
     /// How much of its Message Expiry Interval is left at the time of the read. `None`: it never
     /// expires.

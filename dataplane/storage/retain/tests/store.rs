@@ -123,6 +123,7 @@ fn request(topic: &str, payload: &str, expiry_seconds: Option<u32>) -> PutReques
     PutRequest {
         message: Arc::new(message),
         waited: Duration::ZERO,
+        sent_at_ms: None,
         writer: WRITER,
         bounds: RetainBounds::default(),
         origin: None,
@@ -230,6 +231,7 @@ async fn puts_of_one_topic_take_effect_in_the_order_of_the_calls() {
         let request = PutRequest {
             message: Arc::new(Message::new(topic, at.to_string())),
             waited: Duration::ZERO,
+            sent_at_ms: None,
             writer: WRITER,
             bounds: RetainBounds::default(),
             origin: None,

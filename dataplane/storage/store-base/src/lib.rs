@@ -3,6 +3,7 @@
 //! - [`NodeSession`], [`SessionIncarnation`], [`OwnerEpoch`], [`PublishOrigin`]: names that they share.
 //! - [`Writer`], [`Reader`]: the fields of their keys, values, commands and replies.
 //! - [`DueTenants`]: which tenants have something that expires, and when. [`ExpiryRound`]: their turns.
+//! - [`transit_ms`]: how much of a message's time passed before a shard stored it.
 //! - [`tenants_after`], [`erase_span`]: which tenants there are, and removing one.
 //! - [`Pages`], [`read_page`]: the rows of a tenant in a backup.
 //! - [`payloads`]: large payloads, which are stored in parts. [`MemoryBudgets`]: the memory that a tenant has for them.
@@ -21,6 +22,7 @@ mod memory_rows;
 mod names;
 mod pages;
 mod round;
+mod transit;
 mod weak_map;
 
 pub use budget::{MemoryBudgets, MemoryPermit};
@@ -35,3 +37,4 @@ pub use memory_rows::MemoryRows;
 pub use names::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
 pub use pages::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
 pub use round::{ExpiryRound, NOT_LEADER_PAUSE_MS};
+pub use transit::transit_ms;

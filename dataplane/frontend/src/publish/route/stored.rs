@@ -92,6 +92,7 @@ impl Walk<'_> {
         let request = PutRequest {
             message: Arc::new(publication.message.clone()),
             waited: waited(&publication.message, publication.expires_at, self.now),
+            sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
             writer: publication.writer,
             bounds: retain_bounds(&tenant.limits),
             origin: publication.origin.clone(),

@@ -293,6 +293,7 @@ fn delivery_to_member(
             qos: published.qos,
             retain: published.retain,
         }),
+        will: None,
     }
 }
 

@@ -89,6 +89,7 @@ fn target<'a>(client: &'a str, incarnation: u64, qos: Qos) -> InsertTarget<'a> {
         retain: false,
         subscription_ids: [].into_iter().collect(),
         share: None,
+        will: None,
     };
     InsertTarget {
         client: client.as_bytes(),

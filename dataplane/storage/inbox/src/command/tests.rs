@@ -27,6 +27,7 @@ fn insert() -> Command<'static> {
         retain: false,
         subscription_ids: SubscriptionId::new(7).into_iter().collect(),
         share: None,
+        will: None,
     };
     Command::Insert(Insert {
         body: b"body",
@@ -492,6 +493,7 @@ proptest! {
                             .iter()
                             .filter_map(|id| SubscriptionId::new(u32::from(*id)))
                             .collect(),
+                        will: (ids.len() == 1).then_some(crate::will::WillNumber(*sent_below)),
                         share: (ids.len() > 2).then(|| Share {
                             filter: client.clone(),
                             qos: Qos::ExactlyOnce,

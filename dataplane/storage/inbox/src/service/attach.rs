@@ -43,6 +43,21 @@ struct Stored {
     is_unknown: bool,
 }
 
+impl Stored {
+    /// The smallest number that the attach has given to a new session, a will or a registration. 0: it has given none.
+    fn first_number(&self) -> u64 {
+        let new = self.owned.filter(|(_, is_resumed)| !is_resumed);
+        let session = new.map(|(ownership, _)| ownership.incarnation.0);
+        let will = self.will.map(|WillNumber(number)| number);
+        let registration = self.registration.map(|Registration(number)| number);
+        [session, will, registration]
+            .into_iter()
+            .flatten()
+            .min()
+            .unwrap_or(0)
+    }
+}
+
 impl Inbox {
     /// Makes the caller the only owner of a client's session.
     ///
@@ -362,13 +377,20 @@ impl Inbox {
         }
     }
 
-    /// Another node may have applied the attach first. Waits for this one if the client has a session or wills from before:
-    /// the new owner reads them here.
+    /// Another node may have applied the attach first. Waits for this one if the client may have a session or wills from
+    /// before: the new owner reads them here.
     async fn catch_up(&self, request: &AttachRequest, stored: &Stored) -> Result<(), ReadError> {
         let (tenant, client) = (request.tenant, request.client.as_bytes());
         let is_resumed = matches!(stored.owned, Some((_, true)));
-        let is_known = || self.read(tenant, |rows| query::is_known(rows, tenant, client));
-        if self.inner.nodes.is_some() && (is_resumed || stored.took_over || is_known()?) {
+        // Each earlier will has a smaller number than those of this attach. A replica that does not show all of these
+        // numbers yet cannot tell that the client has none.
+        let may_be_known = || {
+            self.read(tenant, |rows| {
+                let is_behind = query::last_number(rows, tenant)? + 1 < stored.first_number();
+                Ok(is_behind || query::is_known(rows, tenant, client)?)
+            })
+        };
+        if self.inner.nodes.is_some() && (is_resumed || stored.took_over || may_be_known()?) {
             self.inner.store.catch_up(tenant).await?;
         }
         Ok(())

@@ -27,9 +27,13 @@ impl Inbox {
         Ok(row.map(|row| row.principal))
     }
 
-    /// The sequence number of the next message that a session's queue gets, as far as this node has applied the log.
-    pub fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
+    /// The sequence number of the next message that a session's queue gets. All messages that were queued before the call,
+    /// through any node, have smaller ones.
+    pub async fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
+        if self.inner.nodes.is_some() {
+            self.inner.store.catch_up(tenant).await?;
+        }
         let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
         let row = row.filter(|row| row.incarnation == session.incarnation.0);
         Ok(row.map_or(0, |row| row.next))

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 
 use bytes::Bytes;
-use tessera_mqtt::{Message, Qos};
+use tessera_mqtt::Qos;
 use tessera_shard::{ProposeError, Submission};
 use tessera_store_base::payloads::Upload;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
 use crate::batch::{Delivery, Share};
@@ -18,6 +18,7 @@ use crate::keys::shared_queue_name;
 use crate::progress::Reservation;
 use crate::queue::{InsertOutcome, InsertRequest, SUBSCRIPTION_IDS_MAX, Target};
 use crate::reply::Reply;
+use crate::will::WillNumber;
 
 /// Bytes of client and subscription identifiers in one command, so that long ones do not make the
 /// command too large.
@@ -84,7 +85,7 @@ impl Inbox {
             .map(|request| body_of(request, None))
             .collect();
         let inserts = requests.iter().zip(&bodies).map(|(request, body)| {
-            let target = |target| self.target(tenant, &request.message, target, &mut Vec::new());
+            let target = |target| self.target(tenant, request, target, &mut Vec::new());
             Insert {
                 body,
                 bounds: request.bounds,
@@ -117,7 +118,7 @@ impl Inbox {
         });
         let targets = part.positions.iter().map(|at| {
             let target = &request.targets[*at];
-            self.target(tenant, &request.message, target, reservations)
+            self.target(tenant, request, target, reservations)
         });
         let targets = targets.collect();
         let insert = Insert {
@@ -132,7 +133,7 @@ impl Inbox {
     fn target<'a>(
         &self,
         tenant: TenantId,
-        message: &Message,
+        request: &InsertRequest,
         target: &'a Target,
         reservations: &mut Vec<Reservation>,
     ) -> InsertTarget<'a> {
@@ -154,9 +155,21 @@ impl Inbox {
         let sent_below = sent_below.map(Option::unwrap_or_default);
         let share = target.share.as_ref().map(|turn| Share {
             filter: turn.filter.to_string().into_bytes(),
-            qos: message.qos,
-            retain: message.retain,
+            qos: request.message.qos,
+            retain: request.message.retain,
         });
+        let will = request
+            .origin
+            .as_ref()
+            .and_then(WillNumber::of)
+            .filter(|_| {
+                share.is_none()
+                    && self
+                        .inner
+                        .store
+                        .level()
+                        .allows(ClusterLevel::ORDERED_DELIVERY)
+            });
         InsertTarget {
             client,
             incarnation: if no_member_has_room {
@@ -169,6 +182,7 @@ impl Inbox {
                 retain: target.retain,
                 subscription_ids: target.subscription_ids.clone(),
                 share,
+                will,
             },
             sent_below: sent_below.unwrap_or(unowned),
         }
@@ -233,22 +247,23 @@ fn parts(request: &InsertRequest) -> Vec<Part> {
     parts
 }
 
-/// Splits positions so that each part fits into one command, but never between two copies for one
-/// client.
+/// Splits positions so that each part fits into one command. A part ends before a client whose copies do not all fit.
 fn cut(positions: &[usize], targets: &[Target]) -> Vec<Vec<usize>> {
+    let is_same = |a: &usize, b: &usize| progress_key(&targets[*a]) == progress_key(&targets[*b]);
+    let clients = positions.chunk_by(is_same);
     let mut cuts: Vec<Vec<usize>> = Vec::new();
     let mut bytes = 0;
-    for at in positions {
-        let target = &targets[*at];
-        let names = target.client.as_bytes().len() + progress_key(target).len();
-        let cost = names + 8 * target.subscription_ids.len() + 32;
+    for copies in clients.flat_map(|copies| copies.chunks(TARGETS_MAX)) {
+        let cost: usize = copies.iter().map(|at| bytes_of(&targets[*at])).sum();
         match cuts.last_mut() {
-            Some(cut) if has_room(cut, bytes + cost) || is_copy(cut, targets, target) => {
-                cut.push(*at);
+            Some(cut)
+                if cut.len() + copies.len() <= TARGETS_MAX && bytes + cost <= TARGET_BYTES_MAX =>
+            {
+                cut.extend(copies);
                 bytes += cost;
             }
             Some(_) | None => {
-                cuts.push(vec![*at]);
+                cuts.push(copies.to_vec());
                 bytes = cost;
             }
         }
@@ -256,15 +271,10 @@ fn cut(positions: &[usize], targets: &[Target]) -> Vec<Vec<usize>> {
     cuts
 }
 
-fn has_room(cut: &[usize], bytes: usize) -> bool {
-    cut.len() < TARGETS_MAX && bytes <= TARGET_BYTES_MAX
-}
-
-fn is_copy(cut: &[usize], targets: &[Target], target: &Target) -> bool {
-    cut.len() < 2 * TARGETS_MAX
-        && cut
-            .last()
-            .is_some_and(|last| progress_key(&targets[*last]) == progress_key(target))
+/// The most bytes that a target adds to a command.
+fn bytes_of(target: &Target) -> usize {
+    let names = target.client.as_bytes().len() + progress_key(target).len();
+    names + 8 * target.subscription_ids.len() + 32
 }
 
 /// Waits for every command, and puts the outcomes in the order of the targets.

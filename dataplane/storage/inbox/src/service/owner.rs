@@ -145,6 +145,20 @@ impl Inbox {
         })
     }
 
+    /// Whether an earlier connection has begun to publish the QoS 2 message with this packet identifier. Ask before
+    /// [`qos2_publishing`](Self::qos2_publishing). The answer is exact, because the attach waited until this node showed
+    /// all that earlier connections did.
+    pub fn qos2_has_begun(&self, session: &SessionRef, id: PacketId) -> Result<bool, ReadError> {
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        self.read(tenant, |rows| {
+            let Some(row) = query::session(rows, tenant, client)? else {
+                return Ok(false);
+            };
+            let received = query::received(rows, tenant, row.prefix(client))?;
+            Ok(received.0.iter().any(|known| known.id == id.get()))
+        })
+    }
+
     /// Every receiver has the message. When this returns, PUBREC may be sent. From now on the
     /// message is not routed again.
     pub async fn qos2_received(

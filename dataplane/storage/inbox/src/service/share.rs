@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_shard::ReadError;
-use tessera_store_base::{OwnerEpoch, PublishOrigin, SessionIncarnation};
+use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::TenantId;
 
 use super::abandoned::Abandoned;
@@ -61,16 +61,6 @@ impl Inbox {
         let client = client.as_bytes();
         let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
         Ok(row.map_or(0, |row| row.queue_messages()))
-    }
-
-    /// Whether queues of the tenant have this publish already, as far as this node has applied the log: then it
-    /// has been sent again.
-    pub fn is_publish_known(
-        &self,
-        tenant: TenantId,
-        origin: &PublishOrigin,
-    ) -> Result<bool, ReadError> {
-        self.read(tenant, |rows| query::is_publish_known(rows, tenant, origin))
     }
 
     /// From now on the member is notified when the shared queue has messages. Then it may

@@ -307,6 +307,7 @@ async fn live_messages_reach_the_owner_of_that_session_only() {
         retain: false,
         subscription_ids: &[],
         expires_at: None,
+        will: None,
     };
     let deliver = |incarnation| {
         node.inbox()

@@ -1,8 +1,7 @@
 //! Messages in, messages out.
 
 use tessera_inbox::{
-    InsertError, InsertOutcome, OverflowPolicy, PublishOrigin, QueueBound, QueueBounds,
-    SessionIncarnation,
+    InsertError, InsertOutcome, OverflowPolicy, QueueBound, QueueBounds, SessionIncarnation, Target,
 };
 use tessera_mqtt::{ClientId, Qos};
 
@@ -38,28 +37,43 @@ async fn a_burst_is_stored_in_the_order_of_the_calls_and_wakes_less_than_once_a_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_publish_is_known_when_a_queue_has_it_or_it_cannot_be_sent_again() {
+async fn a_qos_2_publish_has_begun_from_its_number_until_its_pubrel() {
     let node = Node::start().await;
-    let owner = node.attach(tenant(1), "c", HOUR).await;
     let publisher = node.attach(tenant(1), "publisher", HOUR).await;
-    let origin = |number| PublishOrigin {
-        client: ClientId::clone(&publisher.session().client),
-        incarnation: publisher.session().incarnation,
-        number,
-        floor: number,
+    let stranger = node.attach(tenant(2), "publisher", HOUR).await;
+    let (inbox, session) = (node.inbox(), publisher.session());
+    let has_begun = |session, packet| inbox.qos2_has_begun(session, id(packet)).unwrap();
+    assert!(!has_begun(session, 5));
+    inbox.qos2_publishing(session, id(5)).await.unwrap();
+    assert!(has_begun(session, 5));
+    assert!(!has_begun(session, 6), "another publish");
+    assert!(!has_begun(stranger.session(), 5), "another tenant");
+    inbox.qos2_released(session, id(5)).await.unwrap();
+    assert!(!has_begun(session, 5));
+}
+
+/// The route of a client's former session may still exist beside that of its present one.
+#[tokio::test(flavor = "multi_thread")]
+async fn two_copies_for_one_client_at_the_end_of_a_full_command_are_stored() {
+    let node = Node::start().await;
+    let owner = node.attach(tenant(1), "z", HOUR).await;
+    let publisher = node.attach(tenant(1), "publisher", HOUR).await;
+    let own = target(owner.session(), Qos::AtLeastOnce);
+    let ended = |client: &str| Target {
+        client: ClientId::try_from(client).unwrap(),
+        incarnation: SessionIncarnation(1_000),
+        ..own.clone()
     };
-    let is_known = |by, number| {
-        let known = node.inbox().is_publish_known(tenant(by), &origin(number));
-        known.unwrap()
-    };
-    assert!(!is_known(1, 5));
-    let mut request = insert_request("m", vec![target(owner.session(), Qos::AtLeastOnce)]);
-    request.origin = Some(origin(5));
-    let stored = node.inbox().submit_insert(tenant(1), &request).unwrap();
-    assert_eq!(stored.await.unwrap(), [InsertOutcome::Stored]);
-    assert!(is_known(1, 5) && is_known(1, 4));
-    assert!(!is_known(1, 6), "the next publish");
-    assert!(!is_known(2, 5), "another tenant's publisher");
+    let origin = node.inbox().qos2_publishing(publisher.session(), id(1));
+    for origin in [None, Some(origin.await.unwrap())] {
+        let mut targets: Vec<_> = (0..239).map(|at| ended(&format!("c{at}"))).collect();
+        targets.extend([ended("z"), own.clone()]);
+        let mut request = insert_request("m", targets);
+        request.origin = origin;
+        let stored = node.inbox().submit_insert(tenant(1), &request).unwrap();
+        assert_eq!(stored.await.unwrap()[240], InsertOutcome::Stored);
+    }
+    assert_eq!(node.payloads(&owner), ["m", "m"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -526,3 +526,27 @@ fn check_figures(rows: &MemoryRows, now_ms: u64) {
         );
     }
 }
+
+#[test]
+fn the_time_in_transit_counts_against_the_expiry() {
+    let message = message("t", "1", Some(5));
+    let (path, body) = (
+        path_of(&message.topic),
+        encode_body(&message, WRITER, Duration::ZERO),
+    );
+    let due_ms = |sent_at_ms| {
+        let put = Box::new(Command::Put {
+            path: &path,
+            bounds: UNBOUNDED,
+            body: &body,
+            origin: None,
+        });
+        let (mut rows, timed) = (MemoryRows::default(), Command::Timed { sent_at_ms, put });
+        let (_, due_ms) = apply_command(&cx(20_000), &mut rows, tenant(1), &timed).unwrap();
+        due_ms
+    };
+    assert_eq!(due_ms(20_000), Some(25_000));
+    assert_eq!(due_ms(17_000), Some(22_000));
+    assert_eq!(due_ms(15_000), None, "it has expired in transit");
+    assert_eq!(due_ms(90_000), Some(25_000), "the sender's clock is ahead");
+}

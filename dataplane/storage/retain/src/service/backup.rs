@@ -135,6 +135,7 @@ fn put_of(stored: RetainedMessage) -> PutRequest {
     let interval = Duration::from_secs(seconds.into());
     PutRequest {
         waited: interval.saturating_sub(stored.left.unwrap_or_default()),
+        sent_at_ms: None,
         message: Arc::new(stored.message),
         writer: stored.writer,
         bounds: NO_BOUNDS,
