@@ -1,32 +1,37 @@
 //! Lets a cluster of three nodes suffer one fault after the other, while clients do everything that MQTT allows.
 //!
 //! `tessera_sim::contract` checks what these clients have seen. Beside them, `probes` measure for how long publishers wait.
-//! `faults` has what is done to the nodes, `network` what is done between them.
+//! `faults` has what is done to the nodes, `network` what is done between them. `old_version` is where an upgrade begins.
 
 mod faults;
 mod network;
+mod old_version;
 mod probes;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use clap::{Args, ValueEnum as _};
 use serde::Serialize;
+use tessera_sim::contract::Health;
 use tessera_sim::devices::Rng;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, timeout};
 
-use self::faults::{Fault, NODES, NODES_MAX, OLD_VERSION, Round};
-use self::network::{RELAY_PORT, Relays};
+use self::faults::{Fault, NODES, NODES_MAX, Round};
+use self::network::{PROXY_PORT, Proxies};
 use self::probes::{Probes, Seen};
-use crate::contract_rounds::{Clients, ContractReport, tenants};
-use crate::machines::{self, Machines, mqtt_address};
+use crate::contract_rounds::tenants::{self, Access};
+use crate::contract_rounds::{Clients, ContractReport};
+use crate::machines::{self, Machines, Version, mqtt_address};
 
 /// Tenants of the probes: enough that each range has one in most runs.
 const PROBED_TENANTS: usize = 6;
 /// A round that takes longer has failed.
 const ROUND_MAX: Duration = Duration::from_mins(5);
+/// The disk of a node, in memory. In a long run, each replica keeps 64 MiB of its log.
+const DISK_SIZE: &str = "size=1g";
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
@@ -40,15 +45,42 @@ pub(crate) struct ClusterOptions {
     /// Seed for the actions of the clients and the times of the faults
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 1
+    #[arg(long, value_name = "PATH")]
+    old_binary: Option<PathBuf>,
 }
 
 /// The result of all rounds.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub(crate) struct ClusterReport {
     faults: BTreeMap<Fault, FaultReport>,
-    pub(crate) contract: ContractReport,
-    /// The logs and the history, if a rule was broken.
+    /// `None`: there was no upgrade.
+    contract_during_upgrade: Option<ContractReport>,
+    /// `None`: there was only an upgrade.
+    contract: Option<ContractReport>,
+    /// The logs and the history, if the run has failed.
     kept: Option<PathBuf>,
+}
+
+impl ClusterReport {
+    /// Fails if a rule was broken, or a publisher has waited for longer than a fault allows.
+    pub(crate) fn check(&self) -> anyhow::Result<()> {
+        let mut contracts = self.contract.iter().chain(&self.contract_during_upgrade);
+        ensure!(
+            contracts.all(ContractReport::is_clean),
+            "the contract does not hold"
+        );
+        for (fault, report) in &self.faults {
+            let longest = report.on_other_nodes.max.max(report.on_the_node.max);
+            if let Some(bound) = fault.wait_max() {
+                ensure!(
+                    longest <= bound.as_millis(),
+                    "a publisher waited {longest} ms during {fault:?}, and may wait {bound:?}"
+                );
+            }
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -58,11 +90,24 @@ struct FaultReport {
     on_the_node: Waits,
 }
 
+impl FaultReport {
+    fn of(seen: Vec<(Seen, Seen)>) -> Self {
+        let rounds = seen.len();
+        let (on_others, on_it) = seen.into_iter().unzip();
+        Self {
+            rounds,
+            on_other_nodes: Waits::of(on_others),
+            on_the_node: Waits::of(on_it),
+        }
+    }
+}
+
 /// The longest wait of any publisher in each round, in milliseconds.
 #[derive(Debug, Serialize)]
 struct Waits {
     p50: u128,
     p99: u128,
+    max: u128,
     /// The most connections that one publisher has lost in one round.
     reconnects: u32,
 }
@@ -80,6 +125,7 @@ impl Waits {
         Self {
             p50: at(50),
             p99: at(99),
+            max: at(100),
             reconnects,
         }
     }
@@ -87,26 +133,27 @@ impl Waits {
 
 /// Runs all rounds.
 pub(crate) async fn run(options: &ClusterOptions) -> anyhow::Result<ClusterReport> {
+    let version = options.first_version()?;
     machines::enter_namespaces().await?;
     let folder = tempfile::tempdir()?;
-    let mut machines = Machines::new(folder.path()).await?;
+    let mut machines = Machines::new(folder.path(), version).await?;
     let disks: Vec<_> = (0..NODES)
         .map(|node| machines.disk(node).display().to_string())
         .collect();
     for disk in &disks {
         machines::run(
             "mount",
-            &["--mkdir", "-t", "tmpfs", "-o", "size=384m", "tessera", disk],
+            &["--mkdir", "-t", "tmpfs", "-o", DISK_SIZE, "tessera", disk],
         )
         .await?;
     }
-    let report = all_rounds(&mut machines, options, &folder.path().join("history")).await;
+    let report = all_rounds(&mut machines, options, folder.path()).await;
     machines.end().await?;
     for disk in &disks {
         machines::run("umount", &["--lazy", disk]).await?;
     }
     match report {
-        Ok(report) if report.contract.is_clean() => Ok(report),
+        Ok(report) if report.check().is_ok() => Ok(report),
         Ok(report) => Ok(ClusterReport {
             kept: Some(folder.keep()),
             ..report
@@ -118,81 +165,125 @@ pub(crate) async fn run(options: &ClusterOptions) -> anyhow::Result<ClusterRepor
 async fn all_rounds(
     machines: &mut Machines,
     options: &ClusterOptions,
-    history: &Path,
+    folder: &Path,
 ) -> anyhow::Result<ClusterReport> {
-    let plan = options.plan();
-    let relays = Relays::start(NODES_MAX).await?;
-    machines.advertised_port = RELAY_PORT;
-    if plan.contains(&Fault::Upgrade) {
-        machines.options = OLD_VERSION;
-    }
+    machines.advertised_port = PROXY_PORT;
+    let proxies = Proxies::start(NODES_MAX).await?;
     machines.start_up_to(NODES).await?;
-    let ready = machines.ready_file().to_owned();
-    let probed = tenants::make(&ready, "probe", PROBED_TENANTS).await?;
-    probes::subscribe(&probed).await?;
-    let mut seen: BTreeMap<Fault, Vec<(Seen, Seen)>> = BTreeMap::new();
-    let rounds = async |clients: &Clients| {
-        let mut rng = Rng::of_part(options.seed, 0);
-        for (fault, node) in plan.iter().zip((0..NODES).cycle()) {
-            clients.work();
-            let probes = Probes::start(&probed, NODES).await?;
-            sleep(rng.millis(100, 1_000)).await;
-            let round = Round {
-                machines,
-                relays: &relays,
-                clients,
-                probes: &probes,
-                node,
-            };
-            let done = tokio::time::timeout(ROUND_MAX, round.run(*fault)).await;
-            done.unwrap_or_else(|late| Err(late.into()))
-                .with_context(|| format!("{fault:?} of node {node}"))?;
-            let (on_others, on_it) = probes.end(node).await?;
-            note(&format!(
-                "{fault:?} of node {node}: on it {on_it:?}, on the others {on_others:?}"
-            ));
-            seen.entry(*fault).or_default().push((on_others, on_it));
-            clients.settle().await?;
-        }
-        Ok(u32::try_from(plan.len())?)
+    let ready = machines.control_plane.ready_file();
+    let mut rounds = Rounds {
+        machines,
+        proxies,
+        probed: tenants::make(&ready, "probe", PROBED_TENANTS).await?,
+        seed: options.seed,
+        seen: BTreeMap::new(),
     };
-    let addresses = (0..NODES).map(mqtt_address).collect();
-    let checking =
-        Clients::check_during((&ready, addresses), (options.seed, Some(history)), rounds);
-    let contract = Box::pin(checking).await?;
-    let faults = seen.into_iter().map(|(fault, seen)| {
-        let rounds = seen.len();
-        let (on_others, on_it) = seen.into_iter().unzip();
-        (
-            fault,
-            FaultReport {
-                rounds,
-                on_other_nodes: Waits::of(on_others),
-                on_the_node: Waits::of(on_it),
-            },
-        )
-    });
-    Ok(ClusterReport {
-        faults: faults.collect(),
-        contract,
-        kept: None,
-    })
+    let mut report = ClusterReport::default();
+    // The upgrade has its own history, so that what is allowed to the old version is allowed in no other round.
+    if options.has(Fault::Upgrade) {
+        let history = folder.join("history-of-upgrade");
+        let mut contract = rounds.check(&[Fault::Upgrade], &history).await?;
+        contract.allow(old_version::is_known_for);
+        report.contract_during_upgrade = Some(contract);
+    }
+    let plan = options.plan();
+    if !plan.is_empty() {
+        report.contract = Some(rounds.check(&plan, &folder.join("history")).await?);
+    }
+    let faults = rounds.seen.into_iter();
+    let faults = faults.map(|(fault, seen)| (fault, FaultReport::of(seen)));
+    report.faults = faults.collect();
+    Ok(report)
+}
+
+/// A cluster that is ready for faults.
+struct Rounds<'a> {
+    machines: &'a mut Machines,
+    proxies: Proxies,
+    /// The tenants of the probes.
+    probed: Vec<Access>,
+    seed: u64,
+    /// For each round, what the probes have seen on the other nodes, and on the one that was concerned.
+    seen: BTreeMap<Fault, Vec<(Seen, Seen)>>,
+}
+
+impl Rounds<'_> {
+    /// Runs a round for each fault while new clients work, and checks their history.
+    async fn check(&mut self, plan: &[Fault], history: &Path) -> anyhow::Result<ContractReport> {
+        let (ready, seed) = (self.machines.control_plane.ready_file(), self.seed);
+        let rounds = async |clients: &Clients| {
+            let mut rng = Rng::of_part(seed, 0);
+            for (fault, node) in plan.iter().zip((0..NODES).cycle()) {
+                let round = self.round(clients, (*fault, node), rng.millis(100, 1_000));
+                let done = timeout(ROUND_MAX, round).await;
+                done.unwrap_or_else(|late| Err(late.into()))
+                    .with_context(|| format!("{fault:?} of node {node}"))?;
+            }
+            Ok(u32::try_from(plan.len())?)
+        };
+        let addresses = (0..NODES).map(mqtt_address).collect();
+        let checking = Clients::check_during((&ready, addresses), (seed, Some(history)), rounds);
+        Box::pin(checking).await
+    }
+
+    /// The fault happens `after` the probes have begun.
+    async fn round(
+        &mut self,
+        clients: &Clients,
+        (fault, node): (Fault, usize),
+        after: Duration,
+    ) -> anyhow::Result<()> {
+        let begun = Instant::now();
+        clients.work();
+        let probes = Probes::start(&self.probed, NODES).await?;
+        sleep(after).await;
+        let round = Round {
+            machines: self.machines,
+            proxies: &self.proxies,
+            clients,
+            probes: &probes,
+            node,
+        };
+        clients.set_health(match fault == Fault::FullDisk {
+            true => Health::DiskFull,
+            false => Health::Faulty,
+        });
+        round.run(fault).await?;
+        let (on_others, on_it) = probes.end(node).await?;
+        clients.set_health(Health::Healthy);
+        self.seen.entry(fault).or_default().push((on_others, on_it));
+        clients.settle().await?;
+        note(&format!(
+            "{fault:?} of node {node} took {} s: on it {on_it:?}, on the others {on_others:?}",
+            begun.elapsed().as_secs()
+        ));
+        Ok(())
+    }
 }
 
 impl ClusterOptions {
-    /// The fault of each round.
+    fn has(&self, fault: Fault) -> bool {
+        self.faults.is_empty() || self.faults.contains(&fault)
+    }
+
+    /// The version with which the cluster begins.
+    fn first_version(&self) -> anyhow::Result<Version> {
+        if self.has(Fault::Upgrade) {
+            return old_version::at(self.old_binary.as_deref());
+        }
+        ensure!(
+            self.old_binary.is_none(),
+            "--old-binary needs the fault `upgrade`"
+        );
+        Version::current()
+    }
+
+    /// The fault of each round after the upgrade.
     fn plan(&self) -> Vec<Fault> {
-        let is_wanted = |fault: &Fault| self.faults.is_empty() || self.faults.contains(fault);
-        let times = |fault| {
-            if fault == Fault::Upgrade {
-                1
-            } else {
-                self.rounds
-            }
-        };
-        let wanted = Fault::value_variants().iter().copied().filter(is_wanted);
+        let all = Fault::value_variants().iter().copied();
+        let wanted = all.filter(|fault| *fault != Fault::Upgrade && self.has(*fault));
         wanted
-            .flat_map(|fault| std::iter::repeat_n(fault, times(fault)))
+            .flat_map(|fault| std::iter::repeat_n(fault, self.rounds))
             .collect()
     }
 }
@@ -200,4 +291,31 @@ impl ClusterOptions {
 #[expect(clippy::print_stderr, reason = "shows the progress")]
 fn note(text: &str) {
     eprintln!("{text}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_long_wait_fails_a_fault_that_has_a_bound() {
+        let seen = |millis| Seen {
+            longest_wait: Duration::from_millis(millis),
+            reconnects: 0,
+        };
+        for (fault, last, is_passed) in [
+            (Fault::CutPair, (seen(3_000), seen(3_000)), true),
+            (Fault::CutPair, (seen(3_001), seen(0)), false),
+            (Fault::RollingUpdate, (seen(0), seen(3_001)), false),
+            (Fault::Pause, (seen(0), seen(9_000)), true),
+        ] {
+            let mut rounds = vec![(seen(0), seen(0)); 200];
+            rounds.push(last);
+            let report = ClusterReport {
+                faults: BTreeMap::from([(fault, FaultReport::of(rounds))]),
+                ..ClusterReport::default()
+            };
+            assert_eq!(report.check().is_ok(), is_passed, "{report:?}");
+        }
+    }
 }

@@ -20,7 +20,9 @@ use clap::Args;
 use rustix::process::Signal;
 use serde::Serialize;
 use tessera_sim::Counts;
-use tessera_sim::contract::{Clause, Event, History, Micros, Node, Rules, Tenant, Verdict, check};
+use tessera_sim::contract::{
+    Clause, Event, Health, History, Micros, Node, Rules, Tenant, Verdict, check,
+};
 use tessera_sim::devices::{self, DeviceError, Dialed, IdleState, Phase, Phases, Recorder, Rng};
 use tokio::task::JoinSet;
 
@@ -47,7 +49,7 @@ const PAUSE_MS: u64 = 10;
 const REUNITED_AFTER: Duration = Duration::from_secs(5);
 /// In so many of 1,000 rounds, a node of a cluster is stopped for a while instead of killed.
 const PAUSES_PER_MILLE: u64 = 300;
-/// The rules that a run is checked with. They allow the known weaknesses of the service, and delays of a busy machine.
+/// The rules that a run is checked with. They allow for the delays of a busy machine.
 const RULES: Rules = Rules {
     clock_slack: Micros(750_000),
     session_expiry_late: Micros::from_seconds(60),
@@ -55,25 +57,14 @@ const RULES: Rules = Rules {
     will_late: Micros::from_seconds(5),
     takeover_flush: Micros(1_000_000),
     held_back: Micros(0),
-    overtaken_may_subscribe: false,
 };
 
-/// For a cluster. A client may be on several nodes at once, until the others know of it.
+/// For a cluster, in which wills wait for elections, and a node without its lease writes nothing.
 const CLUSTER_RULES: Rules = Rules {
     will_late: Micros::from_seconds(30),
-    held_back: Micros::from_seconds(10),
-    overtaken_may_subscribe: true,
+    held_back: Micros::from_seconds(3),
     ..RULES
 };
-
-/// The rules without the known weaknesses.
-const fn strict(rules: Rules) -> Rules {
-    Rules {
-        takeover_flush: Micros(0),
-        held_back: Micros(0),
-        ..rules
-    }
-}
 
 /// Options of the scenario. It needs a ready file: it kills the node that is named there, and uses the API key in it to
 /// create tenants.
@@ -109,7 +100,7 @@ pub(crate) struct ContractReport {
     /// Rules that could not be checked, though they should be.
     judged_nothing: Vec<String>,
     offences: Vec<String>,
-    /// Offences that are allowed because they are known weaknesses.
+    /// Offences that are allowed because an old version takes part, which is known to have these faults.
     known: Vec<String>,
     check_seconds: f64,
 }
@@ -261,6 +252,11 @@ impl Clients {
         self.world.recorder.cut_off_for(lasts + REUNITED_AFTER);
     }
 
+    /// Records which faults the service may suffer from now on.
+    pub(crate) fn set_health(&self, health: Health) {
+        self.world.recorder.event(Event::Health(health));
+    }
+
     /// Waits until the clients are idle.
     pub(crate) async fn settle(&self) -> anyhow::Result<()> {
         Ok(devices::settle(&*self.world, &self.idle_states, QUIET).await?)
@@ -374,10 +370,6 @@ impl Rounds<'_> {
 fn judge(history: &History, rules: Rules) -> ContractReport {
     let begun = Instant::now();
     let found = check(history, &rules);
-    let strict = check(history, &strict(rules))
-        .offences()
-        .map(ToString::to_string)
-        .collect();
     let counts = Counts::of(history);
     let events = history.entries().iter().map(|entry| &entry.event);
     let kills = events.filter(|event| matches!(event, Event::NodeEnded { .. }));
@@ -390,7 +382,6 @@ fn judge(history: &History, rules: Rules) -> ContractReport {
         deliveries: counts.deliveries,
         retained_reads: counts.retained_reads,
         check_seconds: begun.elapsed().as_secs_f64(),
-        known: strict,
         verdict: match found.verdict() {
             Verdict::Holds => "holds".to_owned(),
             Verdict::Broken => "broken".to_owned(),
@@ -409,9 +400,6 @@ fn judge(history: &History, rules: Rules) -> ContractReport {
     }
     report.judged_nothing.extend(found.inconclusive.clone());
     report.offences = found.offences().map(ToString::to_string).collect();
-    report
-        .known
-        .retain(|offence| !report.offences.contains(offence));
     report
 }
 

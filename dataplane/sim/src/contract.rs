@@ -48,8 +48,8 @@ mod model;
 mod properties;
 
 pub use history::{
-    Act, Client, Connect, Connection, Counted, Delivery, End, Entry, Event, Figure, History,
-    MessageId, Micros, Moment, Node, Payload, Publish, Subscription, Tenant, Who, Will,
+    Act, Client, Connect, Connection, Counted, Delivery, End, Entry, Event, Figure, Health,
+    History, MessageId, Micros, Moment, Node, Payload, Publish, Subscription, Tenant, Who, Will,
 };
 pub use verdict::{Clause, Judged, OFFENCES_MAX, Offence, Report, Verdict};
 
@@ -71,14 +71,11 @@ pub struct Rules {
     pub will_grace: Micros,
     /// Longest time from the moment when a will is due until it is published.
     pub will_late: Micros,
-    /// How long after a takeover the old connection may still receive messages that were published before it.
+    /// How long a packet that was written before a takeover may need until the client reads it from the old connection.
     pub takeover_flush: Micros,
-    /// How long a node that is cut off from the others may delay packets that are ready to be sent. Such a message
-    /// has the remaining expiry time from before the delay.
+    /// How long a recorded fault may delay a packet whose delivery has begun. Such a message has the remaining expiry time
+    /// from before the delay (MQTT-3.3.2-5).
     pub held_back: Micros,
-    /// If a takeover happens before the answer to a SUBSCRIBE, the subscription may take effect later. This is so even
-    /// if the old connection got a refusal or no answer, and even if the new connection unsubscribes.
-    pub overtaken_may_subscribe: bool,
 }
 
 /// Checks all clauses.

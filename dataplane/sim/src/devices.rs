@@ -9,8 +9,8 @@
 //!
 //! # Contents
 //! - [`World`], [`Wire`]: what a run gives its clients. [`start`]: all clients of a tenant.
-//! - `device`: a client with random actions. `reader`: a client that reads retained messages. `keeper`: publishes the
-//!   messages that the run itself needs ([`set_sentinel`]).
+//! - `device`: a client with random actions. `reader`: a client that reads retained messages. `dashboard`: subscribes
+//!   while a sensor retains values. `keeper`: publishes the messages that the run itself needs ([`set_sentinel`]).
 //! - `session`: creates and handles packets, without a connection. `client_connection`: sends and receives them.
 //!   `names`: topics and filters.
 //! - [`Phases`]: what clients should do now. [`settle`]: waits until all of them are idle. `take_turns`: lets them
@@ -23,6 +23,7 @@
 
 mod answers;
 mod client_connection;
+mod dashboard;
 mod device;
 mod idle;
 mod keeper;
@@ -52,6 +53,7 @@ pub(crate) use answers::{Condition, DEGRADED_ANSWER_WITHIN};
 pub(crate) use idle::take_turns;
 pub(crate) use keeper::publish_many;
 
+use dashboard::Dashboard;
 use device::Device;
 use reader::Reader;
 
@@ -142,8 +144,8 @@ pub enum DeviceError {
 /// The task of a client. It ends in the last phase.
 pub type ClientTask = Pin<Box<dyn Future<Output = Result<(), DeviceError>> + Send>>;
 
-/// Starts all clients of a tenant: this number of devices, and a reader. Returns the handles that say whether each
-/// device is idle.
+/// Starts all clients of a tenant: this number of devices, a reader, and a dashboard with its sensor. Returns the
+/// handles that say whether each is idle.
 pub fn start<W: World>(
     world: &Arc<W>,
     tenant: Tenant,
@@ -157,5 +159,8 @@ pub fn start<W: World>(
         spawn(Box::pin(device.run()));
     }
     spawn(Box::pin(Reader::new(world, tenant).run()));
+    let dashboard = Dashboard::new(world, tenant);
+    idle_states.push(dashboard.idle_state());
+    spawn(Box::pin(dashboard.run()));
     idle_states
 }

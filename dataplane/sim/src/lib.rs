@@ -26,6 +26,7 @@
 //! - `service`: the whole data plane instead of the engine alone, on up to seven nodes; [`run_service_seed`],
 //!   [`ServiceOutcome`], [`ServiceTally`].
 //! - [`limits`]: every limit and setting of a tenant, on the nodes of `service`.
+//! - `scenarios`: tests that make one race happen on these nodes.
 //! - [`contract`]: checks what an MQTT service, simulated or real, must do for its clients. It uses only what the
 //!   clients saw.
 //! - [`devices`]: clients that do everything that the MQTT standard allows, and record what they saw.
@@ -67,6 +68,8 @@ mod plan;
 mod register;
 mod rng;
 mod run;
+#[cfg(test)]
+mod scenarios;
 mod service;
 mod watch;
 mod wire;

@@ -10,10 +10,10 @@
 
 mod accuracy;
 mod amounts;
-mod device;
+pub(crate) mod device;
 mod matrix;
 mod memory;
-mod nodes;
+pub(crate) mod nodes;
 mod probes;
 mod races;
 mod settings;

@@ -77,6 +77,8 @@ struct State {
     up: BTreeMap<NodeId, (u64, Arc<dyn RequestHandler>)>,
     /// Messages from the first node do not reach the second.
     cut: BTreeSet<(NodeId, NodeId)>,
+    /// Requests from the first node to the second, on this lane, take so much longer.
+    slow_lanes: Vec<((NodeId, NodeId, Lane), Duration)>,
     sent: u64,
     /// The latest sent of the requests that arrived, by sender and receiver.
     arrived: BTreeMap<(NodeId, NodeId), u64>,
@@ -101,6 +103,7 @@ impl SimNet {
             alive: BTreeMap::new(),
             up: BTreeMap::new(),
             cut: BTreeSet::new(),
+            slow_lanes: Vec::new(),
             sent: 0,
             arrived: BTreeMap::new(),
         };
@@ -153,6 +156,25 @@ impl SimNet {
 
     pub(crate) fn mend_all(&self) {
         self.0.state.lock().cut.clear();
+    }
+
+    /// From now on only the requests on these lanes take longer, each from one node to another.
+    #[cfg(test)]
+    pub(crate) fn set_slow_lanes(
+        &self,
+        lanes: impl IntoIterator<Item = (NodeId, NodeId, Lane)>,
+        by: Duration,
+    ) {
+        self.0.state.lock().slow_lanes = lanes.into_iter().map(|lane| (lane, by)).collect();
+    }
+
+    fn lane_delay(&self, way: &Way, lane: Lane) -> Duration {
+        let state = self.0.state.lock();
+        let slow = state
+            .slow_lanes
+            .iter()
+            .find(|(slow, _)| *slow == (way.from, way.to, lane));
+        slow.map_or(Duration::ZERO, |(_, by)| *by)
     }
 
     /// Carries one copy of a request, and its answer. `None`: there will be no answer.
@@ -282,7 +304,7 @@ impl Transport for Line {
     fn call(
         &self,
         to: NodeId,
-        _lane: Lane,
+        lane: Lane,
         request: Bytes,
     ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
         let way = Way {
@@ -296,7 +318,7 @@ impl Transport for Line {
             let answer = Arc::new(Mutex::new(Some(answer)));
             for delay in copies {
                 let (answer, net) = (Arc::clone(&answer), net.clone());
-                let request = request.clone();
+                let (request, delay) = (request.clone(), delay + net.lane_delay(&way, lane));
                 // A task of its own: the message arrives although its sender may stop waiting, or
                 // end.
                 tokio::spawn(async move {

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use tessera_mqtt::Qos;
 
 use super::history::{
-    Client, Connect, Connection, Counted, Delivery, End, History, MessageId, Micros, Moment, Node,
-    Payload, Subscription, Tenant, Will,
+    Client, Connect, Connection, Counted, Delivery, End, Health, History, MessageId, Micros,
+    Moment, Node, Payload, Subscription, Tenant, Will,
 };
 use super::matching::{Group, takes};
 use super::{Moments, Rules};
@@ -41,6 +41,12 @@ impl Message {
     pub(crate) fn begun(&self) -> Moment {
         self.sends.first().copied().unwrap_or(Moment(0))
     }
+
+    /// When it was last sent before `moment`.
+    pub(crate) fn last_sent_before(&self, moment: Moment) -> Moment {
+        let last = self.sends.iter().copied().rfind(|sent| *sent < moment);
+        last.unwrap_or_else(|| self.begun())
+    }
 }
 
 /// What the history says about one connection.
@@ -63,6 +69,16 @@ pub(crate) struct ConnectionRecord {
     pub(crate) taken_over_by: Option<(Moment, Moment)>,
     /// Number of its requests without an answer, of those that a server may finish before it reads on.
     pub(crate) unanswered: u32,
+}
+
+impl ConnectionRecord {
+    /// Whether nothing can have ended the connection by then.
+    pub(crate) fn lasts_until(&self, moment: Moment) -> bool {
+        let closed = self.closed.map(|(closed, _)| closed);
+        let taken_over = self.taken_over_by.map(|(connect, _)| connect);
+        let ends = [self.disconnect, self.node_ended, closed, taken_over];
+        ends.into_iter().flatten().all(|end| end > moment)
+    }
 }
 
 /// One filter of one session.
@@ -182,6 +198,8 @@ pub(crate) struct Analysis<'a> {
     pub(crate) node_ends: Vec<(Moment, Option<Node>)>,
     /// When nodes were cut off from each other: begin and end.
     pub(crate) cut_offs: Vec<(Micros, Micros)>,
+    /// Each change of the service's health.
+    pub(crate) health: Vec<(Micros, Health)>,
     pub(crate) dropped: BTreeMap<Key, u64>,
     pub(crate) fired: BTreeMap<MessageId, Moments>,
     pub(crate) session_faults: Vec<SessionFault>,
@@ -304,6 +322,43 @@ impl<'a> Analysis<'a> {
             let earliest = self.at(message.begun()).plus(expiry);
             self.at(by).plus(self.rules.clock_slack) >= earliest
         })
+    }
+
+    /// Each health that the service had at some time between `from` and `to`.
+    pub(crate) fn health_between(&self, from: Micros, to: Micros) -> impl Iterator<Item = Health> {
+        let first = self.health.partition_point(|(since, _)| *since <= from);
+        let changes = self.health.iter().skip(first.saturating_sub(1));
+        let changes = changes.take_while(move |(since, _)| *since <= to);
+        changes.map(|(_, health)| *health)
+    }
+
+    /// Whether the history has a fault of any kind between `from` and `to`.
+    pub(crate) fn has_fault_between(&self, from: Micros, to: Micros) -> bool {
+        let mut ends = self.node_ends.iter().map(|(ended, _)| self.at(*ended));
+        let mut cuts = self.cut_offs.iter();
+        ends.any(|ended| (from..=to).contains(&ended))
+            || cuts.any(|(begin, end)| *begin <= to && from <= *end)
+            || self
+                .health_between(from, to)
+                .any(|health| health != Health::Healthy)
+    }
+
+    /// Whether the receiver may have got the message through a shared subscription.
+    pub(crate) fn may_be_shared(&self, received: &Received<'_>) -> bool {
+        let mut subs = self.subs_for(received.key, &received.delivery.topic);
+        subs.any(|sub| sub.group.is_some() && sub.invoked < received.moment)
+    }
+
+    /// Whether an earlier connection may have put this retained message into the session's queue.
+    pub(crate) fn may_be_left_over(&self, message: &Message, received: &Received<'_>) -> bool {
+        let record = self.connections.get(&received.connection);
+        let Some(connected) = record.and_then(|record| record.connected) else {
+            return true;
+        };
+        let is_earlier = |sub: &Sub| sub.is_persistent && sub.invoked < connected;
+        received.delivery.qos > Qos::AtMostOnce
+            && message.begun() < connected
+            && self.subs_for(received.key, &message.topic).any(is_earlier)
     }
 
     /// When a node first accepted a connection after `ended`.

@@ -30,9 +30,14 @@ fn seen(entries: &[Entry], tenant: Tenant, figure: Figure) -> u64 {
         (Event::Act { who, act }, Figure::Deliveries) => {
             who.tenant == tenant && matches!(act, Act::Deliver(_))
         }
-        (Event::NodeEnded { .. } | Event::CutOff { .. } | Event::Quiet | Event::Counted(_), _) => {
-            false
-        }
+        (
+            Event::NodeEnded { .. }
+            | Event::CutOff { .. }
+            | Event::Health(_)
+            | Event::Quiet
+            | Event::Counted(_),
+            _,
+        ) => false,
     });
     u64::try_from(counted.count()).unwrap_or(u64::MAX)
 }

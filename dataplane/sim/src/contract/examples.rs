@@ -1,7 +1,9 @@
 //! Minimal histories: for each clause, one that keeps it, and some that break only this clause.
 
 mod deliveries;
+mod later_copies;
 mod owners_and_subscriptions;
+mod retained_at_rest;
 mod retained_order;
 mod wills_and_time;
 
@@ -19,7 +21,6 @@ const RULES: Rules = Rules {
     will_late: Micros::from_seconds(2),
     takeover_flush: Micros(0),
     held_back: Micros(0),
-    overtaken_may_subscribe: false,
 };
 const NEVER: u32 = u32::MAX;
 

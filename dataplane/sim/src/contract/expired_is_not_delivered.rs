@@ -6,8 +6,8 @@ use super::history::{Micros, Moment};
 use super::verdict::{Clause, Judged, Ruling};
 
 const SECOND: u64 = 1_000_000;
-/// Packets that were delayed together arrive within this time.
-const BURST: Micros = Micros(50_000);
+/// How long after a fault a node may still lack its lease and keep its connections.
+const RECOVERY: Micros = Micros::from_seconds(7);
 
 pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
     let mut ruling = Ruling::new(analysis.history, Clause::ExpiredIsNotDelivered);
@@ -40,22 +40,13 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
     ruling.end()
 }
 
-/// How long the packet may have been delayed: the time since its connection received the packet before.
+/// How long the packet may have been delayed after it was encoded.
 fn held_back(analysis: &Analysis<'_>, received: &Received<'_>) -> Micros {
-    let (now, held_back) = (analysis.at(received.moment), analysis.rules.held_back);
-    let since = |one: &Received<'_>| now.minus(analysis.at(one.moment));
-    let until = analysis
-        .received
-        .partition_point(|one| one.moment < received.moment);
-    let before = analysis
-        .received
-        .get(..until)
-        .unwrap_or_default()
-        .iter()
-        .rev();
-    let mut before = before.take_while(|one| since(one) < held_back);
-    let last = before.find(|one| one.connection == received.connection && since(one) > BURST);
-    last.map_or(held_back, since)
+    let now = analysis.at(received.moment);
+    match analysis.has_fault_between(now.minus(RECOVERY), now) {
+        true => analysis.rules.held_back,
+        false => Micros(0),
+    }
 }
 
 /// What is wrong with the remaining expiry time. The server received the message at some time between the PUBLISH

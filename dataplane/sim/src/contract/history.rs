@@ -91,10 +91,22 @@ pub enum Event {
     /// Nodes are cut off from each other until then. Other nodes may assume that such a node is dead, and that its
     /// connections have ended.
     CutOff { until: Micros },
+    /// The service has this health until the next such entry. It is healthy before the first one.
+    Health(Health),
     /// Every client that is connected now has had enough time to receive all messages that are due to it.
     Quiet,
     /// A counter of the server, read at this moment.
     Counted(Counted),
+}
+
+/// Whether the run causes faults, besides the ends of nodes and the cuts that it records one by one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Health {
+    Healthy,
+    /// Networks or disks may be slow or fail.
+    Faulty,
+    /// The same, and a disk may be full.
+    DiskFull,
 }
 
 /// A connection, with its client and tenant.

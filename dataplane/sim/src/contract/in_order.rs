@@ -1,37 +1,23 @@
 //! C3: a receiver gets messages in the order in which they were published, if they have the same publisher session,
-//! topic and QoS. Only the first delivery of each message counts.
+//! topic and QoS. That is checked here for the first delivery of each message, and in [`later_copies`] for the others.
 //!
 //! Messages delivered at QoS 0 are not acknowledged. For them, the order holds only between one connection of the
 //! publisher and one of the receiver, and only if they were published once. Messages that may belong to a shared
 //! subscription are not checked: if the connection of a member ends, other members get its messages later.
 //! Retained messages for new subscriptions have a rule of their own: see [`retained`].
 
+mod later_copies;
 mod retained;
+mod stream;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
+use self::stream::{Latest, Stream, report_order, stream_of};
 use super::analysis::{Analysis, Key, Message, Received, Sub};
-use super::history::{Connection, MessageId, Moment};
+use super::history::MessageId;
 use super::verdict::{Clause, Judged, Ruling};
-
-/// Messages with the same key must be in order: publisher and its session, both connections if delivered at QoS 0,
-/// topic, QoS published and delivered, receiver and its session.
-type Stream<'f> = (
-    Key,
-    u32,
-    Option<(Connection, Connection)>,
-    &'f Arc<str>,
-    Qos,
-    Qos,
-    Key,
-    u32,
-);
-
-/// The message that was published last, of those delivered: when it was published, when it was delivered, its number.
-type Latest = (Moment, Moment, MessageId);
 
 pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
     let mut ruling = Ruling::new(analysis.history, Clause::InOrder);
@@ -43,22 +29,13 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
         };
         let is_first = seen.insert((message.id, received.key, received.session));
         let is_qos_0 = received.delivery.qos == Qos::AtMostOnce;
-        let is_excused = may_be_shared(analysis, received)
+        let is_excused = analysis.may_be_shared(received)
             || is_older_than_subscription(analysis, message, received)
             || (is_qos_0 && message.sends.len() > 1);
         if !is_first || received.may_be_replay() || is_excused {
             continue;
         }
-        let stream = (
-            message.publisher,
-            message.session,
-            is_qos_0.then_some((message.connection, received.connection)),
-            &message.topic,
-            message.qos,
-            received.delivery.qos,
-            received.key,
-            received.session,
-        );
+        let stream = stream_of(message, received);
         let this = (message.begun(), received.moment, message.id);
         match streams.get_mut(&stream) {
             None => drop(streams.insert(stream, this)),
@@ -72,21 +49,9 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
             }
         }
     }
+    later_copies::judge(analysis, &mut ruling);
     retained::judge(analysis, &mut ruling);
     ruling.end()
-}
-
-fn report_order(latest: &Latest, this: &Latest, received: &Received<'_>, ruling: &mut Ruling<'_>) {
-    let what = format!(
-        "message {} was delivered after message {}, which was published later on {}",
-        this.2.0, latest.2.0, received.delivery.topic
-    );
-    ruling.add_offence(what, &[latest.0, latest.1, this.0, this.1]);
-}
-
-fn may_be_shared(analysis: &Analysis<'_>, received: &Received<'_>) -> bool {
-    let mut subs = analysis.subs_for(received.key, &received.delivery.topic);
-    subs.any(|sub| sub.group.is_some() && sub.invoked < received.moment)
 }
 
 /// Whether the message was first published before the receiver subscribed. Then it was delivered only because the

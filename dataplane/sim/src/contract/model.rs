@@ -62,6 +62,7 @@ pub(super) enum Mutant {
     DeliversToAllTenants,
     IgnoresUnsubscribe,
     LosesARetainedWrite,
+    SendsNoRetainedMessage,
     DuplicatesAWill,
     LosesAWill,
     DeliversExpired,
@@ -79,6 +80,8 @@ struct Queued {
     payload: Payload,
     topic: Arc<str>,
     qos: Qos,
+    /// A retained message for a new subscription.
+    retain: bool,
     expires: Option<Micros>,
     /// The shared filter for which this member got the message.
     by: Option<Arc<str>>,
@@ -104,7 +107,7 @@ pub(super) struct Model {
     chances: u32,
     now: Micros,
     sessions: BTreeMap<Key, Session>,
-    retained: BTreeMap<(Tenant, Arc<str>), (MessageId, Option<Micros>)>,
+    retained: BTreeMap<(Tenant, Arc<str>), (MessageId, Qos, Option<Micros>)>,
     last_connection: u32,
     last_message: u64,
     last_packet: u16,
@@ -317,6 +320,7 @@ impl Model {
         }
         let granted = vec![Some(qos)];
         self.act(key, connection, Act::SubAck { packet, granted });
+        self.send_retained(key, filter, qos);
     }
 
     fn unsubscribe(&mut self, key: Key, filter: &str) {
@@ -348,8 +352,8 @@ impl Model {
         let found = self.retained.get(&(tenant, Arc::clone(&topic))).copied();
         let is_live = |expires: Option<Micros>| expires.is_none_or(|expires| self.now < expires);
         let saw = found
-            .filter(|(_, expires)| is_live(*expires))
-            .map(|(message, _)| message);
+            .filter(|(_, _, expires)| is_live(*expires))
+            .map(|(message, ..)| message);
         self.act(key, connection, Act::Retained { topic, saw });
     }
 

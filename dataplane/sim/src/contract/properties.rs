@@ -16,7 +16,6 @@ const RULES: Rules = Rules {
     will_late: Micros::from_seconds(10),
     takeover_flush: Micros(0),
     held_back: Micros(0),
-    overtaken_may_subscribe: false,
 };
 const FILTERS: [&str; 7] = [
     "a/b",
@@ -129,7 +128,7 @@ proptest! {
 }
 
 /// The clauses that a mutant may break.
-const MUTANTS: [(Mutant, &[Clause]); 12] = [
+const MUTANTS: [(Mutant, &[Clause]); 13] = [
     (
         Mutant::LosesAMessage,
         &[
@@ -149,6 +148,10 @@ const MUTANTS: [(Mutant, &[Clause]); 12] = [
         &[Clause::SubscriptionsTakeEffect],
     ),
     (Mutant::LosesARetainedWrite, &[Clause::RetainedIsARegister]),
+    (
+        Mutant::SendsNoRetainedMessage,
+        &[Clause::RetainedIsARegister],
+    ),
     (Mutant::DuplicatesAWill, &[Clause::WillsFireOnce]),
     (Mutant::LosesAWill, &[Clause::WillsFireOnce]),
     (Mutant::DeliversExpired, &[Clause::ExpiredIsNotDelivered]),

@@ -36,8 +36,6 @@ struct ClientState {
     /// The number of the present session.
     number: u32,
     connection: Option<Connection>,
-    /// The connection with the latest CONNECT.
-    asking: Option<Connection>,
     /// The smallest and the largest possible session expiry interval, in seconds.
     expiry: (u32, u32),
     /// The earliest and the latest time when the client may have lost its connection, if it has none.
@@ -79,6 +77,7 @@ impl<'a> Replay<'a> {
                 quiets: Vec::new(),
                 node_ends: Vec::new(),
                 cut_offs: Vec::new(),
+                health: Vec::new(),
                 dropped: BTreeMap::new(),
                 fired: BTreeMap::new(),
                 session_faults: Vec::new(),
@@ -106,6 +105,7 @@ impl<'a> Replay<'a> {
                 Event::Act { who, act } => self.act(moment, who, act),
                 Event::NodeEnded { node } => self.node_ended(moment, *node),
                 Event::CutOff { until } => self.analysis.cut_offs.push((entry.at, *until)),
+                Event::Health(health) => self.analysis.health.push((entry.at, *health)),
                 Event::Quiet => self.analysis.quiets.push(moment),
                 Event::Counted(counted) => self.analysis.counted.push((moment, *counted)),
             }
@@ -246,7 +246,6 @@ impl<'a> Replay<'a> {
         }
         let state = self.client(key);
         state.connects += 1;
-        state.asking = Some(connection);
         let (least, most) = state.expiry;
         if state.session == Session::None {
             state.expiry = (request.expiry_seconds, request.expiry_seconds);

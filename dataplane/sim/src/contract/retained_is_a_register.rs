@@ -1,5 +1,7 @@
 //! C5: the retained message of a topic is a linearizable register. A write or a deletion takes effect once, between
-//! its request and its answer. A new subscription reads the last write.
+//! its request and its answer. A new subscription reads the last write. [`at_rest`] checks what a subscriber ends up with.
+
+mod at_rest;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -85,6 +87,7 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
         let writes = writes.remove(&topic).unwrap_or_default();
         judge_topic(topic.1, &writes, &reads, &mut ruling);
     }
+    at_rest::judge(analysis, &mut ruling);
     ruling.end()
 }
 
@@ -165,8 +168,8 @@ fn writes<'f>(analysis: &'f Analysis<'_>) -> BTreeMap<(Tenant, &'f Arc<str>), Ve
 }
 
 /// The writes of one message. At QoS 2 it is one write, even if the message is sent again. At QoS 0 and 1 each PUBLISH
-/// is a write, and only the last one before the acknowledgement has surely taken effect by then. Every write takes
-/// effect before the next quiet moment, or never.
+/// is a write, and only the last one before the acknowledgement has surely taken effect by then. The others take
+/// effect before then too, or never. Without an acknowledgement, that holds for the next quiet moment.
 fn writes_of(analysis: &Analysis<'_>, message: &Message) -> Vec<Op> {
     let kind = OpKind::Write((!message.is_empty).then_some(message.id));
     let op = |begun, ended| Op {
@@ -190,7 +193,12 @@ fn writes_of(analysis: &Analysis<'_>, message: &Message) -> Vec<Op> {
     let before = |moment: &Moment| acked.is_some_and(|acked| *moment < acked);
     let sure = message.sends.iter().copied().rfind(before);
     let sends = message.sends.iter().copied();
-    let ops = sends.map(|send| op(send, acked.filter(|_| sure == Some(send))));
+    let ops = sends.map(|send| {
+        let op = op(send, acked.filter(|_| sure == Some(send)));
+        let ends = [op.until, acked.filter(|_| before(&send))];
+        let until = ends.into_iter().flatten().min();
+        Op { until, ..op }
+    });
     ops.collect()
 }
 

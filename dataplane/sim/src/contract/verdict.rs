@@ -11,18 +11,19 @@ pub enum Clause {
     AcknowledgedIsDelivered,
     /// C2: every delivered message was published in the same tenant, and a filter of the receiver matches it.
     DeliveryHasACause,
-    /// C3: messages of one publisher are delivered in order. Repeated deliveries do not count. A retained message
-    /// does not follow a newer live one.
+    /// C3: messages of one publisher are delivered in order. A later copy comes only where MQTT
+    /// requires it. A retained message does not follow a newer live one.
     InOrder,
     /// C4: a QoS 2 message is delivered at most once.
     ExactlyOnce,
-    /// C5: the retained message of a topic is a linearizable register.
+    /// C5: the retained message of a topic is a linearizable register. A subscriber ends up with its value.
     RetainedIsARegister,
     /// C6: a client identifier has one owner.
     OneOwner,
     /// C7: a subscription takes effect with SUBACK and ends with UNSUBACK. One member of a group gets each message.
     SubscriptionsTakeEffect,
-    /// C8: a will is published once if its connection ends without a normal DISCONNECT, otherwise never.
+    /// C8: a will is published once if its connection ends without a normal DISCONNECT, otherwise never. It comes
+    /// before the messages of the client's next connection.
     WillsFireOnce,
     /// C9: expired messages are not delivered.
     ExpiredIsNotDelivered,

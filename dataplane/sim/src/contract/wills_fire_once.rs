@@ -1,6 +1,8 @@
 //! C8: a will is published once if its connection ends without a normal DISCONNECT. This happens after the will
 //! delay, unless the session is resumed before. Otherwise a will is never published. Deliveries to its subscribers
-//! show whether it was published.
+//! show whether it was published. [`order`] checks that it comes before the client's next messages.
+
+mod order;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,6 +43,7 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
             &mut ruling,
         );
     }
+    order::judge(analysis, &mut ruling);
     ruling.end()
 }
 

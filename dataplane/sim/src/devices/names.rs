@@ -40,6 +40,11 @@ pub(super) fn retained(rng: &mut Rng) -> Arc<str> {
     format!("c/r/{}", rng.below(RETAINED_TOPICS)).into()
 }
 
+/// A topic of the sensor. Only the dashboard subscribes to it.
+pub(super) fn measured(number: u64) -> Arc<str> {
+    format!("d/{number}").into()
+}
+
 pub(super) fn will(client: u32) -> Arc<str> {
     format!("c/w/{client}").into()
 }

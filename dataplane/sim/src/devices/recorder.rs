@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::answers::{Answers, Condition};
 use crate::contract::{
-    Act, Client, Connection, Event, History, MessageId, Micros, Moment, Node, Tenant, Who,
+    Act, Client, Connection, Event, Health, History, MessageId, Micros, Moment, Node, Tenant, Who,
 };
 use crate::journal::Journal;
 use crate::rng::hash_bytes;
@@ -90,6 +90,11 @@ impl Recorder {
 
     /// Says what clients may expect from now on.
     pub(crate) fn set_condition(&self, condition: Condition) {
+        self.event(Event::Health(match condition {
+            Condition::Healthy { .. } | Condition::Degraded => Health::Healthy,
+            Condition::Faulty => Health::Faulty,
+            Condition::DiskFull => Health::DiskFull,
+        }));
         if let Some(answers) = &self.0.answers {
             answers.set_condition(condition);
         }

@@ -18,13 +18,13 @@ use crate::service::pipe::DeviceEnd;
 /// The longest wait for a packet.
 const ANSWER_MAX: Duration = Duration::from_secs(20);
 /// What is on its way arrives within this time.
-pub(super) const ARRIVAL: Duration = Duration::from_millis(200);
+pub(crate) const ARRIVAL: Duration = Duration::from_millis(200);
 
-pub(super) type Outcome = Result<(), Failure>;
+pub(crate) type Outcome = Result<(), Failure>;
 
 /// Why something did not pass.
 #[derive(Debug)]
-pub(super) enum Failure {
+pub(crate) enum Failure {
     /// A limit may be the reason.
     Stopped(Stop),
     /// No limit can be.
@@ -33,7 +33,7 @@ pub(super) enum Failure {
 
 /// What a client sees when it is stopped.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Stop {
+pub(crate) enum Stop {
     Refused(Refusal),
     /// The connection ended without a word.
     Closed,
@@ -47,10 +47,10 @@ pub(super) enum Stop {
 
 /// A reason code above 0x7F, and what comes with it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Refusal {
-    pub(super) code: u8,
-    pub(super) text: Option<MqttString>,
-    pub(super) properties: UserProperties,
+pub(crate) struct Refusal {
+    pub(crate) code: u8,
+    pub(crate) text: Option<MqttString>,
+    pub(crate) properties: UserProperties,
 }
 
 impl<E: fmt::Display> From<E> for Failure {
@@ -60,21 +60,21 @@ impl<E: fmt::Display> From<E> for Failure {
 }
 
 /// For a step that only prepares the one that a limit is to stop.
-pub(super) fn prepared<T>(step: Result<T, Failure>) -> Result<T, Failure> {
+pub(crate) fn prepared<T>(step: Result<T, Failure>) -> Result<T, Failure> {
     step.map_err(|failure| format!("not prepared: {failure:?}").into())
 }
 
-pub(super) fn passes_if(does: bool, otherwise: Stop) -> Outcome {
+pub(crate) fn passes_if(does: bool, otherwise: Stop) -> Outcome {
     does.then_some(()).ok_or(Failure::Stopped(otherwise))
 }
 
-pub(super) fn holds(does: bool, otherwise: impl fmt::Display) -> Outcome {
+pub(crate) fn holds(does: bool, otherwise: impl fmt::Display) -> Outcome {
     does.then_some(()).ok_or_else(|| otherwise.into())
 }
 
 /// A client that exceeds limits on purpose, and reports how the server stopped it.
 #[derive(Debug)]
-pub(super) struct Device {
+pub(crate) struct Device {
     wire: DeviceEnd,
     decoder: Decoder,
     unread: BytesMut,
@@ -82,7 +82,7 @@ pub(super) struct Device {
 }
 
 impl Device {
-    pub(super) async fn connect(
+    pub(crate) async fn connect(
         wire: DeviceEnd,
         connect: Connect,
     ) -> Result<(Self, Box<ConnAck>), Failure> {
@@ -100,7 +100,7 @@ impl Device {
     }
 
     /// Sends all packets at once.
-    pub(super) async fn send(&mut self, packets: impl IntoIterator<Item = Packet>) -> Outcome {
+    pub(crate) async fn send(&mut self, packets: impl IntoIterator<Item = Packet>) -> Outcome {
         let mut out = BytesMut::new();
         for packet in packets {
             encode(&packet, self.version, &mut out)?;
@@ -110,7 +110,7 @@ impl Device {
     }
 
     /// The next packet, unless it is a refusal or the connection has ended.
-    pub(super) async fn next(&mut self) -> Result<Packet, Failure> {
+    pub(crate) async fn next(&mut self) -> Result<Packet, Failure> {
         loop {
             if let Some(packet) = self.decoder.decode(&mut self.unread)? {
                 return match refusal_in(packet.clone()) {
@@ -124,7 +124,7 @@ impl Device {
     }
 
     /// Sends a packet and waits for its answer. Messages that come first are passed over.
-    pub(super) async fn ask(&mut self, packet: Packet) -> Result<Packet, Failure> {
+    pub(crate) async fn ask(&mut self, packet: Packet) -> Result<Packet, Failure> {
         self.send([packet]).await?;
         loop {
             let answer = self.next().await?;
@@ -134,17 +134,17 @@ impl Device {
         }
     }
 
-    pub(super) async fn publish(&mut self, message: Message) -> Outcome {
+    pub(crate) async fn publish(&mut self, message: Message) -> Outcome {
         self.ask(publish(message)).await.map(drop)
     }
 
-    pub(super) async fn subscribe(&mut self, filter: &str, qos: Qos) -> Outcome {
+    pub(crate) async fn subscribe(&mut self, filter: &str, qos: Qos) -> Outcome {
         let packet = Packet::Subscribe(subscribe([filter], qos)?);
         self.ask(packet).await.map(drop)
     }
 
     /// How many messages have arrived after this time.
-    pub(super) async fn messages_after(&mut self, time: Duration) -> Result<u64, Failure> {
+    pub(crate) async fn messages_after(&mut self, time: Duration) -> Result<u64, Failure> {
         sleep(time).await;
         let mut count = 0;
         while let Some(packet) = self.next().now_or_never() {
@@ -154,7 +154,7 @@ impl Device {
     }
 
     /// Whether a message is delivered. MQTT 3 gets an acknowledgement also for one that is dropped.
-    pub(super) async fn delivers(&mut self, message: Message) -> Outcome {
+    pub(crate) async fn delivers(&mut self, message: Message) -> Outcome {
         prepared(self.subscribe("#", Qos::AtMostOnce).await)?;
         // Retained messages of earlier tries.
         self.messages_after(ARRIVAL).await?;
@@ -163,37 +163,37 @@ impl Device {
     }
 
     /// Whether the server has not closed the connection.
-    pub(super) fn is_open(&mut self) -> bool {
+    pub(crate) fn is_open(&mut self) -> bool {
         self.wire.receive_arrived(&mut self.unread);
         self.wire.receive(&mut self.unread).now_or_never().is_none()
     }
 }
 
 /// A QoS 1 message with so many bytes of payload.
-pub(super) fn message(topic: &str, bytes: usize) -> Result<Message, Failure> {
+pub(crate) fn message(topic: &str, bytes: usize) -> Result<Message, Failure> {
     Ok(Message {
         qos: Qos::AtLeastOnce,
         ..Message::new(TopicName::try_from(topic)?, vec![b'x'; bytes])
     })
 }
 
-pub(super) fn retained(topic: &str, bytes: usize) -> Result<Message, Failure> {
+pub(crate) fn retained(topic: &str, bytes: usize) -> Result<Message, Failure> {
     Ok(Message {
         retain: true,
         ..message(topic, bytes)?
     })
 }
 
-pub(super) fn unacknowledged(topic: &str, bytes: usize) -> Result<Packet, Failure> {
+pub(crate) fn unacknowledged(topic: &str, bytes: usize) -> Result<Packet, Failure> {
     let message = Message::new(TopicName::try_from(topic)?, vec![b'x'; bytes]);
     Ok(Packet::Publish(Publish::new(message, None)))
 }
 
-pub(super) fn publish(message: Message) -> Packet {
+pub(crate) fn publish(message: Message) -> Packet {
     Packet::Publish(Publish::new(message, Some(PacketId::MIN)))
 }
 
-pub(super) fn subscribe<'a>(
+pub(crate) fn subscribe<'a>(
     filters: impl IntoIterator<Item = &'a str>,
     qos: Qos,
 ) -> Result<Subscribe, Failure> {

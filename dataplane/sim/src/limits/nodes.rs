@@ -29,39 +29,39 @@ const PIPE_BYTES: usize = 16 * 1024;
 
 /// The simulated nodes and the tenants on which limits are checked.
 #[derive(Debug)]
-pub(super) struct Nodes<'a> {
-    pub(super) world: &'a World,
+pub(crate) struct Nodes<'a> {
+    pub(crate) world: &'a World,
     last_tenant: Cell<u16>,
 }
 
 /// A tenant, and the version of MQTT that its clients speak.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Tenant<'a> {
-    pub(super) nodes: &'a Nodes<'a>,
-    pub(super) version: ProtocolVersion,
+pub(crate) struct Tenant<'a> {
+    pub(crate) nodes: &'a Nodes<'a>,
+    pub(crate) version: ProtocolVersion,
     number: contract::Tenant,
 }
 
 impl<'a> Nodes<'a> {
-    pub(super) async fn serving(world: &'a World) -> Result<Self, Failure> {
+    pub(crate) async fn serving(world: &'a World) -> Result<Self, Failure> {
         let last_tenant = Cell::new(tenants::TENANTS);
         let nodes = Self { world, last_tenant };
         nodes.until_serving().await?;
         Ok(nodes)
     }
 
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.world.nodes.len()
     }
 
     /// The process of one of them. Any number names one.
-    pub(super) fn process(&self, node: usize) -> Result<Process, Failure> {
+    pub(crate) fn process(&self, node: usize) -> Result<Process, Failure> {
         let process = self.world.nodes[node % self.count()].process();
         process.ok_or(Failure::Stopped(Stop::Closed))
     }
 
     /// A tenant without limits.
-    pub(super) fn new_tenant(&'a self, version: ProtocolVersion) -> Result<Tenant<'a>, Failure> {
+    pub(crate) fn new_tenant(&'a self, version: ProtocolVersion) -> Result<Tenant<'a>, Failure> {
         self.last_tenant.set(self.last_tenant.get() + 1);
         let number = contract::Tenant(self.last_tenant.get());
         let tenant = Tenant {
@@ -75,7 +75,7 @@ impl<'a> Nodes<'a> {
     }
 
     /// Ends the process of one node, or of all. Each starts again by itself.
-    pub(super) fn stop(&self, only: Option<usize>, how: node::Stop) {
+    pub(crate) fn stop(&self, only: Option<usize>, how: node::Stop) {
         for (at, node) in self.world.nodes.iter().enumerate() {
             if only.is_none_or(|only| only % self.count() == at) {
                 node.request_stop(how, DOWN);
@@ -84,13 +84,13 @@ impl<'a> Nodes<'a> {
     }
 
     /// Waits until all serve again, and have noticed which connections have ended.
-    pub(super) async fn until_recovered(&self) -> Outcome {
+    pub(crate) async fn until_recovered(&self) -> Outcome {
         sleep(RELEASED_AFTER).await;
         self.until_serving().await
     }
 
     /// What all nodes would report to the control plane, for the time since they started.
-    pub(super) async fn usage(&self) -> Result<Vec<TenantUsage>, Failure> {
+    pub(crate) async fn usage(&self) -> Result<Vec<TenantUsage>, Failure> {
         let mut reports = Vec::new();
         for node in 0..self.count() {
             let mut meter = self.process(node)?.frontend.usage_meter();
@@ -124,17 +124,17 @@ impl<'a> Nodes<'a> {
 }
 
 impl Tenant<'_> {
-    pub(super) fn id(self) -> TenantId {
+    pub(crate) fn id(self) -> TenantId {
         tenants::id(self.number)
     }
 
     /// The same tenant for clients of another version.
-    pub(super) const fn speaking(self, version: ProtocolVersion) -> Self {
+    pub(crate) const fn speaking(self, version: ProtocolVersion) -> Self {
         Self { version, ..self }
     }
 
     /// Gives all nodes a new record. `fill` gets one in which nothing is set.
-    pub(super) fn set(self, fill: impl FnOnce(&mut TenantRecord) -> Outcome) -> Outcome {
+    pub(crate) fn set(self, fill: impl FnOnce(&mut TenantRecord) -> Outcome) -> Outcome {
         let mut record = tenants::record(self.number).map_err(|Refused(why)| why)?;
         record.limits = LimitValues::UNSET;
         fill(&mut record)?;
@@ -142,7 +142,7 @@ impl Tenant<'_> {
     }
 
     /// Makes this its only limit.
-    pub(super) fn limit(self, code: LimitCode, value: u64) -> Outcome {
+    pub(crate) fn limit(self, code: LimitCode, value: u64) -> Outcome {
         self.set(|record| {
             record.limits = LimitValues::UNSET.with(code, Some(value));
             Ok(())
@@ -150,7 +150,7 @@ impl Tenant<'_> {
     }
 
     /// Deletes its credential, and creates another with the same user name and secret.
-    pub(super) fn create_credential_again(self) -> Outcome {
+    pub(crate) fn create_credential_again(self) -> Outcome {
         let first = tenants::credential(self.number).map_err(|Refused(why)| why)?;
         let ChangeBody::Credential { record, .. } = first else {
             return Err("the tenant has no credential".into());
@@ -168,7 +168,7 @@ impl Tenant<'_> {
     }
 
     /// Gives its credential another policy.
-    pub(super) fn set_policy(self, policy: Policy) -> Outcome {
+    pub(crate) fn set_policy(self, policy: Policy) -> Outcome {
         let first = tenants::credential(self.number).map_err(|Refused(why)| why)?;
         let ChangeBody::Credential { id, record } = first else {
             return Err("the tenant has no credential".into());
@@ -177,7 +177,7 @@ impl Tenant<'_> {
         self.push(&ChangeBody::Credential { id, record })
     }
 
-    pub(super) fn push(self, body: &ChangeBody) -> Outcome {
+    pub(crate) fn push(self, body: &ChangeBody) -> Outcome {
         for node in 0..self.nodes.count() {
             let config = self.nodes.process(node)?.config;
             tenants::change(&config, self.number, body.clone()).map_err(|Refused(why)| why)?;
@@ -186,7 +186,7 @@ impl Tenant<'_> {
     }
 
     /// Connects with a session that ends with the connection, unless `change` says otherwise.
-    pub(super) async fn connect_with(
+    pub(crate) async fn connect_with(
         self,
         node: usize,
         client: &str,
@@ -207,23 +207,23 @@ impl Tenant<'_> {
         Device::connect(wire, connect).await
     }
 
-    pub(super) async fn connect(self, node: usize, client: &str) -> Result<Device, Failure> {
+    pub(crate) async fn connect(self, node: usize, client: &str) -> Result<Device, Failure> {
         Ok(self.connect_with(node, client, |_| {}).await?.0)
     }
 
     /// Connects with a session that is stored for a day.
-    pub(super) async fn stored(self, node: usize, client: &str) -> Result<Device, Failure> {
+    pub(crate) async fn stored(self, node: usize, client: &str) -> Result<Device, Failure> {
         let connected = self.connect_with(node, client, |connect| store_for(connect, 86_400));
         Ok(connected.await?.0)
     }
 
     /// A client whose CONNECT no limit may refuse.
-    pub(super) async fn device(self, node: usize, client: &str) -> Result<Device, Failure> {
+    pub(crate) async fn device(self, node: usize, client: &str) -> Result<Device, Failure> {
         prepared(self.connect(node, client).await)
     }
 
     /// The same with a subscription.
-    pub(super) async fn subscriber(
+    pub(crate) async fn subscriber(
         self,
         node: usize,
         client: &str,
@@ -235,7 +235,7 @@ impl Tenant<'_> {
     }
 
     /// Subscribes with a stored session, and leaves.
-    pub(super) async fn store_subscription(
+    pub(crate) async fn store_subscription(
         self,
         node: usize,
         client: &str,
@@ -246,14 +246,14 @@ impl Tenant<'_> {
     }
 
     /// How often the nodes say that a limit was exceeded.
-    pub(super) fn exceeded(self, reports: &[TenantUsage], code: LimitCode) -> u64 {
+    pub(crate) fn exceeded(self, reports: &[TenantUsage], code: LimitCode) -> u64 {
         let own = reports.iter().filter(|report| report.tenant == self.id());
         own.filter_map(|report| report.exceeded.get(code.name()))
             .sum()
     }
 
     /// How much of a limit they say is used.
-    pub(super) fn used(self, reports: &[TenantUsage], code: LimitCode) -> u64 {
+    pub(crate) fn used(self, reports: &[TenantUsage], code: LimitCode) -> u64 {
         let own = reports.iter().filter(|report| report.tenant == self.id());
         own.filter_map(|report| Some(report.used.as_ref()?.get(code.name())?.usage))
             .sum()
@@ -261,7 +261,7 @@ impl Tenant<'_> {
 }
 
 /// Asks for a stored session. MQTT 3 cannot say for how long.
-pub(super) const fn store_for(connect: &mut Connect, seconds: u32) {
+pub(crate) const fn store_for(connect: &mut Connect, seconds: u32) {
     connect.clean_start = false;
     connect.session_expiry_seconds = if connect.version.is_v5() { seconds } else { 0 };
 }

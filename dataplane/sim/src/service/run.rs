@@ -39,15 +39,14 @@ const FAST_LATENCY_MAX: Duration = Duration::from_millis(1);
 /// other timer that could wake a forgotten task.
 const FAST_ANSWER_WITHIN: Duration = Duration::from_millis(70);
 
-/// What the service does, with its known weaknesses. Wills wait for whatever is being repaired.
+/// The time limits of the service. Wills wait for whatever is being repaired.
 const RULES: Rules = Rules {
     clock_slack: Micros(750_000),
     session_expiry_late: Micros::from_seconds(60),
     will_grace: Micros::from_seconds(6),
     will_late: WILL_LATE,
     takeover_flush: Micros(0),
-    held_back: Micros::from_seconds(10),
-    overtaken_may_subscribe: true,
+    held_back: Micros::from_seconds(3),
 };
 const WILL_LATE: Micros = Micros::from_seconds(10);
 

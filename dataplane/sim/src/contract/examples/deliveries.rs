@@ -176,7 +176,7 @@ fn c2_a_subscription_with_no_local_gets_no_messages_of_its_own_client() {
 }
 
 #[test]
-fn c3_only_the_first_delivery_of_each_message_must_be_in_order() {
+fn c3_messages_come_in_the_order_in_which_they_were_published() {
     let [one, two] = [1, 2].map(|number| message(number, "a/b", AtLeastOnce));
     let build = |order: [usize; 3]| {
         let both = [one.clone(), two.clone()];
@@ -191,7 +191,8 @@ fn c3_only_the_first_delivery_of_each_message_must_be_in_order() {
             builder.quiet();
         }
     };
-    keeps(Clause::InOrder, build([0, 1, 0]));
+    keeps(Clause::InOrder, build([0, 0, 1]));
+    breaks(Clause::InOrder, build([0, 1, 0]));
     breaks(Clause::InOrder, build([1, 0, 1]));
 }
 
@@ -334,8 +335,8 @@ fn c4_qos_2_is_delivered_once_and_qos_1_may_be_delivered_again() {
 }
 
 #[test]
-fn c2_a_refused_subscription_may_take_effect_only_if_a_takeover_came_first() {
-    for (is_overtaken, is_excused) in [(true, true), (true, false), (false, true)] {
+fn c2_a_refused_subscription_takes_no_effect_also_if_a_takeover_came_first() {
+    for is_overtaken in [true, false] {
         let mut builder = HistoryBuilder::default();
         let old = builder.open(1, 1);
         let filters = vec![Subscription {
@@ -364,13 +365,9 @@ fn c2_a_refused_subscription_may_take_effect_only_if_a_takeover_came_first() {
         builder.publish(publisher, one.clone());
         builder.deliver(new, &one);
         builder.quiet();
-        let rules = Rules {
-            overtaken_may_subscribe: is_excused,
-            ..RULES
-        };
-        let report = check(&builder.history, &rules);
-        let is_broken = report.offences().count() > 0;
-        assert_eq!(is_broken, !(is_overtaken && is_excused), "{report}");
+        let report = check(&builder.history, &RULES);
+        let clauses: Vec<Clause> = report.offences().map(|offence| offence.clause).collect();
+        assert_eq!(clauses, [Clause::DeliveryHasACause], "{report}");
     }
 }
 

@@ -174,6 +174,30 @@ fn c8_a_server_may_notice_the_end_of_a_connection_only_after_its_last_request() 
     assert!(is_broken(&[subscribe], true));
 }
 
+#[test]
+fn c8_a_will_comes_before_the_messages_of_the_next_connection() {
+    let build = |is_will_first: bool, health: Health| {
+        move |builder: &mut HistoryBuilder| {
+            builder.push(Event::Health(health));
+            let (subscriber, client, will) = with_will(builder, transient(), 0);
+            builder.close(client, End::Abrupt);
+            let (next, online) = (builder.transient(1, 2), message(1, "w", ExactlyOnce));
+            builder.publish(next, online.clone());
+            let mut both = [online, will];
+            both.rotate_left(usize::from(is_will_first));
+            for it in &both {
+                builder.deliver(subscriber, it);
+            }
+            builder.wait(10);
+            builder.quiet();
+        }
+    };
+    keeps(Clause::WillsFireOnce, build(true, Health::Healthy));
+    breaks(Clause::WillsFireOnce, build(false, Health::Healthy));
+    breaks(Clause::WillsFireOnce, build(false, Health::Faulty));
+    keeps(Clause::WillsFireOnce, build(false, Health::DiskFull));
+}
+
 /// A message with an expiry of 5 s is delivered after `seconds`. The packet says that `left` seconds remain.
 fn expiring(seconds: u64, left: Option<u32>) -> impl FnOnce(&mut HistoryBuilder) {
     move |builder| {
@@ -208,36 +232,48 @@ fn c9_a_message_is_delivered_before_its_expiry_with_the_remaining_time() {
 }
 
 #[test]
-fn c9_a_delayed_packet_may_have_the_remaining_time_from_before_the_delay() {
+fn c9_a_packet_may_be_held_back_for_three_seconds_and_only_during_a_fault() {
     let rules = Rules {
-        held_back: Micros::from_seconds(10),
+        held_back: Micros::from_seconds(3),
         ..RULES
     };
-    for has_other_delivery in [false, true] {
+    let (faulty, healthy) = (
+        Event::Health(Health::Faulty),
+        Event::Health(Health::Healthy),
+    );
+    let node_ends = Event::NodeEnded {
+        node: Some(Node(7)),
+    };
+    let cut = Event::CutOff {
+        until: Micros::from_seconds(61),
+    };
+    // The faults, how long before the publish they are recorded, and for how long the packet is held back.
+    for (faults, before, held_back, is_broken) in [
+        (vec![], 0, 3, true),
+        (vec![faulty.clone()], 60, 3, false),
+        (vec![faulty.clone()], 60, 5, true),
+        (vec![faulty, healthy], 60, 3, true),
+        (vec![node_ends.clone()], 0, 3, false),
+        (vec![node_ends], 60, 3, true),
+        (vec![cut.clone()], 60, 3, false),
+        (vec![cut], 90, 3, true),
+    ] {
         let mut builder = HistoryBuilder::default();
+        for fault in faults {
+            builder.push(fault);
+        }
+        builder.wait(before);
         let (subscriber, publisher) = pair(&mut builder);
         let one = Publish {
-            expiry_seconds: Some(5),
+            expiry_seconds: Some(1),
             ..message(1, "a/b", AtLeastOnce)
         };
-        let other = message(2, "a/b", AtLeastOnce);
-        builder.publish(publisher, other.clone());
         builder.publish(publisher, one.clone());
-        builder.wait(7);
-        if has_other_delivery {
-            builder.deliver(subscriber, &other);
-            builder.wait(1);
-        }
-        builder.deliver_with(subscriber, &one, |it| it.expiry_seconds = Some(5));
-        if !has_other_delivery {
-            builder.deliver(subscriber, &other);
-        }
+        builder.wait(held_back);
+        builder.deliver_with(subscriber, &one, |it| it.expiry_seconds = Some(1));
         builder.quiet();
         let report = check(&builder.history, &rules);
-        let offences = report.offences();
-        let mut offences = offences.map(|offence| offence.clause);
-        let is_broken = offences.any(|clause| clause == Clause::ExpiredIsNotDelivered);
-        assert_eq!(is_broken, has_other_delivery, "{report}");
+        assert_eq!(report.offences().count() > 0, is_broken, "{report}");
     }
 }
 

@@ -10,8 +10,7 @@ use std::collections::BTreeMap;
 
 use tessera_mqtt::Qos;
 
-use super::may_be_shared;
-use crate::contract::analysis::{Analysis, Message, Received, Sub};
+use crate::contract::analysis::{Analysis, Message, Received};
 use crate::contract::history::{Connection, MessageId, Moment};
 use crate::contract::matching::takes;
 use crate::contract::verdict::Ruling;
@@ -53,7 +52,7 @@ pub(super) fn judge(analysis: &Analysis<'_>, ruling: &mut Ruling<'_>) {
             if let Some(live) = live.filter(|_| !is_repeated) {
                 judge_retained(analysis, (message, received), live, ruling);
             }
-        } else if !may_be_shared(analysis, received) {
+        } else if !analysis.may_be_shared(received) {
             let live = Some(Live {
                 published: message.begun(),
                 delivered: received.moment,
@@ -78,7 +77,7 @@ fn judge_retained(
     else {
         return;
     };
-    if may_be_live(analysis, message, received) || may_be_left_over(analysis, message, received) {
+    if may_be_live(analysis, message, received) || analysis.may_be_left_over(message, received) {
         return;
     }
     ruling.judge();
@@ -110,18 +109,4 @@ fn last_suback(analysis: &Analysis<'_>, received: &Received<'_>) -> Option<Momen
 fn may_be_live(analysis: &Analysis<'_>, message: &Message, received: &Received<'_>) -> bool {
     let mut subs = analysis.subs_for(received.key, &message.topic);
     subs.any(|sub| sub.retain_as_published && sub.may_exist(message.begun(), received.moment))
-}
-
-/// Whether an earlier connection may have put the message into the session's queue.
-fn may_be_left_over(analysis: &Analysis<'_>, message: &Message, received: &Received<'_>) -> bool {
-    let record = analysis.connections.get(&received.connection);
-    let Some(connected) = record.and_then(|record| record.connected) else {
-        return true;
-    };
-    let is_earlier = |sub: &Sub| sub.is_persistent && sub.invoked < connected;
-    received.delivery.qos > Qos::AtMostOnce
-        && message.begun() < connected
-        && analysis
-            .subs_for(received.key, &message.topic)
-            .any(is_earlier)
 }

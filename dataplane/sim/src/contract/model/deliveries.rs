@@ -52,7 +52,8 @@ impl Model {
             if publish.is_empty {
                 self.retained.remove(&topic);
             } else {
-                self.retained.insert(topic, (publish.message, expires));
+                self.retained
+                    .insert(topic, (publish.message, publish.qos, expires));
             }
         }
         let payload = if publish.is_empty {
@@ -79,6 +80,7 @@ impl Model {
             payload,
             topic: Arc::clone(topic),
             qos,
+            retain: false,
             expires,
             by,
         };
@@ -116,6 +118,24 @@ impl Model {
                     .and_then(|it| it.subs.get(&filter));
                 let granted = granted.copied().unwrap_or_default();
                 self.enqueue(member, queued(qos.min(granted), Some(filter)));
+            }
+        }
+    }
+
+    /// Sends the retained messages for a new subscription.
+    pub(super) fn send_retained(&mut self, key: Key, filter: &str, granted: Qos) {
+        for ((tenant, topic), (message, qos, expires)) in self.retained.clone() {
+            let is_due = tenant == key.0 && group(filter).is_none() && takes(filter, &topic);
+            if is_due && !self.does_wrong(Mutant::SendsNoRetainedMessage) {
+                let queued = Queued {
+                    payload: Payload::Message(message),
+                    topic,
+                    qos: qos.min(granted),
+                    retain: true,
+                    expires,
+                    by: None,
+                };
+                self.enqueue(key, queued);
             }
         }
     }
@@ -181,7 +201,7 @@ impl Model {
                 topic: queued.topic,
                 qos: queued.qos,
                 dup: false,
-                retain: false,
+                retain: queued.retain,
                 packet: None,
                 expiry_seconds: None,
             };

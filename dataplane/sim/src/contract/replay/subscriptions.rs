@@ -88,8 +88,6 @@ impl Replay<'_> {
         if let Some(subscribe) = subscribes.rfind(|subscribe| subscribe.packet == packet) {
             subscribe.acked = Some(moment);
         }
-        let is_overtaken = self.client(key).asking != Some(packet.0);
-        let is_excused = is_overtaken && self.analysis.rules.overtaken_may_subscribe;
         for (at, granted) in asked.into_iter().zip(granted) {
             let Some(sub) = self.analysis.subs.get_mut(at) else {
                 continue;
@@ -101,7 +99,7 @@ impl Replay<'_> {
                     let filter = Arc::clone(&sub.filter);
                     self.replace_former(moment, key, &filter, at);
                 }
-                None if sub.acked.is_none() && !is_excused => {
+                None if sub.acked.is_none() => {
                     sub.maybe_ended.get_or_insert(moment);
                     sub.surely_ended = Some(moment);
                     self.client(key).subs.retain(|one| *one != at);
@@ -115,7 +113,6 @@ impl Replay<'_> {
 
     /// A new subscription replaces the former ones with the same filter.
     fn replace_former(&mut self, moment: Moment, key: Key, filter: &str, by: usize) {
-        let unanswered = self.overtaken(key);
         let subs = &mut self.analysis.subs;
         let state = self.clients.entry(key).or_default();
         state.subs.retain(|at| {
@@ -123,29 +120,11 @@ impl Replay<'_> {
                 return false;
             };
             let is_former = *at < by && &*sub.filter == filter;
-            if is_former && unanswered.contains(at) {
-                sub.maybe_ended.get_or_insert(moment);
-                return true;
-            }
             if is_former {
                 sub.surely_ended = Some(moment);
             }
             !is_former
         });
-    }
-
-    /// Subscriptions that were requested on an earlier connection and not answered. They may still take effect.
-    fn overtaken(&mut self, key: Key) -> Vec<usize> {
-        if !self.analysis.rules.overtaken_may_subscribe {
-            return Vec::new();
-        }
-        let state = self.client(key);
-        let asking = state.asking;
-        let asked = state.asked.iter();
-        let overtaken = asked.filter(|((connection, _), _)| Some(*connection) != asking);
-        overtaken
-            .flat_map(|(_, subs)| subs.iter().copied())
-            .collect()
     }
 
     pub(super) fn unsubscribe(
@@ -170,11 +149,9 @@ impl Replay<'_> {
     }
 
     pub(super) fn unsuback(&mut self, moment: Moment, key: Key, packet: (Connection, u16)) {
-        let Some(mut asked) = self.client(key).asked.remove(&packet) else {
+        let Some(asked) = self.client(key).asked.remove(&packet) else {
             return self.mark_invalid(moment, "an UNSUBACK without an UNSUBSCRIBE");
         };
-        let overtaken = self.overtaken(key);
-        asked.retain(|at| !overtaken.contains(at));
         self.client(key).subs.retain(|at| !asked.contains(at));
         for at in asked {
             if let Some(sub) = self.analysis.subs.get_mut(at) {
