@@ -106,3 +106,13 @@ tests:
       - expr: *fired
         eval_time: 12m
         exp_samples: [{ labels: '{alertname="TesseraSettingsSourceFails", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_clock_difference_seconds{instance="a"}', values: "-10800x30" }
+      - { series: 'tessera_clock_difference_seconds{instance="b"}', values: "4x30" }
+      - { series: 'tessera_clock_difference_seconds{instance="corrected"}', values: "10800 0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="TesseraClockWrong", instance="a"}', value: 1 }]

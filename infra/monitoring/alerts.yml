@@ -42,6 +42,14 @@ groups:
           runbook: docs/alerts.md#tesseradiskfull
 
       # Nodes are not scraped at the same moment. Without the offset, steady changes would look like a late node.
+      - alert: TesseraClockWrong
+        expr: abs(tessera_clock_difference_seconds) >= 5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from those of the other nodes.
+          runbook: docs/alerts.md#tesseraclockwrong
+
       - alert: TesseraConfigurationLate
         expr: tessera_config_revision < scalar(max(tessera_config_revision offset 1m))
         for: 2m

@@ -39,8 +39,8 @@ use crate::services::{Handler, Services};
 use crate::tls::{TlsConfigs, TlsError};
 use crate::wire::{Hello, HelloError, PROTOCOLS, Service};
 
-/// How often a node signs a new certificate for itself.
-const RENEW_CERTIFICATE_EVERY: Duration = Duration::from_hours(7 * 24);
+/// How often a node checks whether it needs a new certificate. It does at once when a wrong clock is corrected.
+const CHECK_CERTIFICATE_EVERY: Duration = Duration::from_secs(2);
 
 /// How long connections stay after their key was dropped. The response to the request that dropped it
 /// still has to leave.
@@ -439,8 +439,11 @@ async fn check_deadlines(shared: Arc<Shared>) {
 
 async fn renew_certificate(shared: Arc<Shared>) {
     loop {
-        tokio::time::sleep(RENEW_CERTIFICATE_EVERY).await;
+        tokio::time::sleep(CHECK_CERTIFICATE_EVERY).await;
         let former = shared.tls.load_full();
+        if !former.needs_renewal(time::OffsetDateTime::now_utc()) {
+            continue;
+        }
         match TlsConfigs::new(former.keys.clone(), shared.node) {
             // If the keys have changed meanwhile, the certificate is new already.
             Ok(tls) => drop(shared.tls.compare_and_swap(&former, Arc::new(tls))),

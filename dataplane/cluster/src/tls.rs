@@ -15,6 +15,9 @@ use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, ServerConfig, vers
 use crate::key::{ClusterKey, KeyError, node_name};
 use crate::keys::ClusterKeys;
 
+/// A node signs a new certificate for itself when the date is so far from that of its last one, in either direction.
+const RENEWED_AFTER: time::Duration = time::Duration::HOUR;
+
 /// Why a node has no certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
@@ -37,6 +40,7 @@ pub(crate) struct TlsConfigs {
     pub(crate) client: Arc<ClientConfig>,
     /// To be called.
     pub(crate) server: Arc<ServerConfig>,
+    signed_at: OffsetDateTime,
 }
 
 impl TlsConfigs {
@@ -46,10 +50,16 @@ impl TlsConfigs {
         let roots = keys.accepted().map(|key| key.anchor().clone()).collect();
         let roots = Arc::new(RootCertStore { roots });
         Ok(Self {
+            signed_at: OffsetDateTime::now_utc(),
             client: Arc::new(client_config(keys.used(), node, &roots, &provider)?),
             server: Arc::new(server_config(keys.used(), node, roots, provider)?),
             keys,
         })
+    }
+
+    /// Whether the certificates are old, or were signed by a clock that has been set since.
+    pub(crate) fn needs_renewal(&self, now: OffsetDateTime) -> bool {
+        (now - self.signed_at).abs() >= RENEWED_AFTER
     }
 }
 
@@ -113,4 +123,17 @@ pub(crate) fn is_certificate_of(certificates: Option<&[CertificateDer<'_>]>, nod
         return false;
     };
     certificate.verify_is_valid_for_subject_name(&name).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_renewed_when_it_is_old_or_the_clock_was_set_back() {
+        let keys = ClusterKeys::from_pem(&ClusterKey::generate().unwrap().to_pem()).unwrap();
+        let tls = TlsConfigs::new(keys, NodeId(1)).unwrap();
+        let after = |minutes| tls.needs_renewal(tls.signed_at + time::Duration::minutes(minutes));
+        assert_eq!([-60, -59, 59, 60].map(after), [true, false, false, true]);
+    }
 }

@@ -66,7 +66,7 @@ impl Background {
                 for (tenant, client) in &expired.clients {
                     let event = session_ended(client, SessionEnd::Expired);
                     self.events
-                        .report(*tenant, self.environment.now_ms(), event);
+                        .report(*tenant, self.environment.date_ms(), event);
                 }
                 expired.more
             }

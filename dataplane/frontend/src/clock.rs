@@ -10,10 +10,10 @@ use tokio::time::Instant;
 /// from tokio.
 #[derive(Clone, Default)]
 pub struct Environment {
-    /// Unix milliseconds. Default: the system's clock.
+    /// The time of the stores, by which sessions, wills and messages expire. Default: the system's clock.
     pub unix_ms: Option<tessera_shard::Clock>,
-    /// Unix milliseconds as the system has them now, also if somebody has just set its clock. The dates in tokens and
-    /// certificates are compared with it. Default: the same as `unix_ms`.
+    /// The date in Unix milliseconds, for tokens, certificates and everything that people see. It can jump in both
+    /// directions. Default: the same as `unix_ms`.
     pub date_ms: Option<tessera_shard::Clock>,
     /// For client identifiers that the server assigns. Default: the system's random numbers.
     pub random: Option<tessera_shard::Random>,
@@ -30,15 +30,38 @@ impl fmt::Debug for Environment {
 }
 
 impl Environment {
-    /// Unix milliseconds.
+    /// With the time and the date of this clock.
+    pub fn of(clock: &tessera_shard::ClusterClock) -> Self {
+        Self {
+            unix_ms: Some(clock.time()),
+            date_ms: Some(clock.date()),
+            random: None,
+        }
+    }
+
+    /// The time of the stores, in milliseconds.
     pub fn now_ms(&self) -> u64 {
         self.unix_ms.as_ref().map_or_else(system_ms, |now| now())
     }
 
+    /// The date, in Unix milliseconds.
+    pub fn date_ms(&self) -> u64 {
+        let date_ms = self.date_ms.as_ref();
+        date_ms.map_or_else(|| self.now_ms(), |date| date())
+    }
+
     /// Unix seconds, for the dates in tokens and certificates.
     pub(crate) fn date_seconds(&self) -> u64 {
-        let date_ms = self.date_ms.as_ref();
-        date_ms.map_or_else(|| self.now_ms(), |date| date()) / 1_000
+        self.date_ms() / 1_000
+    }
+
+    /// What must be added to a time of the stores to get its date. It is rounded to seconds, so that it is stable.
+    pub fn date_ahead_ms(&self) -> i64 {
+        let Some(date) = &self.date_ms else {
+            return 0;
+        };
+        let ahead_ms = date().wrapping_sub(self.now_ms()).cast_signed();
+        ahead_ms.saturating_add(500).div_euclid(1_000) * 1_000
     }
 
     /// Random bytes that nobody can guess.
@@ -118,6 +141,9 @@ mod tests {
             (environment.date_seconds(), environment.now_ms()),
             (9, 5_999)
         );
+        assert_eq!(environment.date_ahead_ms(), 3_000);
+        environment.date_ms = Some(std::sync::Arc::new(|| 5_998));
+        assert_eq!(environment.date_ahead_ms(), 0);
     }
 
     #[test]

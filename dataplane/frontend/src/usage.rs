@@ -183,7 +183,7 @@ impl UsageMeter {
                     percent,
                 };
                 let events = self.state.events.of_tenant(limits.tenant());
-                events.report(|| self.state.environment.now_ms(), event);
+                events.report(|| self.state.environment.date_ms(), event);
             }
             let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
             levels.extend(level.max(kept).map(|level| (code, level)));

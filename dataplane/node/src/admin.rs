@@ -106,7 +106,11 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
         (Some(_timeline), revision) => {
             let problem = admin.problem.get().map(|problem| format!("; {problem}"));
             let problem = problem.unwrap_or_default();
-            let text = format!("ready at revision {revision}{problem}\n");
+            let clock = admin.metrics.clock.status().problem();
+            let clock = clock
+                .map(|problem| format!("; {problem}"))
+                .unwrap_or_default();
+            let text = format!("ready at revision {revision}{problem}{clock}\n");
             (StatusCode::OK, text)
         }
         (None, _) => (

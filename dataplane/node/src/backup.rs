@@ -23,8 +23,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use parking_lot::Mutex;
 use tessera_config::Config;
-use tessera_frontend::{Frontend, Stores};
-use tessera_shard::{Clock, DiskState};
+use tessera_frontend::{Environment, Frontend, Stores};
+use tessera_shard::DiskState;
 use tessera_tenancy::backup::{BackupNode, BackupRequest, BackupResponse, Checksum};
 use tessera_tenancy::{NodeResponse, TenantId};
 use tokio::runtime::Handle;
@@ -57,7 +57,7 @@ pub(crate) struct BackupParts {
     pub(crate) config: Config,
     pub(crate) frontend: Frontend,
     pub(crate) stores: Stores,
-    pub(crate) clock: Clock,
+    pub(crate) time: Environment,
     pub(crate) server_keys: Vec<Checksum>,
     /// `None`: the node is alone.
     pub(crate) operator_requests: Option<Arc<OperatorRequests>>,
@@ -206,10 +206,11 @@ impl Backups {
         }
         if let BackupRequest::Load { file, .. } = request {
             self.expect_level()?;
-            return Ok(Job::Load(Load::begin(&self.files, tenant, *file)?.into()));
+            let load = Load::begin(&self.files, tenant, *file, self.parts.time.date_ahead_ms())?;
+            return Ok(Job::Load(load.into()));
         }
-        let (stores, now_ms) = (&self.parts.stores, (self.parts.clock)());
-        let export = Export::begin(stores, &self.files, tenant, now_ms).await?;
+        let BackupParts { stores, time, .. } = &self.parts;
+        let export = Export::begin(stores, &self.files, tenant, time).await?;
         Ok(Job::Export(export.into()))
     }
 
@@ -218,7 +219,7 @@ impl Backups {
             config,
             frontend,
             stores,
-            clock,
+            time,
             ..
         } = &self.parts;
         let begun = Instant::now();
@@ -229,7 +230,7 @@ impl Backups {
                     export.step(&self.files).await?
                 }
                 Job::Check(check) => check.step(&self.files)?,
-                Job::Load(load) => load.step(config, frontend, stores, clock()).await?,
+                Job::Load(load) => load.step(config, frontend, stores, time.now_ms()).await?,
             };
             if let ControlFlow::Break(response) = step {
                 return Ok(response);

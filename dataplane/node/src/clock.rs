@@ -1,159 +1,141 @@
-//! The time of the node's stores: Unix milliseconds that nobody can set.
-//!
-//! Wills, sessions and messages end after a duration, and a system's clock may be set back or forward by any
-//! amount meanwhile. So this clock takes the system's time once, when the node starts, and goes on by itself.
-//! The system's time is trusted for one thing only: how long the node was off. That must not count a change of
-//! the system's clock, so the node keeps, in its folder, how far the two clocks are apart.
+//! Keeps what the next process of this node needs to continue its [`ClusterClock`], in two small files.
 
+use std::fmt::Display;
 use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-use tessera_shard::{Clock, Engine};
-use tokio::time::Instant;
+use tessera_frontend::Environment;
+use tessera_outage::Outage;
+use tessera_shard::{ClusterClock, SavedClock};
 use tokio_util::sync::CancellationToken;
+use tracing::warn;
 
-const FILE: &str = "clock";
-const WORDS: &str = "tessera clock, milliseconds ahead of the system's:";
+/// Release 3d58365 reads this file too, and accepts no second line in it.
+const AHEAD: NumberFile = NumberFile {
+    name: "clock",
+    words: "tessera clock, milliseconds ahead of the system's:",
+};
+const TIME: NumberFile = NumberFile {
+    name: "clock-time",
+    words: "tessera clock, milliseconds when it was last saved:",
+};
 /// How often the system's clock is read.
 const LOOK_PAUSE: Duration = Duration::from_secs(1);
 /// A smaller difference does not mean that the system's clock was set.
 const DRIFT_MS: u64 = 500;
+/// How often the time is saved. After a crash, the outage seems longer by up to this time.
+const SAVE_EVERY_MS: u64 = 30_000;
 
-/// The clock of the stores: the system's time at the start, plus the time that has passed since.
-pub(crate) struct StoreClock {
-    system: Clock,
-    file: PathBuf,
-    began: Instant,
-    /// What the clock said at `began`.
-    began_ms: AtomicU64,
-    /// What the file says.
-    ahead_ms: AtomicI64,
+/// Continues the clock of the last process in this folder.
+pub(crate) fn open(folder: &Path) -> ClusterClock {
+    ClusterClock::new(Arc::new(|| Environment::default().now_ms()), read(folder))
 }
 
-impl StoreClock {
-    /// Continues the clock of the last process in this folder.
-    pub(crate) fn start(folder: &std::path::Path, system: Clock) -> Self {
-        let file = folder.join(FILE);
-        let ahead_ms = read(&file).unwrap_or(0);
-        Self {
-            began: Instant::now(),
-            began_ms: AtomicU64::new(system().saturating_add_signed(ahead_ms)),
-            ahead_ms: AtomicI64::new(ahead_ms),
-            system,
-            file,
-        }
-    }
-
-    /// Unix milliseconds.
-    pub(crate) fn now_ms(&self) -> u64 {
-        self.began_ms.load(Ordering::Relaxed) + self.elapsed_ms()
-    }
-
-    /// A function that reads this clock.
-    pub(crate) fn shared(self: &Arc<Self>) -> Clock {
-        let clock = Arc::clone(self);
-        Arc::new(move || clock.now_ms())
-    }
-
-    /// The stores' time never goes back. If they are ahead, the system's clock was set back while the node was
-    /// off, and nobody knows for how long it was: their time goes on from where it is.
-    pub(crate) fn catch_up(&self, engine: &Engine) {
-        let time_ms = engine.time_ms();
-        let at_start = time_ms.saturating_sub(self.elapsed_ms());
-        self.began_ms.fetch_max(at_start, Ordering::Relaxed);
-    }
-
-    /// Updates the file when the system's clock is set, until `stop`.
-    pub(crate) async fn keep(self: Arc<Self>, stop: CancellationToken) {
-        loop {
-            if let Err(error) = self.note() {
-                tracing::warn!(%error, "the difference between the clocks could not be saved");
-            }
-            tokio::select! {
-                biased;
-                () = stop.cancelled() => return,
-                () = tokio::time::sleep(LOOK_PAUSE) => {}
+/// Saves the clock whenever it is due, and a last time at `stop`.
+pub(crate) async fn keep_saved(folder: PathBuf, clock: ClusterClock, stop: CancellationToken) {
+    let (mut saved, outage) = (read(&folder), Outage::default());
+    loop {
+        let (current, is_last) = (clock.to_save(), stop.is_cancelled());
+        if is_due(saved, current) || (is_last && current != saved) {
+            let folder = folder.clone();
+            let written = tokio::task::spawn_blocking(move || write(&folder, current)).await;
+            match written.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
+                Ok(()) => {
+                    saved = current;
+                    if outage.note_success().is_some() {
+                        warn!("the clock is saved again");
+                    }
+                }
+                Err(error) if outage.note_failure() => warn!(%error, "the clock cannot be saved"),
+                Err(_) => {}
             }
         }
+        if is_last {
+            return;
+        }
+        stop.run_until_cancelled(tokio::time::sleep(LOOK_PAUSE))
+            .await;
+    }
+}
+
+const fn is_due(saved: SavedClock, current: SavedClock) -> bool {
+    current.ahead_ms.abs_diff(saved.ahead_ms) >= DRIFT_MS
+        || current.time_ms.abs_diff(saved.time_ms) >= SAVE_EVERY_MS
+}
+
+/// A file that is missing or damaged counts as that of a new node.
+fn read(folder: &Path) -> SavedClock {
+    SavedClock {
+        ahead_ms: AHEAD.read(folder).unwrap_or(0),
+        time_ms: TIME.read(folder).unwrap_or(0),
+    }
+}
+
+fn write(folder: &Path, saved: SavedClock) -> io::Result<()> {
+    AHEAD.write(folder, saved.ahead_ms)?;
+    TIME.write(folder, saved.time_ms)
+}
+
+/// A file with one line: some words and a number.
+struct NumberFile {
+    name: &'static str,
+    words: &'static str,
+}
+
+impl NumberFile {
+    fn read<N: FromStr>(&self, folder: &Path) -> Option<N> {
+        let text = fs::read_to_string(folder.join(self.name)).ok()?;
+        text.strip_prefix(self.words)?.trim().parse().ok()
     }
 
-    /// Notes how far the two clocks are apart, if that has changed.
-    fn note(&self) -> io::Result<()> {
-        let ahead_ms = self.now_ms().cast_signed() - (self.system)().cast_signed();
-        if ahead_ms.abs_diff(self.ahead_ms.load(Ordering::Relaxed)) < DRIFT_MS {
-            return Ok(());
-        }
-        tracing::info!(
-            ahead_ms,
-            "the system's clock was set; the time of the stores is not changed"
-        );
-        let new = self.file.with_extension("new");
-        fs::write(&new, format!("{WORDS} {ahead_ms}\n"))?;
+    fn write(&self, folder: &Path, number: impl Display) -> io::Result<()> {
+        let file = folder.join(self.name);
+        let new = file.with_extension("new");
+        fs::write(&new, format!("{} {number}\n", self.words))?;
         fs::File::open(&new)?.sync_all()?;
-        fs::rename(&new, &self.file)?;
-        self.ahead_ms.store(ahead_ms, Ordering::Relaxed);
-        Ok(())
+        fs::rename(&new, &file)
     }
-
-    fn elapsed_ms(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-}
-
-/// `None` if the file is missing or damaged: then the system's time is used as it is.
-fn read(file: &std::path::Path) -> Option<i64> {
-    let text = fs::read_to_string(file).ok()?;
-    text.strip_prefix(WORDS)?.trim().parse().ok()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const HOUR_MS: u64 = 3_600_000;
-    const BEGUN_MS: u64 = 1_000 * HOUR_MS;
+    const SAVED: SavedClock = SavedClock {
+        ahead_ms: -3_600_000,
+        time_ms: 1_000_000,
+    };
 
-    /// A system's clock that is set by hand.
-    struct System(Arc<AtomicU64>);
-
-    impl System {
-        fn clock(&self) -> Clock {
-            let ms = Arc::clone(&self.0);
-            Arc::new(move || ms.load(Ordering::Relaxed))
-        }
-
-        fn set(&self, ms: u64) {
-            self.0.store(ms, Ordering::Relaxed);
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_system_clock_that_is_set_changes_nothing_not_even_over_a_restart() {
-        for set_ms in [0, BEGUN_MS - HOUR_MS, BEGUN_MS + HOUR_MS] {
-            let folder = tempfile::tempdir().unwrap();
-            let system = System(Arc::new(AtomicU64::new(BEGUN_MS)));
-            let clock = StoreClock::start(folder.path(), system.clock());
-            system.set(set_ms);
-            tokio::time::advance(Duration::from_secs(3)).await;
-            assert_eq!(clock.now_ms(), BEGUN_MS + 3_000);
-            clock.note().unwrap();
-            // Off for a minute.
-            system.set(set_ms + 60_000);
-            let clock = StoreClock::start(folder.path(), system.clock());
-            assert_eq!(clock.now_ms(), BEGUN_MS + 63_000, "set to {set_ms}");
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_damaged_file_says_nothing() {
+    #[test]
+    fn a_clock_reads_back_and_the_released_file_keeps_its_form() {
         let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join(FILE), "tessera clock").unwrap();
-        let system = System(Arc::new(AtomicU64::new(BEGUN_MS)));
-        let clock = StoreClock::start(folder.path(), system.clock());
-        assert_eq!(clock.now_ms(), BEGUN_MS);
+        write(folder.path(), SAVED).unwrap();
+        assert_eq!(read(folder.path()), SAVED);
+        assert_eq!(
+            fs::read_to_string(folder.path().join("clock")).unwrap(),
+            "tessera clock, milliseconds ahead of the system's: -3600000\n"
+        );
+    }
+
+    #[test]
+    fn a_damaged_or_missing_file_says_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join(AHEAD.name), "tessera clock").unwrap();
+        assert_eq!(read(folder.path()), SavedClock::default());
+    }
+
+    #[test]
+    fn a_clock_is_saved_when_the_system_clock_is_set_and_twice_a_minute() {
+        let later = |set_ms: i64, passed_ms: u64| SavedClock {
+            ahead_ms: SAVED.ahead_ms + set_ms,
+            time_ms: SAVED.time_ms + passed_ms,
+        };
+        let changes = [(499, 29_999), (-500, 0), (0, 30_000)];
+        let due = changes.map(|(set_ms, passed_ms)| is_due(SAVED, later(set_ms, passed_ms)));
+        assert_eq!(due, [false, true, true]);
     }
 }

@@ -32,7 +32,7 @@ use tessera_cluster::{
 use tessera_config::Config;
 use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{Engine, NodeIdentity, OpenError, Role, Slots, StoreKind};
-use tessera_tenancy::ClusterId;
+use tessera_tenancy::{ClusterId, NodeId};
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{Semaphore, watch};
@@ -304,6 +304,16 @@ impl ClusterMember {
             member,
             futures_util::future::join(serving.run(), forwarder).map(drop),
         )
+    }
+
+    /// A function that returns the members that were not removed.
+    pub(crate) fn present_members(&self) -> impl Fn() -> Vec<NodeId> + Send + Sync + use<> {
+        let members = self.membership.members();
+        move || {
+            rules::present(&members.borrow())
+                .map(|member| member.node)
+                .collect()
+        }
     }
 
     /// Tells the others that this node never comes back, and closes the connections to them.

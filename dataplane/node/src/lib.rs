@@ -12,7 +12,7 @@
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
 //!   routes without a session.
 //! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
-//! - `disk`: where the configuration is stored. `clock`: the time that the stores use.
+//! - `disk`: where the configuration is stored. `clock`: where the time of the stores is saved.
 //! - `admin`: `/healthz`, `/readyz`, `/metrics`, `/tenants/{id}`. `figures`: what a tenant has here.
 //!
 //! # Invariants

@@ -11,7 +11,7 @@ use tessera_events::Webhooks;
 use tessera_frontend::{DropReason, Metrics};
 use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
-use tessera_shard::{DiskState, Engine, PlacementState, StoreKind};
+use tessera_shard::{ClusterClock, DiskState, Engine, PlacementState, StoreKind};
 use tessera_tenancy::LIMITS;
 
 use crate::cluster::ClusterView;
@@ -23,6 +23,7 @@ pub(crate) struct NodeMetrics {
     pub(crate) frontend: Arc<Metrics>,
     pub(crate) config: Config,
     pub(crate) engine: Engine,
+    pub(crate) clock: ClusterClock,
     /// `None`: the node is alone.
     pub(crate) cluster: Option<ClusterView>,
     pub(crate) webhooks: Webhooks,
@@ -36,7 +37,8 @@ impl NodeMetrics {
     /// same time do not add up.
     pub(crate) fn render(&self) -> Result<String, prometheus::Error> {
         let page = Registry::new();
-        for (name, help, value) in self.gauges().into_iter().chain(self.cluster_gauges()) {
+        let gauges = self.gauges().into_iter().chain(self.cluster_gauges());
+        for (name, help, value) in gauges.chain(self.clock_gauges()) {
             let gauge = IntGauge::new(name, help)?;
             gauge.set(value);
             add(&page, gauge)?;
@@ -161,6 +163,22 @@ impl NodeMetrics {
                 "tessera_mqtt_connections_passed_on",
                 "devices whose bytes this node passes on to another one",
                 self.frontend.connections_forwarded.get(),
+            ),
+        ]
+    }
+
+    fn clock_gauges(&self) -> [(&'static str, &'static str, i64); 2] {
+        let status = self.clock.status();
+        [
+            (
+                "tessera_clock_difference_seconds",
+                "how far this machine's clock is ahead of those of the other members; negative if it is behind",
+                status.difference_ms / 1_000,
+            ),
+            (
+                "tessera_clock_uncounted_outage_seconds",
+                "length of the outage before this start, if no majority confirmed it, so that it counts toward no expiry",
+                (status.uncounted_ms / 1_000).cast_signed(),
             ),
         ]
     }

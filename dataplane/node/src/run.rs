@@ -12,7 +12,7 @@ use tessera_config::Config;
 use tessera_egress::HttpsClient;
 use tessera_frontend::{Environment, Frontend, LoginOptions, Services, Stores};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
-use tessera_shard::{Clock, Engine, EngineOptions, NodeIdentity, Role, release_reserve};
+use tessera_shard::{ClusterClock, Engine, EngineOptions, NodeIdentity, Role, release_reserve};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -20,7 +20,7 @@ use tracing::info;
 
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
-use crate::clock::StoreClock;
+use crate::clock;
 use crate::cluster::{ClusterLevel, ClusterMember, ServingMember};
 use crate::control_plane::{
     ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter, RequestPoller,
@@ -117,7 +117,7 @@ struct Node {
     engine: Engine,
     config: Config,
     stores: Stores,
-    clock: Arc<StoreClock>,
+    clock: ClusterClock,
     /// `None`: the node is alone.
     member: Option<ClusterMember>,
 }
@@ -128,19 +128,21 @@ impl Node {
         // Frees some room: on a full disk the identity could not be written.
         release_reserve(&shards).map_err(not_opened)?;
         let identity = identity::open(options).await?;
-        let system: Clock = Arc::new(|| Environment::default().now_ms());
-        let clock = Arc::new(StoreClock::start(&options.data_dir, system));
+        let clock = clock::open(&options.data_dir);
         info!(node = %identity.node, cluster = %identity.cluster,
             incarnation = %identity.incarnation, "opening");
         let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
         let link = member.as_ref().map(|member| &member.link);
-        let engine = open_engine(shards, identity, clock.shared(), link)?;
+        let engine = open_engine(shards, identity, &clock, link)?;
         if let Some(member) = &member {
             member.open(&engine, options.initial_ranges).await?;
         }
         let stores = Stores::open(&engine, options.initial_ranges).await;
         let stores = stores.map_err(not_opened)?;
-        clock.catch_up(&engine);
+        match &member {
+            Some(member) => engine.keep_time(member.present_members()),
+            None => engine.keep_time(Vec::new),
+        }
         let disk = engine.open_local_store(&options.data_dir.join("config.redb"));
         let disk = disk.map_err(not_opened)?;
         let config = Config::open(Arc::new(ConfigDisk(disk))).map_err(not_opened)?;
@@ -175,6 +177,7 @@ impl Node {
             frontend: Arc::clone(frontend.metrics()),
             config: self.config.clone(),
             engine: self.engine.clone(),
+            clock: self.clock.clone(),
             cluster: self.member.as_ref().map(|member| member.view.clone()),
             webhooks: collectors.webhooks(),
             tenant_settings: tenant_settings.clone(),
@@ -199,9 +202,9 @@ impl Node {
         self.start_requests(options, control_plane, &frontend, member.as_ref(), &tasks);
         self.start_clean_up(&frontend, &reporter, &tasks);
         tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
-        let clock = self.clock.shared();
-        tasks.spawn(collectors.report_refused(reporter, clock, tasks.stop.clone()));
-        tasks.spawn(Arc::clone(&self.clock).keep(tasks.stop.clone()));
+        tasks.spawn(collectors.report_refused(reporter, self.clock.date(), tasks.stop.clone()));
+        let (folder, clock) = (options.data_dir.clone(), self.clock.clone());
+        tasks.spawn(clock::keep_saved(folder, clock, tasks.stop.clone()));
         let serving = serve_devices(
             options,
             (&frontend, member.as_ref()),
@@ -248,12 +251,7 @@ impl Node {
             login: LoginOptions::new(options.device_domain.clone(), egress),
             events: collectors.events(),
         };
-        let environment = Environment {
-            unix_ms: Some(self.clock.shared()),
-            date_ms: Some(Arc::new(|| Environment::default().now_ms())),
-            ..Environment::default()
-        };
-        Frontend::start(services, environment)
+        Frontend::start(services, Environment::of(&self.clock))
     }
 
     fn admin(
@@ -311,7 +309,7 @@ impl Node {
             config: self.config.clone(),
             frontend: frontend.clone(),
             stores: self.stores.clone(),
-            clock: self.clock.shared(),
+            time: Environment::of(&self.clock),
             server_keys: options.server_key.fingerprints(),
             operator_requests: operator_requests.clone(),
         };
@@ -411,7 +409,7 @@ pub(crate) fn shards_folder(data_dir: &Path) -> PathBuf {
 fn open_engine(
     folder: PathBuf,
     identity: NodeIdentity,
-    clock: Clock,
+    clock: &ClusterClock,
     link: Option<&Link>,
 ) -> Result<Engine, NodeError> {
     let mut options = EngineOptions::new(
@@ -419,8 +417,9 @@ fn open_engine(
         identity.node,
         identity.cluster,
         identity.incarnation,
-        clock,
-    );
+        clock.time(),
+    )
+    .with_cluster_clock(clock);
     options.has_reserve = true;
     if let Some(link) = link {
         options.level = link.level().clone();

@@ -19,6 +19,7 @@ pub(crate) mod reads_see_a_prefix;
 pub(crate) mod recovers;
 pub(crate) mod split_conserves;
 pub(crate) mod state_machine_safety;
+pub(crate) mod time_never_jumps;
 
 pub(crate) use applied_once::AppliedOnce;
 pub(crate) use leader_completeness::LeaderCompleteness;
@@ -27,3 +28,4 @@ pub(crate) use one_digest::OneDigest;
 pub(crate) use one_leader_per_term::OneLeaderPerTerm;
 pub(crate) use one_owner_per_epoch::OneOwnerPerEpoch;
 pub(crate) use state_machine_safety::StateMachineSafety;
+pub(crate) use time_never_jumps::TimeNeverJumps;

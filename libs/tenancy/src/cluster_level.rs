@@ -23,8 +23,6 @@ impl ClusterLevel {
     pub const ORDERED_DELIVERY: Self = Self(4);
     /// A third node relays the calls between two nodes that cannot reach each other.
     pub const RELAY: Self = Self(4);
-    /// The cluster takes its time from the clocks of a majority.
-    pub const MAJORITY_TIME: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

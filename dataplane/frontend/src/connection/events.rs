@@ -15,14 +15,14 @@ use crate::state::FrontendState;
 impl Connection {
     pub(super) fn report_connected(&self, session: &Session, session_present: bool) {
         let events = &session.tenant.counts.events;
-        let now_ms = || self.state.environment.now_ms();
-        events.report(now_ms, || Event::ClientConnected {
+        let date_ms = || self.state.environment.date_ms();
+        events.report(date_ms, || Event::ClientConnected {
             device: self.device(session),
             protocol: protocol(self.inbound.version()),
             session_present,
         });
         if !session_present && session.inbox.is_persistent() {
-            events.report(now_ms, || Event::SessionBegun {
+            events.report(date_ms, || Event::SessionBegun {
                 device: self.device(session),
                 expiry_seconds: self.inbound.session_expiry_seconds(),
             });
@@ -30,9 +30,9 @@ impl Connection {
     }
 
     pub(super) fn report_ended(&self, session: &Session, end: &End) {
-        let now_ms = || self.state.environment.now_ms();
+        let date_ms = || self.state.environment.date_ms();
         let events = &session.tenant.counts.events;
-        events.report(now_ms, || {
+        events.report(date_ms, || {
             let (ended_by, reason) = reason_of(end);
             Event::ClientDisconnected {
                 device: self.device(session),
@@ -64,13 +64,13 @@ impl Connection {
             ),
         };
         let event = Event::ConnectionRefused(refused);
-        let now_ms = self.state.environment.now_ms();
-        self.state.events.report(identity.tenant, now_ms, event);
+        let date_ms = self.state.environment.date_ms();
+        self.state.events.report(identity.tenant, date_ms, event);
     }
 
     pub(super) fn report_refused_publish(&self, session: &Session, reason: ReasonCode) {
         let events = &session.tenant.counts.events;
-        let now = (self.state.clock.now(), || self.state.environment.now_ms());
+        let now = (self.state.clock.now(), || self.state.environment.date_ms());
         events.report_sample(Sampled::PublishRefused, now, |count| {
             Event::PublishRefused {
                 device: self.device(session),
@@ -91,7 +91,7 @@ impl Connection {
         let events = &session.tenant.counts.events;
         for (entry, outcome) in request.entries.iter().zip(outcomes) {
             let Err(reason) = outcome else { continue };
-            let now = (self.state.clock.now(), || self.state.environment.now_ms());
+            let now = (self.state.clock.now(), || self.state.environment.date_ms());
             events.report_sample(Sampled::SubscriptionRefused, now, |count| {
                 Event::SubscriptionRefused {
                     device: self.device(session),
@@ -107,7 +107,7 @@ impl Connection {
         let Some(session) = &self.session else {
             return;
         };
-        let now = (self.state.clock.now(), || self.state.environment.now_ms());
+        let now = (self.state.clock.now(), || self.state.environment.date_ms());
         let (limit, value) = (refusal.limit.name(), refusal.value);
         let event = |count| Event::LimitReached {
             limit,
@@ -133,7 +133,7 @@ impl Session {
         let events = &self.tenant.counts.events;
         if let Some(end) = end {
             let event = || session_ended(self.outbox.client(), end);
-            events.report(|| state.environment.now_ms(), event);
+            events.report(|| state.environment.date_ms(), event);
         }
     }
 }
@@ -164,7 +164,8 @@ impl FrontendState {
             username,
         };
         let event = Event::ConnectionRefused(refusal);
-        self.events.report(tenant, self.environment.now_ms(), event);
+        self.events
+            .report(tenant, self.environment.date_ms(), event);
     }
 }
 

@@ -105,9 +105,11 @@ impl Frontend {
         let principals = offline.filter_map(|known| Some(known.stored.as_ref()?.principal));
         let usernames = self.usernames(tenant, principals.collect()).await?;
         let own = self.state.dist.node();
+        let date_ahead_ms = self.state.environment.date_ahead_ms();
         let described = known.into_iter();
         Ok(described
             .filter_map(|known| known.described(&usernames, own))
+            .map(|client| with_dates(client, date_ahead_ms))
             .collect())
     }
 
@@ -196,6 +198,20 @@ fn presence_of(presence: StoredPresence, own: NodeId) -> Presence {
             expires_ms,
         },
     }
+}
+
+/// Turns the times of the stores into dates.
+fn with_dates(mut client: ClientState, date_ahead_ms: i64) -> ClientState {
+    let to_date = |time_ms: &mut u64| *time_ms = time_ms.saturating_add_signed(date_ahead_ms);
+    match &mut client.presence {
+        Presence::Here { since_ms, .. } => to_date(since_ms),
+        Presence::Offline {
+            since_ms,
+            expires_ms,
+        } => since_ms.iter_mut().chain(expires_ms).for_each(to_date),
+        Presence::Elsewhere { .. } => {}
+    }
+    client
 }
 
 /// A device without a credential has a principal that no credential has.

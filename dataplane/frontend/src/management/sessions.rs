@@ -93,9 +93,9 @@ impl Frontend {
             Err(error) => return Err(error.into()),
         }
         if attached.ended.is_some() {
-            let now_ms = self.state.environment.now_ms();
+            let date_ms = self.state.environment.date_ms();
             let event = deleted_session(&stored.client);
-            self.state.events.report(tenant, now_ms, event);
+            self.state.events.report(tenant, date_ms, event);
         }
         Ok(())
     }

@@ -48,7 +48,7 @@ fn report_once(
             for event in totals.since(&before) {
                 counts
                     .events
-                    .report(|| state.environment.now_ms(), || event);
+                    .report(|| state.environment.date_ms(), || event);
             }
         }
         (tenant, totals)

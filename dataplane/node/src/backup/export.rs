@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::ops::ControlFlow;
 
-use tessera_frontend::Stores;
+use tessera_frontend::{Environment, Stores};
 use tessera_retain::RetainedPages;
 use tessera_store_base::Pages;
 use tessera_tenancy::TenantId;
@@ -25,6 +25,7 @@ pub(super) struct Export {
     records: Records<File>,
     name: Unfinished,
     synced_bytes: u64,
+    date_ahead_ms: i64,
     summary: ExportedFile,
 }
 
@@ -33,17 +34,18 @@ impl Export {
         stores: &Stores,
         files: &Files,
         tenant: TenantId,
-        now_ms: u64,
+        time: &Environment,
     ) -> Result<Self, BackupError> {
+        let date_ms = time.date_ms();
         let (file, name) = files.create(tenant)?;
-        let records = Records::create(file, now_ms)?;
+        let records = Records::create(file, date_ms)?;
         // In this order, a QoS 2 publish that its session knows as finished is among the retained messages.
         let (sessions, of_inbox) = stores.inbox.export(tenant).await?;
         let (retained, of_retain) = stores.retain.export(tenant).await?;
         let summary = ExportedFile {
             checksum: records.checksum(),
             bytes: records.bytes,
-            taken_at_ms: now_ms,
+            taken_at_ms: date_ms,
             sessions: of_inbox.sessions,
             queued_messages: of_inbox.queue_messages,
             retained_messages: of_retain.messages,
@@ -55,6 +57,7 @@ impl Export {
             records,
             name,
             synced_bytes: 0,
+            date_ahead_ms: time.date_ahead_ms(),
             summary,
         })
     }
@@ -71,7 +74,8 @@ impl Export {
         } else {
             return self.finish(files).map(ControlFlow::Break);
         };
-        self.records.write(&record)?;
+        self.records
+            .write(&record.with_times_shifted(self.date_ahead_ms)?)?;
         if self.records.bytes - self.synced_bytes >= UNSYNCED_BYTES_MAX {
             self.records.file.sync_data()?;
             self.synced_bytes = self.records.bytes;

@@ -29,6 +29,8 @@ pub(super) struct Load {
     tenant: TenantId,
     records: Records<File>,
     stage: Stage,
+    /// How far the dates in the file are ahead of the time of the stores.
+    date_ahead_ms: i64,
 }
 
 /// ```text
@@ -53,12 +55,14 @@ impl Load {
         files: &Files,
         tenant: TenantId,
         file: Checksum,
+        date_ahead_ms: i64,
     ) -> Result<Self, BackupError> {
         let since = Instant::now();
         Ok(Self {
             tenant,
             records: Records::open(files.open(tenant, file)?)?,
             stage: Stage::Disconnecting { since },
+            date_ahead_ms,
         })
     }
 
@@ -77,8 +81,12 @@ impl Load {
             Stage::Disconnecting { since } => disconnect(frontend, stores, tenant, *since).await?,
             Stage::Erasing => erase(stores, tenant).await?,
             Stage::Reading => {
-                let routes = || Stage::Routes(RoutesCursor::default());
-                self.stage = self.records.read()?.map_or_else(routes, Stage::Storing);
+                self.stage = match self.records.read()? {
+                    Some(record) => Stage::Storing(
+                        record.with_times_shifted(self.date_ahead_ms.saturating_neg())?,
+                    ),
+                    None => Stage::Routes(RoutesCursor::default()),
+                };
                 return Ok(ControlFlow::Continue(()));
             }
             Stage::Storing(record) => store(stores, tenant, record, now_ms).await?,

@@ -5,6 +5,8 @@
 //! record = kind(1) · length(4) · page
 //! ```
 //! Kind 1 is a page of sessions, kind 2 one of retained messages. Routes follow from the sessions, so they are left out.
+//!
+//! All times in the file are dates. The time of the stores can be far from the date, and differs between installations.
 
 use std::io::{self, Read, Write};
 
@@ -25,6 +27,20 @@ const PAGE_BYTES_MAX: usize = 17 << 20;
 pub(super) enum Record {
     Sessions(Bytes),
     Retained(Bytes),
+}
+
+impl Record {
+    /// The same record, in which everything expires so much later.
+    pub(super) fn with_times_shifted(self, by_ms: i64) -> Result<Self, BackupError> {
+        let shifted = match self {
+            _ if by_ms == 0 => Some(self),
+            Self::Sessions(page) => tessera_inbox::with_times_shifted(&page, by_ms)
+                .map(|page| Self::Sessions(page.into())),
+            Self::Retained(page) => tessera_retain::with_times_shifted(&page, by_ms)
+                .map(|page| Self::Retained(page.into())),
+        };
+        shifted.ok_or(BackupError::UnknownForm)
+    }
 }
 
 /// Writes or reads a file, and computes its checksum on the way.

@@ -3,8 +3,6 @@
 
 mod case;
 
-use std::sync::atomic::Ordering;
-
 use futures_util::future::join_all;
 use tessera_mqtt::ProtocolVersion;
 use tessera_tenancy::{LIMITS, LimitKind, SETTINGS};
@@ -137,13 +135,11 @@ async fn happen(nodes: &Nodes<'_>, event: Event, cases: &mut [Case<'_>]) -> Outc
     let stop = match event {
         Event::ClockSetBack => {
             let back = -i64::from(HOUR_MS);
-            all.for_each(|node| node.date_ahead_ms.store(back, Ordering::Relaxed));
+            all.for_each(|node| node.clock.set_ahead(back));
             return Ok(());
         }
         Event::ClockSetForward => {
-            for node in all {
-                node.skew_ms.fetch_add(HOUR_MS.into(), Ordering::Relaxed);
-            }
+            all.for_each(|node| node.clock.set_ahead_at_next_start(HOUR_MS.into()));
             Stop::CutPower
         }
         Event::Killed => Stop::Kill,

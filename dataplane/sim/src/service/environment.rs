@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 
 use crate::devices::Recorder;
+use crate::invariants::TimeNeverJumps;
 use crate::journal::Journal;
 use crate::net::{NetFaults, SimNet};
 use crate::rng::Rng;
@@ -26,6 +27,7 @@ pub(crate) struct Environment {
     /// Between relays.
     pub(crate) relays: SimNet,
     pub(crate) members: Members,
+    pub(crate) time: TimeNeverJumps,
     /// How many cuts keep the messages of the first node from the second.
     cuts: Mutex<BTreeMap<(NodeId, NodeId), u32>>,
 }
@@ -41,6 +43,7 @@ impl Environment {
             peers: net(3),
             relays: net(20),
             members: Members::new(&plan.topology, plan.first_level()),
+            time: TimeNeverJumps::default(),
             cuts: Mutex::default(),
             plan,
             journal,

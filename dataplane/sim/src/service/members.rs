@@ -55,6 +55,15 @@ impl Members {
         self.0.lock().contains_key(&node)
     }
 
+    /// The members that were not removed, as far as a node has heard.
+    pub(crate) fn present(&self, node: NodeId) -> Vec<NodeId> {
+        let lists = self.0.lock();
+        let records = lists.get(&node).into_iter().flat_map(|list| &list.records);
+        let present =
+            records.filter(|(_, record)| record.placement.state != PlacementState::Removed);
+        present.map(|(member, _)| *member).collect()
+    }
+
     /// The first member admits a new node, and gives it its list.
     pub(crate) fn join(&self, node: &NodePlan) {
         let mut lists = self.0.lock();

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,7 +15,8 @@ use tessera_cluster::Service;
 use tessera_config::{Config, MemoryDisk};
 use tessera_frontend::{Events, Frontend, LoginOptions, Services, Stores};
 use tessera_shard::{
-    Clock, Engine, EngineOptions, KnownLevel, LogPosition, ShardStatus, Slots, StoreKind, Workers,
+    ClusterClock, Engine, EngineOptions, KnownLevel, LogPosition, ShardStatus, Slots, StoreKind,
+    Workers,
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 use tokio::sync::mpsc;
@@ -27,6 +28,7 @@ use crate::disk::SimDisk;
 use crate::invariants::{every_operation_ends, fenced_for_a_reason};
 use crate::net::RequestHandler;
 use crate::rng::Rng;
+use crate::service::clock::MachineClock;
 use crate::service::environment::Environment;
 use crate::service::network::Link;
 use crate::service::pipe::{CutHandle, ServerEnd};
@@ -39,8 +41,6 @@ const START_WITHIN: Duration = Duration::from_secs(60);
 const STOP_REQUESTS_MAX: usize = 4;
 /// Pause before a node that could not start tries again.
 const RETRY_AFTER: Duration = Duration::from_millis(400);
-/// The time at which every run begins, in Unix milliseconds.
-const BEGUN_MS: u64 = 1_700_000_000_000;
 const KINDS: [StoreKind; 3] = [StoreKind::Dist, StoreKind::Inbox, StoreKind::Retain];
 
 /// A simulated node, whose disk outlives its processes.
@@ -49,10 +49,7 @@ pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) disk: SimDisk,
     config_disk: MemoryDisk,
-    /// How far the clock of its stores is ahead. A process reads this when it starts.
-    pub(crate) skew_ms: AtomicU64,
-    /// How far the system's clock was set away from that. The product sees this only as another date.
-    pub(crate) date_ahead_ms: Arc<AtomicI64>,
+    pub(crate) clock: MachineClock,
     lives: AtomicU64,
     is_founded: AtomicBool,
     /// Cancelled when the node leaves and takes no more devices.
@@ -82,6 +79,7 @@ pub(crate) enum Stop {
 #[derive(Debug, Clone)]
 pub(crate) struct Process {
     pub(crate) engine: Engine,
+    clock: ClusterClock,
     /// `None` if ranges do not move in this run.
     pub(crate) view: Option<View>,
     pub(crate) frontend: Frontend,
@@ -178,8 +176,7 @@ impl Node {
             id,
             disk,
             config_disk: MemoryDisk::new(),
-            skew_ms: AtomicU64::new(skew_ms),
-            date_ahead_ms: Arc::default(),
+            clock: MachineClock::new(id, skew_ms),
             lives: AtomicU64::new(0),
             is_founded: AtomicBool::new(false),
             draining: CancellationToken::new(),
@@ -237,8 +234,9 @@ impl Node {
     async fn start(&self, env: &Arc<Environment>) -> Option<Process> {
         let life = self.lives.fetch_add(1, Ordering::Relaxed) + 1;
         env.journal.note("start", &[self.id.0, life]);
-        let options = self.options(env, life);
-        let opening = timeout(START_WITHIN, self.open(env, options, life));
+        let clock = self.clock.start(env, self.rng(env, life, 2));
+        let options = self.options(env, &clock, life);
+        let opening = timeout(START_WITHIN, self.open(env, options, clock, life));
         let opened = tokio::select! {
             biased;
             () = self.disk.until_cut() => None,
@@ -268,9 +266,9 @@ impl Node {
         &self,
         env: &Arc<Environment>,
         mut options: EngineOptions,
+        clock: ClusterClock,
         life: u64,
     ) -> Result<Process, Refused> {
-        let clock = Arc::clone(&options.clock);
         let stop = CancellationToken::new();
         let stops_unless_open = stop.clone().drop_guard();
         let link = Link::new(env, self.id, life, options.level.clone());
@@ -289,11 +287,12 @@ impl Node {
             cause = fenced(&engine) => return Err(Refused(cause)),
             stores = self.open_stores(env, &engine, &link) => stores?,
         };
+        let (shared, id) = (Arc::clone(env), self.id);
+        engine.keep_time(move || shared.members.present(id));
         let config = tenants::config(&self.config_disk)?;
         let frontend_environment = tessera_frontend::Environment {
-            date_ms: Some(self.date(Arc::clone(&clock))),
-            unix_ms: Some(clock),
             random: Some(self.rng(env, life, 1).into_random()),
+            ..tessera_frontend::Environment::of(&clock)
         };
         let services = Services {
             config: config.clone(),
@@ -315,6 +314,7 @@ impl Node {
         stops_unless_open.disarm();
         Ok(Process {
             engine,
+            clock,
             view,
             frontend,
             config,
@@ -350,15 +350,16 @@ impl Node {
         Ok(())
     }
 
-    fn options(&self, env: &Environment, life: u64) -> EngineOptions {
+    fn options(&self, env: &Environment, clock: &ClusterClock, life: u64) -> EngineOptions {
         let choices = env.plan.engine;
         let mut options = EngineOptions::new(
             Path::new(""),
             self.id,
             ClusterId::from_bytes([7; 16]),
             Incarnation(life),
-            self.clock(env),
-        );
+            clock.time(),
+        )
+        .with_cluster_clock(clock);
         options.level = KnownLevel::new(env.members.level(self.id));
         options.timing = choices.timing;
         options.propose_timeout = choices.propose_timeout;
@@ -375,19 +376,6 @@ impl Node {
             random: Some(self.rng(env, life, 0).into_random()),
         };
         options
-    }
-
-    fn clock(&self, env: &Environment) -> Clock {
-        let (journal, skew_ms) = (env.journal.clone(), self.skew_ms.load(Ordering::Relaxed));
-        Arc::new(move || {
-            let elapsed = u64::try_from(journal.elapsed().as_millis()).unwrap_or(u64::MAX);
-            BEGUN_MS + skew_ms + elapsed
-        })
-    }
-
-    fn date(&self, clock: Clock) -> Clock {
-        let ahead_ms = Arc::clone(&self.date_ahead_ms);
-        Arc::new(move || clock().saturating_add_signed(ahead_ms.load(Ordering::Relaxed)))
     }
 
     fn rng(&self, env: &Environment, life: u64, part: u64) -> Rng {
@@ -443,6 +431,7 @@ impl Node {
         }
         self.disk.end_life();
         env.disconnect(self.id);
+        self.clock.stop(env, &process.clock);
         process.vanish();
     }
 

@@ -88,6 +88,8 @@ pub(crate) struct Plan {
     pub(crate) raises_level_after: Option<Duration>,
     /// A cut that happens for certain, besides the random `faults`.
     pub(crate) pair_cut: Option<PairCut>,
+    /// The nodes whose machines can have another wrong clock at each start.
+    pub(crate) wrong_clocks: Vec<NodeId>,
     /// Ranges that each store begins with.
     pub(crate) ranges: usize,
     pub(crate) engine: EngineChoices,
@@ -125,6 +127,10 @@ impl Plan {
         if plan.is_cluster() && !needs_relay && rng.chance(200) {
             plan.raises_level_after = Some(rng.millis(0, 500));
         }
+        if rng.chance(400) {
+            let nodes = &plan.topology.0;
+            plan.wrong_clocks = vec![nodes[rng.index(nodes.len())].id];
+        }
         plan
     }
 
@@ -145,6 +151,7 @@ impl Plan {
             topology,
             raises_level_after: None,
             pair_cut: None,
+            wrong_clocks: Vec::new(),
             ranges: rng.pick(&[1, 1, 2]),
             engine,
             disk: DiskProfile {

@@ -6,14 +6,14 @@ use std::hash::{BuildHasher as _, RandomState};
 
 use tessera_shard::RowError;
 use tessera_store_base::payloads::{PayloadsCheck, is_payload_key};
-use tessera_store_base::{OwnedRow, read_page};
+use tessera_store_base::{OwnedRow, read_page, row_in_page};
 
 use crate::batch::Batch;
 use crate::body::large_payload_of;
 use crate::keys::{BlockId, Row, read_filter};
 use crate::query::options_from;
 use crate::rows::{
-    EndedRow, Mark, PublisherRow, ReceivedRow, SessionRow, SubscriptionRow, TenantRow,
+    EndedRow, Mark, Presence, PublisherRow, ReceivedRow, SessionRow, SubscriptionRow, TenantRow,
     decode_position, decode_refs,
 };
 use crate::will::WILL_PUBLISH;
@@ -177,6 +177,36 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     };
     let (row, value) = converted.ok_or_else(|| RowError::undecodable("row of a session"))?;
     Ok(Some((row.key(tenant), value)))
+}
+
+/// A page of a backup in which sessions and messages expire so much later. `None`: it cannot be read.
+pub fn with_times_shifted(page: &[u8], by_ms: i64) -> Option<Vec<u8>> {
+    let mut shifted_page = Vec::with_capacity(page.len());
+    for (rest, value) in read_page(page)? {
+        let key = [&[0; 16][..], rest].concat();
+        shifted_page.extend(row_in_page(&shifted_row(key, value, by_ms)?));
+    }
+    Some(shifted_page)
+}
+
+fn shifted_row(key: Vec<u8>, value: &[u8], by_ms: i64) -> Option<OwnedRow> {
+    // 0 is no time. It marks work that is due at once.
+    let shifted = |due_ms: u64| due_ms.saturating_add_signed(by_ms).max(1);
+    Some(match Row::parse(&key).filter(|_| !is_payload_key(&key)) {
+        Some((tenant, Row::Due { due_ms, client })) if due_ms > 0 => {
+            let due_ms = shifted(due_ms);
+            (Row::Due { due_ms, client }.key(tenant), value.to_vec())
+        }
+        Some((_, Row::Session { .. })) => {
+            let mut session = SessionRow::decode(value)?;
+            if let Presence::Offline { due_ms } = &mut session.presence {
+                *due_ms = due_ms.map(shifted);
+            }
+            (key, session.encode())
+        }
+        Some((_, Row::Queue { .. })) => (key, Batch::with_time_shifted(value, by_ms)?),
+        Some(_) | None => (key, value.to_vec()),
+    })
 }
 
 /// The tenant's own row is the first one that is loaded. Its mark keeps other commands away from the half-loaded rows.

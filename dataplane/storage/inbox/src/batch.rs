@@ -200,6 +200,13 @@ impl Batch {
         Some(bytes)
     }
 
+    /// The bytes of a batch that was stored so much later.
+    pub(crate) fn with_time_shifted(value: &[u8], by_ms: i64) -> Option<Vec<u8>> {
+        let mut header = Header::read(value)?;
+        header.stored_at_ms = header.stored_at_ms.saturating_add_signed(by_ms);
+        Some([&header.write()[..], &value[HEADER_LEN..]].concat())
+    }
+
     /// The sequence number of the first reference, if that of the last one is `last`.
     pub(crate) fn first(&self, last: u64) -> u64 {
         let count = u64::try_from(self.references.len()).unwrap_or(u64::MAX);

@@ -119,7 +119,7 @@ mod shared_members;
 mod tenant_bounds;
 mod will;
 
-pub use backup::{BadSessions, SessionsCheck};
+pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
 pub use error::{AttachError, InsertError, SessionError};

@@ -55,5 +55,5 @@ pub use message::{
     Expired, MatchCursor, Matches, PUTS_MAX, PutOutcome, PutRequest, RetainBounds, RetainedMessage,
     TenantFigures,
 };
-pub use service::{Retain, RetainedPage, RetainedPages};
+pub use service::{Retain, RetainedPage, RetainedPages, with_times_shifted};
 pub use tessera_store_base::{PublishOrigin, SessionIncarnation};

@@ -366,3 +366,20 @@ async fn restored_messages_expire_at_the_same_time_as_before() {
     node.clock_ms.fetch_add(1_000, Ordering::Relaxed);
     assert_eq!(node.matching(to, "#").await, kept[..1]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_messages_of_a_shifted_page_expire_so_much_later() {
+    let node = Node::start().await;
+    let [from, to] = [1, 2].map(|byte| TenantId::from_bytes([byte; 16]));
+    node.put_for(from, "a", "x", Some(10)).await;
+    let (mut pages, _figures) = node.retain().export(from).await.unwrap();
+    node.clock_ms.fetch_add(99_000, Ordering::Relaxed);
+    while let Some(page) = pages.next_page().await.unwrap() {
+        let page = tessera_retain::with_times_shifted(&page, 90_000).unwrap();
+        let page = RetainedPage::read(&page.into(), node.now_ms()).unwrap();
+        node.retain().load(to, &page).await.unwrap();
+    }
+    assert_eq!(node.matching(to, "#").await.len(), 1);
+    node.clock_ms.fetch_add(1_000, Ordering::Relaxed);
+    assert_eq!(node.matching(to, "#").await.len(), 0);
+}

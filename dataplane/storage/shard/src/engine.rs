@@ -33,6 +33,7 @@ use crate::slots::Slots;
 use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
 use crate::status::ShardStatus;
 use crate::store::{Machines, Store};
+use crate::timekeeper::{TIME_REQUEST, keep_time, tell_time};
 use crate::transport::{MESSAGE_BYTES_MAX, Transport};
 use crate::walks::Walks;
 use crate::wire::{Refusal, refuse};
@@ -213,6 +214,12 @@ impl Engine {
         tokio::spawn(keep_placed(Arc::downgrade(&self.0), layout));
     }
 
+    /// Sets the engine's [`ClusterClock`](crate::ClusterClock), and keeps it in step with those of the `members` until the
+    /// engine is closed. Call it once, when all stores are open. The clock of a node that is alone is set on return.
+    pub fn keep_time(&self, members: impl Fn() -> Vec<NodeId> + Send + Sync + 'static) {
+        keep_time(&self.0, members);
+    }
+
     /// Lets `leader` lead a shard, and keep it while it runs and is fit to lead. Call it on all members of the
     /// shard: the one that leads it hands it over.
     pub async fn choose_leader(&self, shard: ShardId, leader: NodeId) -> Result<(), ChangeError> {
@@ -260,6 +267,9 @@ impl Engine {
         Box::pin(async move {
             if request.len() > MESSAGE_BYTES_MAX {
                 return refuse(Refusal::Malformed);
+            }
+            if request == TIME_REQUEST {
+                return tell_time(self.0.setup.options.cluster_clock.as_ref());
             }
             self.0.serve(&request).await.unwrap_or_else(refuse)
         })
@@ -315,9 +325,7 @@ impl Engine {
     /// The latest group time of all open shards: the largest time of any batch that they ever
     /// applied.
     pub fn time_ms(&self) -> u64 {
-        let replicas = self.0.replicas();
-        let times = replicas.iter().map(|replica| replica.state.group.time_ms());
-        times.max().unwrap_or(0)
+        self.0.time_ms()
     }
 
     /// Hands the ranges that this node leads to other nodes, accepts no more proposals, finishes those

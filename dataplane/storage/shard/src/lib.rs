@@ -27,6 +27,9 @@
 //! - [`Engine::keep_placed`], `placement`: which nodes have replicas, vote and lead.
 //! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
 //!   each other, the format of the messages, both ends, and a transport for engines in one process.
+//! - `raft_formats`: the formats in which Raft's values are sent and stored. [`Lag`]: whether a replica
+//!   keeps up with its leader.
+//! - [`ClusterClock`], `timekeeper`: the time of batches, and how the members agree on it.
 //! - [`recover_alone`]: lets one node go on when most others are lost for ever.
 //! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps. [`Frozen`]: the
 //!   same for the rows of one moment.
@@ -77,8 +80,8 @@
 //! - *Each state file has a writer of its own* that applies entries, because redb blocks and Raft's
 //!   task must not block.
 //! - *A snapshot is a read transaction* at the last durable commit. It is created in O(1) and keeps
-//!   no additional pages in use. To send it, the engine reads it in blocks of limited size, for at
-//!   most 15 minutes.
+//!   no additional pages in use. To send it, the engine reads it in blocks of limited size, for as
+//!   long as the transfer makes progress.
 //! - *If the process ends while a snapshot is installed, the installation is finished when the file
 //!   is opened*, before the replica may vote.
 //! - *A restarted leader must be elected again*, so that a term belongs to one leader in one run of
@@ -105,14 +108,15 @@
 //! - *A leader cannot remove itself from its group*: leadership must be transferred first.
 //! - *A follower keeps the last 64 mebibytes of its log*, because it does not know the positions of
 //!   the other followers and may become the leader.
-//! - *Group time is the largest time of any batch.* The clock that is passed to the engine must
-//!   make sure that a change of the system clock does not expire everything at once.
+//! - *Group time is the largest time of any batch.* So one wrong time would expire everything for
+//!   ever, and a member with a [`ClusterClock`] forms no batch before that clock is set.
 
 #![warn(missing_docs)]
 
 mod batch;
 mod bytes_io;
 mod checksum;
+mod clock;
 mod database;
 mod dedupe;
 mod digest;
@@ -128,6 +132,7 @@ mod frozen;
 pub mod fuzzing;
 mod growth;
 mod identity;
+mod lag;
 mod level;
 mod link;
 mod local;
@@ -144,6 +149,7 @@ mod proposal;
 mod proposer;
 mod purge;
 mod raft;
+mod raft_formats;
 mod raft_types;
 mod range;
 mod recover;
@@ -161,6 +167,7 @@ mod state;
 mod status;
 mod store;
 mod submission;
+mod timekeeper;
 mod times;
 mod transport;
 mod walks;
@@ -168,6 +175,7 @@ mod watched;
 mod wire;
 mod workers;
 
+pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
 pub use digest::StateDigest;
 pub use disk::{Disk, DiskFile};
 pub use engine::{Engine, WeakEngine};
@@ -176,6 +184,7 @@ pub use fence::FenceCause;
 pub use figures::StoreFigures;
 pub use frozen::Frozen;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
+pub use lag::{CAUGHT_UP_WITHIN, Lag};
 pub use level::KnownLevel;
 pub use local::{LocalStore, LocalStoreError};
 pub use local_network::{Faults, LocalNetwork};
@@ -183,8 +192,7 @@ pub use log::{LogChecksum, LogPosition};
 pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit};
 pub use members::Members;
 pub use options::{
-    COMMAND_BYTES_MAX, Clock, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming,
-    VALUE_BYTES_MAX,
+    COMMAND_BYTES_MAX, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming, VALUE_BYTES_MAX,
 };
 pub use placement::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
 pub use proposal::Proposal;

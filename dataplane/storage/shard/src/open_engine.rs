@@ -183,6 +183,13 @@ impl OpenEngine {
         replicas.collect()
     }
 
+    /// The largest group time of all replicas.
+    pub(crate) fn time_ms(&self) -> u64 {
+        let replicas = self.replicas();
+        let times = replicas.iter().map(|replica| replica.state.group.time_ms());
+        times.max().unwrap_or(0)
+    }
+
     fn store(&self, kind: StoreKind) -> Option<Arc<OpenStore>> {
         let stores = self.stores.lock();
         stores

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tessera_tenancy::{ClusterId, ClusterLevel, Incarnation, NodeId};
 
+use crate::clock::{Clock, ClusterClock};
 use crate::disk::{Disk, Storage};
 use crate::level::KnownLevel;
 use crate::range::STRIPES_MAX;
@@ -15,9 +16,6 @@ use crate::runtime::Random;
 use crate::space::Capacity;
 use crate::transport::Transport;
 use crate::workers::Workers;
-
-/// Returns the current time in Unix milliseconds.
-pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// The options of an engine. [`EngineOptions::new`] sets defaults for all fields that it does not
 /// take.
@@ -34,6 +32,8 @@ pub struct EngineOptions {
     pub incarnation: Incarnation,
     /// The clock for the times of batches.
     pub clock: Clock,
+    /// Set by [`with_cluster_clock`](Self::with_cluster_clock). Default: none, so `clock` is trusted as it is.
+    pub(crate) cluster_clock: Option<ClusterClock>,
     /// How to reach the other nodes of the cluster. Default: none, so this node is alone. The stores
     /// and the front end ask the engine for it ([`Engine::transport`](crate::Engine::transport)).
     pub transport: Option<Arc<dyn Transport>>,
@@ -100,6 +100,7 @@ impl EngineOptions {
             cluster,
             incarnation,
             clock,
+            cluster_clock: None,
             transport: None,
             level: KnownLevel::new(ClusterLevel::LATEST),
             timing: RaftTiming::default(),
@@ -117,6 +118,17 @@ impl EngineOptions {
             state_cache_bytes: 64 * MIB,
             log_cache_bytes: 32 * MIB,
             environment: Environment::default(),
+        }
+    }
+
+    /// Takes the times of batches from a clock that the engine sets together with the other members. Call
+    /// [`Engine::keep_time`](crate::Engine::keep_time) when the stores are open.
+    #[must_use]
+    pub fn with_cluster_clock(self, clock: &ClusterClock) -> Self {
+        Self {
+            clock: clock.time(),
+            cluster_clock: Some(clock.clone()),
+            ..self
         }
     }
 }

@@ -227,6 +227,11 @@ impl Replica {
             raft: self.raft.clone(),
             link: self.link.clone(),
             clock: Arc::clone(&options.clock),
+            // The clock of a node that is alone is set before it serves, and its stores may propose while they open.
+            awaited_clock: options
+                .transport
+                .as_ref()
+                .and(options.cluster_clock.clone()),
             answer_timeout: options.propose_timeout,
             forward_timeout: self.timing.disk_answer_max(),
             retry_delay: self.timing.heartbeat / 2,

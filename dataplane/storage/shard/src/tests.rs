@@ -22,3 +22,4 @@ mod space;
 mod split;
 mod status;
 mod stopping;
+mod time;

@@ -209,7 +209,7 @@ fn check_put(
             let with_it = (has.messages + 1, has.bytes.saturating_add(bytes));
             let full = Full::retained(&tenant.limits, with_it, request.bounds);
             // Only a publisher of MQTT 5 at QoS 1 or 2 can be told, so the tenant is.
-            let now = (state.clock.now(), || state.environment.now_ms());
+            let now = (state.clock.now(), || state.environment.date_ms());
             let event = |count| Event::LimitReached {
                 limit: full.of.name(),
                 value: full.max,

@@ -15,7 +15,7 @@ use tessera_store_base::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
 use tessera_tenancy::TenantId;
 
 use super::Retain;
-use crate::body::{decode_value, large_payload_in, with_payload};
+use crate::body::{decode_value, encode_value, large_payload_in, split_value, with_payload};
 use crate::error::PutError;
 use crate::keys::{Row, messages_end};
 use crate::message::{PUTS_MAX, PutRequest, RetainBounds, RetainedMessage, TenantFigures};
@@ -62,6 +62,17 @@ impl RetainedPages {
         }
         Ok(Some(small))
     }
+}
+
+/// A page of a backup in which messages expire so much later. `None`: it cannot be read.
+pub fn with_times_shifted(page: &[u8], by_ms: i64) -> Option<Vec<u8>> {
+    let mut shifted_page = Vec::with_capacity(page.len());
+    for (rest, value) in read_page(page)? {
+        let (stored_at_ms, body) = split_value(value)?;
+        let value = encode_value(body, stored_at_ms.saturating_add_signed(by_ms));
+        shifted_page.extend(row_in_page(&([&[0; 16][..], rest].concat(), value)));
+    }
+    Some(shifted_page)
 }
 
 /// The messages in a page of a backup.

@@ -11,10 +11,10 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::batch::{BatchHeader, EncodedBatch};
+use crate::clock::{Clock, ClusterClock};
 use crate::error::ProposeError;
 use crate::link::GroupLink;
 use crate::machine::Scope;
-use crate::options::Clock;
 use crate::proposer::in_flight::BatchInFlight;
 use crate::proposer::{
     BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Phase, Proposer, Queue, Redirect,
@@ -29,6 +29,8 @@ pub(crate) struct ProposerContext {
     pub(crate) raft: Raft,
     pub(crate) link: GroupLink,
     pub(crate) clock: Clock,
+    /// No batch is formed before this clock is set.
+    pub(crate) awaited_clock: Option<ClusterClock>,
     /// After this time without any answer, callers are told that the shard is unavailable.
     pub(crate) answer_timeout: Duration,
     /// How long a leader on another node may take to answer.
@@ -67,9 +69,12 @@ impl Proposer {
         let check_every = context.answer_timeout / 4;
         let mut check = pin!(sleep(check_every));
         loop {
-            self.form_batches(&context, target);
+            let has_time = context.has_time();
+            if has_time {
+                self.form_batches(&context, target);
+            }
             target = self.send(&context, &mut new_leaders, target).await;
-            let activity = self.activity(target);
+            let activity = self.activity(target, has_time);
             if activity == Activity::Finished {
                 return;
             }
@@ -82,6 +87,7 @@ impl Proposer {
                 }
                 never = &mut counting => match never {},
                 () = self.wake.notified() => {}
+                () = context.until_has_time(), if !has_time => {}
                 () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
                 () = &mut check, if activity == Activity::Busy => {
                     self.answer_stalled(context.answer_timeout);
@@ -354,15 +360,15 @@ impl Proposer {
         }
     }
 
-    fn activity(&self, target: Target) -> Activity {
+    fn activity(&self, target: Target, has_time: bool) -> Activity {
         let queue = self.queue.lock();
         let is_idle = queue.is_idle();
         match queue.phase {
             Phase::Open if is_idle => Activity::Idle,
             Phase::Open => Activity::Busy,
             Phase::Closing => {
-                // Without a leader, no answer will come.
-                let is_stuck = matches!(target, Target::Unknown(_));
+                // Without a leader or the time, no answer will come.
+                let is_stuck = matches!(target, Target::Unknown(_)) || !has_time;
                 if !is_idle && !is_stuck {
                     return Activity::Busy;
                 }
@@ -376,6 +382,18 @@ impl Proposer {
 }
 
 impl ProposerContext {
+    fn has_time(&self) -> bool {
+        self.awaited_clock
+            .as_ref()
+            .is_none_or(ClusterClock::is_running)
+    }
+
+    async fn until_has_time(&self) {
+        if let Some(clock) = &self.awaited_clock {
+            clock.until_running().await;
+        }
+    }
+
     /// The next target if `leader` is said to lead. Never the target that has just failed.
     fn target(&self, leader: Option<u64>, from: Target) -> Target {
         match leader.map(NodeId) {

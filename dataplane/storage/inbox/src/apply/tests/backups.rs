@@ -3,7 +3,8 @@
 use tessera_store_base::row_in_page;
 
 use super::*;
-use crate::backup::{BadSessions, SessionsCheck, to_backup};
+use crate::backup::{BadSessions, SessionsCheck, to_backup, with_times_shifted};
+use crate::rows::Presence;
 
 impl World {
     /// Replaces every tenant with a backup of it, in a shard whose log begins again.
@@ -106,4 +107,51 @@ fn pages_become_rows_of_the_tenant_of_the_command_and_only_while_it_is_loaded() 
         .0
         .retain(|key, _| !key.starts_with(tenant(2).as_bytes()));
     assert_eq!(world.rows.0, before);
+}
+
+#[test]
+fn shifted_pages_are_those_of_the_same_commands_at_a_later_time() {
+    let pages_at = |time_ms| {
+        let mut world = World {
+            time_ms,
+            ..World::new()
+        };
+        let AttachOutcome::Owned { incarnation, .. } =
+            world.attach_as(tenant(1), "c", OWN, false, 60)
+        else {
+            panic!("no session")
+        };
+        let insert = Insert {
+            body: &body("message", None),
+            bounds: ROOMY,
+            origin: None,
+            targets: vec![target("c", incarnation, Qos::AtLeastOnce)],
+        };
+        world.apply(tenant(1), &Command::Insert(insert));
+        let due_ms = time_ms + 60_000;
+        world.change_session(tenant(1), b"c", |row| {
+            row.presence = Presence::Offline {
+                due_ms: Some(due_ms),
+            }
+        });
+        for due_ms in [0, due_ms] {
+            let key = Row::Due {
+                due_ms,
+                client: b"c",
+            }
+            .key(tenant(1));
+            world.rows.0.insert(key, Vec::new());
+        }
+        world.backup(tenant(1))
+    };
+    let shifted = |pages: &[Vec<u8>], by_ms| -> Vec<Vec<u8>> {
+        pages
+            .iter()
+            .map(|page| with_times_shifted(page, by_ms).unwrap())
+            .collect()
+    };
+    let (early, late) = (pages_at(1_000), pages_at(9_000));
+    assert_ne!(early, late);
+    assert_eq!(shifted(&early, 8_000), late);
+    assert_eq!(shifted(&late, -8_000), early);
 }
