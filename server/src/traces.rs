@@ -4,7 +4,6 @@
 //! process by accident. These spans have the level DEBUG: without a collector, each costs one comparison.
 //! A thread sends them from a bounded queue. If the collector is slow, spans are dropped and nobody waits.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
@@ -15,6 +14,7 @@ use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::error::OTelSdkResult;
 use opentelemetry_sdk::propagation::TraceContextPropagator;
 use opentelemetry_sdk::trace::{Sampler, SdkTracerProvider, SpanData, SpanExporter};
+use tessera_outage::Outage;
 use tracing::Level;
 use tracing_subscriber::Layer as _;
 use tracing_subscriber::filter::filter_fn;
@@ -49,7 +49,7 @@ impl Traces {
             .build();
         let collector = Collector {
             exporter: exporter.context("traces-url cannot be used")?,
-            has_failed: AtomicBool::new(false),
+            outage: Outage::default(),
         };
         let resource = Resource::builder()
             .with_service_name(service)
@@ -87,21 +87,22 @@ impl Drop for Traces {
 #[derive(Debug)]
 struct Collector {
     exporter: opentelemetry_otlp::SpanExporter,
-    has_failed: AtomicBool,
+    outage: Outage,
 }
 
 impl SpanExporter for Collector {
     async fn export(&self, spans: Vec<SpanData>) -> OTelSdkResult {
         let sent = self.exporter.export(spans).await;
-        match (
-            &sent,
-            self.has_failed.swap(sent.is_err(), Ordering::Relaxed),
-        ) {
-            (Err(error), false) => {
+        match &sent {
+            Ok(()) => {
+                if let Some(lasted) = self.outage.note_success() {
+                    tracing::warn!(?lasted, "the collector takes spans again");
+                }
+            }
+            Err(error) if self.outage.note_failure() => {
                 tracing::warn!(%error, "the collector takes no spans; they are dropped");
             }
-            (Ok(()), true) => tracing::info!("the collector takes spans again"),
-            (Ok(()), false) | (Err(_), true) => {}
+            Err(_logged) => {}
         }
         sent
     }

@@ -6,7 +6,7 @@ use crate::repository::{assert_none, folder_of, packages};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 9] = [
-    &["tenancy", "pem", "ports"],
+    &["tenancy", "pem", "ports", "outage"],
     &["egress", "http-server", "login-methods", "mqtt", "shard"],
     &[
         "session",

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_outage::Outage;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -117,10 +118,14 @@ async fn accept(
     tasks: &TaskTracker,
     stop: &CancellationToken,
 ) {
+    let outage = Outage::default();
     loop {
         let permit = arrivals.permit().await;
         match socket.accept().await {
             Ok((stream, address)) => {
+                if let Some(lasted) = outage.note_success() {
+                    tracing::warn!(on = %arrivals.on(), ?lasted, "connections are accepted again");
+                }
                 let (arrivals, stop) = (Arc::clone(arrivals), stop.clone());
                 tasks.spawn(async move {
                     let arriving = arrivals.take(stream, address);
@@ -129,7 +134,9 @@ async fn accept(
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, on = %arrivals.on(), "connection not accepted");
+                if outage.note_failure() {
+                    tracing::warn!(%error, on = %arrivals.on(), "connection not accepted");
+                }
                 arrivals.close_silent();
                 tokio::time::sleep(ACCEPT_PAUSE).await;
             }

@@ -10,6 +10,7 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tessera_config::Config;
 use tessera_login_methods::token::{TokenError, TokenVerifier, VerifiedToken};
+use tessera_outage::Outage;
 use tessera_tenancy::object::{TokenIssuer, TokenKeys};
 use tessera_tenancy::{ObjectId, TenantId};
 use tokio::sync::watch;
@@ -61,6 +62,7 @@ struct Issuer {
     config: TokenIssuer,
     keys: watch::Sender<Keys>,
     begun: Mutex<Begun>,
+    outage: Outage,
 }
 
 /// The last good keys. None if there were never any.
@@ -144,6 +146,7 @@ impl IssuerKeys {
             config: config.clone(),
             keys: watch::Sender::new(Keys::default()),
             begun: Mutex::default(),
+            outage: Outage::default(),
         });
         if let Some(text) = text {
             issuer.take(text, is_kept);
@@ -177,12 +180,18 @@ impl IssuerKeys {
         tokio::spawn(async move {
             match reading.await {
                 Ok(text) => {
+                    if let Some(lasted) = issuer.outage.note_success() {
+                        tracing::warn!(tenant = %of.0, issuer = %of.1, ?lasted, "the keys of a token issuer can be read again");
+                    }
                     let text: Arc<str> = text.into();
                     if issuer.take(Arc::clone(&text), false) {
                         keep(config, of, url, text).await;
                     }
                 }
-                Err(error) => tracing::info!(%error, "keys of a token issuer not read"),
+                Err(error) if issuer.outage.note_failure() => {
+                    tracing::warn!(tenant = %of.0, issuer = %of.1, %error, "the keys of a token issuer cannot be read");
+                }
+                Err(_logged) => {}
             }
             issuer.keys.send_modify(|keys| keys.reads_ended += 1);
         });

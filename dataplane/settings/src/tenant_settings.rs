@@ -8,8 +8,9 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tessera_config::{Config, ProvidedValues};
+use tessera_outage::Outage;
 use tessera_tenancy::TenantId;
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 
 use crate::provider::{SettingsProvider, SettingsQuestion};
@@ -29,9 +30,6 @@ const WAITING_MAX: usize = 65_536;
 /// Answers that are written to the disk at once.
 const ANSWERS_MAX: usize = 256;
 
-/// Failures are logged as a warning at most this often.
-const WARN_EVERY: Duration = Duration::from_secs(60);
-
 /// Asks a settings provider for each tenant's values, and puts them in force. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct TenantSettings {
@@ -47,7 +45,9 @@ struct Round {
     waiting: VecDeque<TenantId>,
     /// Those, and the ones that are asked for now.
     open: HashSet<TenantId>,
-    warned: Option<Instant>,
+    /// The connected tenants for which the last question has failed.
+    failing: HashSet<TenantId>,
+    outage: Outage,
 }
 
 impl TenantSettings {
@@ -116,7 +116,10 @@ impl TenantSettings {
         for (tenant, answer) in answers {
             round.open.remove(&tenant);
             match answer {
-                Ok(values) => provided.push((tenant, values)),
+                Ok(values) => {
+                    round.note_answer(tenant);
+                    provided.push((tenant, values));
+                }
                 Err(error) => self.failed(round, tenant, &error),
             }
         }
@@ -136,17 +139,31 @@ impl TenantSettings {
 
     fn failed(&self, round: &mut Round, tenant: TenantId, error: &str) {
         self.failures.fetch_add(1, Ordering::Relaxed);
-        let is_new = round.warned.is_none_or(|at| at.elapsed() >= WARN_EVERY);
-        if is_new {
-            round.warned = Some(Instant::now());
+        round.failing.insert(tenant);
+        if round.outage.note_failure() {
             tracing::warn!(%tenant, error, "the provider of tenant settings failed. Its last answers hold");
         }
     }
 }
 
 impl Round {
+    fn note_answer(&mut self, tenant: TenantId) {
+        self.failing.remove(&tenant);
+        if self.failing.is_empty()
+            && let Some(lasted) = self.outage.note_success()
+        {
+            tracing::warn!(?lasted, "the provider of tenant settings answers again");
+        }
+    }
+
     /// A tenant whose last question is not answered yet is not asked for again.
     fn add(&mut self, tenants: Vec<TenantId>) {
+        if !self.failing.is_empty() {
+            let connected = tenants.iter().copied();
+            self.failing = connected
+                .filter(|tenant| self.failing.contains(tenant))
+                .collect();
+        }
         for tenant in tenants {
             if self.waiting.len() < WAITING_MAX && self.open.insert(tenant) {
                 self.waiting.push_back(tenant);

@@ -4,7 +4,7 @@
 //! certificates.
 //!
 //! # Contents
-//! - [`HttpPort`]: accepts connections, and serves a router on each.
+//! - [`HttpPort`]: accepts connections, and serves a router on each. `proxy`: skips the header of a load balancer.
 //! - [`WatchedFiles`]: a value that is made from files, and made again when they change. [`FileError`]: why it cannot be.
 //! - [`WatchedCertificate`]: such a value for a server's certificate and its key.
 //! - [`HttpsCertificate`]: the TLS settings of an HTTPS port, with a certificate that is kept up to date.
@@ -24,6 +24,7 @@ mod certificate;
 mod files;
 mod https;
 mod port;
+mod proxy;
 
 pub use certificate::{CertificateFiles, WatchedCertificate};
 pub use files::{FileError, READ_AGAIN_EVERY, WatchedFiles};

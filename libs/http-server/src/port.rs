@@ -1,6 +1,7 @@
 //! The connections of an HTTP port, bounded in number and time.
 
 use std::fmt;
+use std::io::Cursor;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,12 +9,15 @@ use axum::Router;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use tokio::io::{AsyncRead, AsyncWrite};
+use tessera_outage::Outage;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+
+use crate::proxy;
 
 /// How long a TLS handshake may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
@@ -89,7 +93,11 @@ impl HttpPort {
         cut_off: &CancellationToken,
     ) {
         let permits = Arc::new(Semaphore::new(self.connections_max));
-        while let Some(accepted) = stopping.run_until_cancelled(self.accept(&permits)).await {
+        let outage = Outage::default();
+        while let Some(accepted) = stopping
+            .run_until_cancelled(self.accept(&permits, &outage))
+            .await
+        {
             let Some((stream, permit)) = accepted else {
                 continue;
             };
@@ -109,12 +117,24 @@ impl HttpPort {
     }
 
     /// `None`: the accept failed, and the pause after it is over.
-    async fn accept(&self, permits: &Arc<Semaphore>) -> Option<(TcpStream, OwnedSemaphorePermit)> {
+    async fn accept(
+        &self,
+        permits: &Arc<Semaphore>,
+        outage: &Outage,
+    ) -> Option<(TcpStream, OwnedSemaphorePermit)> {
         let permit = Arc::clone(permits).acquire_owned().await.ok()?;
         match self.listener.accept().await {
-            Ok((stream, _address)) => Some((stream, permit)),
+            Ok((stream, _address)) => {
+                if let Some(lasted) = outage.note_success() {
+                    let address = stream.local_addr().ok().map(tracing::field::display);
+                    tracing::warn!(address, ?lasted, "connections are accepted again");
+                }
+                Some((stream, permit))
+            }
             Err(error) => {
-                tracing::warn!(%error, "{}", self.messages.accept_failed);
+                if outage.note_failure() {
+                    tracing::warn!(%error, "{}", self.messages.accept_failed);
+                }
                 tokio::time::sleep(ACCEPT_AGAIN).await;
                 None
             }
@@ -136,6 +156,18 @@ impl Connection {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "a connection sends in small packets");
         }
+        let (mut reader, writer) = stream.into_split();
+        // Without a header, this waits for the first byte of the handshake or of the request.
+        let limit = tls.as_ref().map_or(HEAD_LIMIT, |_tls| HANDSHAKE_LIMIT);
+        let skipping = tokio::time::timeout(limit, proxy::skip_header(&mut reader));
+        let first = match self.stopping.run_until_cancelled(skipping).await {
+            Some(Ok(Ok(first))) => first,
+            Some(Ok(Err(error))) => {
+                return tracing::debug!(%error, "{}", self.messages.connection_failed);
+            }
+            Some(Err(_)) | None => return,
+        };
+        let stream = tokio::io::join(Cursor::new(first).chain(reader), writer);
         let Some(tls) = tls else {
             return self.serve_requests(stream).await;
         };

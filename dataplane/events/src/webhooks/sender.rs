@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use tessera_egress::{CircuitBreaker, SigningKey};
+use tessera_outage::Outage;
 use tessera_tenancy::object::EventWebhook;
 use tessera_tenancy::{ObjectId, TenantId};
 
@@ -17,12 +18,15 @@ use crate::event::Event;
 
 /// Several events in one request (`CloudEvents`, JSON batch format).
 const CONTENT_TYPE: &str = "application/cloudevents-batch+json";
+/// A webhook that fails for longer is logged.
+const FAILURES_TOLERATED: Duration = Duration::from_secs(5);
 
 pub(super) struct Sender {
     shared: Arc<Shared>,
     webhook: (TenantId, ObjectId),
     queue: Arc<Queue>,
     breaker: CircuitBreaker,
+    outage: Outage,
 }
 
 /// What became of an attempt.
@@ -45,6 +49,7 @@ impl Sender {
             webhook,
             queue,
             breaker: CircuitBreaker::default(),
+            outage: Outage::after(FAILURES_TOLERATED),
         }
     }
 
@@ -126,15 +131,20 @@ impl Sender {
         let Some(webhook) = self.shared.webhook(self.webhook) else {
             return Sent::Deleted;
         };
+        let (tenant, name) = (self.webhook.0, &webhook.name);
         match self.try_send(&webhook, id, body).await {
             Ok(()) => {
                 self.shared.accepted.fetch_add(1, Ordering::Relaxed);
+                if let Some(lasted) = self.outage.note_success() {
+                    tracing::warn!(%tenant, webhook = %name, ?lasted, "a webhook takes events again");
+                }
                 Sent::Accepted
             }
             Err(error) => {
                 self.shared.failed.fetch_add(1, Ordering::Relaxed);
-                let (tenant, name) = (self.webhook.0, &webhook.name);
-                tracing::debug!(%tenant, webhook = %name, error, "events not sent");
+                if self.outage.note_failure() {
+                    tracing::warn!(%tenant, webhook = %name, error, "a webhook takes no events");
+                }
                 Sent::Failed
             }
         }
@@ -159,7 +169,7 @@ impl Sender {
 }
 
 /// Receivers compare the time of a request with their own clock, so it must be the system's.
-fn since_1970() -> std::time::Duration {
+fn since_1970() -> Duration {
     SystemTime::now()
         .duration_since(UNIX_EPOCH)
         .unwrap_or_default()

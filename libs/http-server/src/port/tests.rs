@@ -4,6 +4,9 @@ use std::fs;
 
 use axum::routing::get;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::aws_lc_rs;
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::*;
 use crate::certificate::CertificateFiles;
@@ -83,6 +86,38 @@ async fn plain_text_on_the_port_for_tls_ends_only_its_own_connection() {
     let response = client(&trusted).get(&url).send().await.unwrap();
     assert_eq!(response.text().await.unwrap(), "served");
     stopping.cancel();
+}
+
+#[tokio::test]
+async fn a_request_is_served_with_and_without_a_proxy_header() {
+    let stopping = CancellationToken::new();
+    let (plain, _) = port(&stopping, false).await;
+    let (encrypted, trusted) = port(&stopping, true).await;
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(tessera_pem::certificates(trusted.as_bytes()).unwrap());
+    let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+    let config = config.with_safe_default_protocol_versions().unwrap();
+    let tls = TlsConnector::from(Arc::new(
+        config.with_root_certificates(roots).with_no_client_auth(),
+    ));
+    for header in proxy::tests::HEADERS {
+        let connect = async |address| {
+            let mut stream = TcpStream::connect(address).await.unwrap();
+            stream.write_all(header).await.unwrap();
+            stream
+        };
+        assert_served(connect(plain).await).await;
+        let name = "localhost".try_into().unwrap();
+        assert_served(tls.connect(name, connect(encrypted).await).await.unwrap()).await;
+    }
+    stopping.cancel();
+}
+
+async fn assert_served(mut stream: impl AsyncRead + AsyncWrite + Unpin) {
+    stream.write_all(b"GET / HTTP/1.0\r\n\r\n").await.unwrap();
+    let mut status = [0; 12];
+    stream.read_exact(&mut status).await.unwrap();
+    assert_eq!(&status, b"HTTP/1.0 200");
 }
 
 /// What clients may have sent: nothing, half a head, half a body, a request that is answered.
