@@ -4,6 +4,7 @@
 use std::io;
 use std::time::Duration;
 
+use tessera_outage::Outage;
 use tessera_tenancy::ClusterId;
 
 use crate::guest::{Guest, Request, Response, is_other_cluster};
@@ -14,6 +15,8 @@ use crate::tls::TlsError;
 
 /// Pause before all members are asked again.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
+/// A member that starts together with the new node may not listen yet.
+const TOLERATED: Duration = Duration::from_secs(1);
 
 /// What a new node needs to be a member.
 #[derive(Debug)]
@@ -46,9 +49,15 @@ pub enum JoinError {
 /// until one does.
 pub async fn join(addresses: &[String], token: &JoinToken) -> Result<Admission, JoinError> {
     let guest = Guest::new(token)?;
+    let outages: Vec<_> = addresses.iter().map(|_| Outage::after(TOLERATED)).collect();
     loop {
-        for address in addresses {
+        for (address, outage) in addresses.iter().zip(&outages) {
             let response = guest.ask(address, Request::Join).await;
+            if let Err(error) = &response
+                && outage.note_failure()
+            {
+                tracing::warn!(%address, %error, "no member answers at this address; the node waits to join");
+            }
             if let Some(admission) = admission(address, response)? {
                 return Ok(admission);
             }
@@ -75,9 +84,6 @@ fn admission(
         Ok(Response::Refused) => Err(JoinError::Refused(address.to_owned())),
         Ok(Response::NotReady | Response::Operated(_)) => Ok(None),
         Err(error) if is_other_cluster(&error) => Err(JoinError::OtherCluster(address.to_owned())),
-        Err(error) => {
-            tracing::info!(%address, %error, "this member does not let the node join yet");
-            Ok(None)
-        }
+        Err(_unreachable) => Ok(None),
     }
 }

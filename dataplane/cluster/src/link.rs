@@ -3,6 +3,7 @@
 mod dial;
 mod direct;
 mod listen;
+mod outages;
 mod streams;
 
 use std::collections::HashMap;
@@ -24,6 +25,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use self::direct::DirectCalls;
+use self::outages::PeerOutages;
 pub use self::streams::ArrivedStream;
 use crate::calls::{CallError, Request};
 use crate::guest;
@@ -86,6 +88,7 @@ pub(crate) struct Shared {
     /// One for each caller and lane: the newest.
     pub(crate) incoming: Mutex<HashMap<(NodeId, Lane), Arc<IncomingLane>>>,
     lives: KnownLives,
+    outages: PeerOutages,
     /// The encoded list of members for nodes that join. `None`: there is none yet.
     members: ArcSwapOption<Vec<u8>>,
     /// Whether others know a later run of this node, or have removed it.
@@ -120,6 +123,7 @@ impl Link {
             outgoing: RwLock::default(),
             incoming: Mutex::default(),
             lives: KnownLives::default(),
+            outages: PeerOutages::default(),
             members: ArcSwapOption::empty(),
             outdated: watch::Sender::new(false),
             runtime: Handle::current(),
@@ -246,6 +250,7 @@ impl Link {
     pub(crate) fn remove(&self, node: NodeId) {
         self.0.lives.remove(node);
         self.0.addresses.write().remove(&node);
+        self.0.outages.forget(node);
         let all = self.0.incoming.lock();
         let lanes = all.iter().filter(|((from, _), _)| *from == node);
         lanes.for_each(|(_, lane)| lane.cut_off(CutOff::Removed));
@@ -385,14 +390,6 @@ impl Shared {
 
     /// Whether this node talks to the one that has sent this.
     pub(crate) fn agree(&self, theirs: &Hello) -> Result<(), HelloError> {
-        let agreed = self.check(theirs);
-        // Time does not heal this, so somebody must see it.
-        agreed.inspect_err(
-            |error| tracing::warn!(node = %theirs.node, %error, "two nodes cannot talk to each other"),
-        )
-    }
-
-    fn check(&self, theirs: &Hello) -> Result<(), HelloError> {
         theirs.common_protocol(self.cluster)?;
         self.check_lives(Caller {
             node: theirs.node,
@@ -434,6 +431,7 @@ async fn check_deadlines(shared: Arc<Shared>) {
         outgoing.iter().for_each(|lane| lane.handle_timeout(now));
         let incoming: Vec<_> = shared.incoming.lock().values().cloned().collect();
         incoming.iter().for_each(|lane| lane.handle_timeout(now));
+        shared.outages.handle_timeout();
     }
 }
 

@@ -2,12 +2,14 @@
 //!
 //! - `member`, `list`: what is known, and how two lists become one. Pure.
 //! - `detector`: who can be reached. Pure.
+//! - `hints`: how members find each other when all have new addresses.
 //! - This module sends their messages over the urgent lane, where heartbeats travel, too: so whoever
 //!   answers there can also serve.
 
 mod detector;
 #[cfg(test)]
 mod golden;
+mod hints;
 mod list;
 mod member;
 mod store;
@@ -78,6 +80,8 @@ struct State {
     detector: Detector,
     random: StdRng,
     must_store: bool,
+    /// This node has removed itself, at the end of leaving.
+    has_left: bool,
 }
 
 impl Membership {
@@ -113,6 +117,7 @@ impl Membership {
                 detector: Detector::new(node, life, for_detector),
                 random,
                 must_store: false,
+                has_left: false,
             }),
             started: Instant::now(),
             woken: Notify::new(),
@@ -137,8 +142,20 @@ impl Membership {
 
     /// Changes a member's standing, everywhere. `false`: there is no such member.
     pub fn change(&self, node: NodeId, change: MemberChange) -> bool {
-        let changed = self.0.state.lock().list.change(node, change);
+        let mut state = self.0.state.lock();
+        state.has_left |= node == self.0.link.node() && change == MemberChange::Remove;
+        let changed = state.list.change(node, change);
+        drop(state);
         changed.map(|member| self.spread(node, member)).is_some()
+    }
+
+    /// While a member cannot be reached, asks whoever answers at these addresses (`HOST:PORT`) for its list of members.
+    pub fn follow_hints(&self, addresses: &[String]) {
+        for address in addresses {
+            self.0
+                .link
+                .spawn(Arc::clone(&self.0).follow_hint(address.clone()));
+        }
     }
 
     /// Changes [`Record::info`] of this node, everywhere.
@@ -156,34 +173,28 @@ impl Membership {
     }
 }
 
-/// Logs which members have come and gone.
+/// Logs which members have come and gone. The link warns of one that stays away, with the cause.
 fn log_changes(former: &[MemberStatus], members: &[MemberStatus]) {
-    for member in members {
-        let MemberStatus {
-            node, is_reachable, ..
-        } = member;
-        let known = former.iter().find(|former| former.node == *node);
-        if known.is_some_and(|known| known.is_reachable) == *is_reachable {
-            continue;
-        }
-        let address = &member.member.record.address;
-        if *is_reachable {
-            tracing::info!(%node, %address, "a member of the cluster can be reached");
-        } else {
-            tracing::warn!(%node, %address, "a member of the cluster cannot be reached");
+    let is_removed = |status: &MemberStatus| status.member.standing == Standing::Removed;
+    for status in members {
+        let (node, address) = (status.node, &status.member.record.address);
+        let known = former.iter().find(|former| former.node == node);
+        if is_removed(status) {
+            if known.is_some_and(|known| !is_removed(known)) {
+                tracing::info!(%node, %address, "a node is no member of the cluster any more");
+            }
+        } else if known.is_some_and(|known| known.is_reachable) != status.is_reachable {
+            let state = if status.is_reachable { "up" } else { "down" };
+            tracing::info!(%node, %address, "a member of the cluster is {state}");
         }
     }
 }
 
 impl Inner {
     fn begin(self: &Arc<Self>) {
-        let (known, own) = {
-            let state = self.state.lock();
-            let own = state.list.members().get(&self.link.node()).cloned();
-            (state.list.all(), own)
-        };
+        let known = self.state.lock().list.all();
         self.take_over(known);
-        self.tell_all(&own.map(|own| (self.link.node(), own)).into_iter().collect());
+        self.tell_own_record();
         let owner = Arc::downgrade(self);
         let handler = move |_from, request: Bytes| {
             let answer = owner.upgrade().map(|inner| inner.answer(&request));
@@ -216,7 +227,9 @@ impl Inner {
 
     fn end(&self) {
         let error = self.file.mark_outdated();
-        tracing::error!(%error, "this node must not go on");
+        if !self.state.lock().has_left {
+            tracing::error!(%error, "this node must not go on");
+        }
         self.outdated.send_replace(true);
     }
 
@@ -368,6 +381,12 @@ impl Inner {
                 inner.merge(list::decode_members(&news).unwrap_or_default());
             }
         });
+    }
+
+    fn tell_own_record(&self) {
+        let node = self.link.node();
+        let own = self.state.lock().list.members().get(&node).cloned();
+        self.tell_all(&own.map(|own| (node, own)).into_iter().collect());
     }
 
     fn tell_all(&self, changed: &Members) {

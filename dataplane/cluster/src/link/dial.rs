@@ -26,12 +26,18 @@ pub(super) async fn connect(shared: Arc<Shared>, to: NodeId, lane: Lane, calls: 
         calls: Arc::clone(&calls),
     };
     let opening = timeout(CONNECT_MAX, open(&shared, to, lane)).await;
-    let error = match opening {
-        Err(_elapsed) => ConnectionError::TooSlow(CONNECT_MAX),
-        Ok(Err(error)) => error,
-        Ok(Ok(pump)) => {
+    let error = match opening.unwrap_or(Err(ConnectionError::TooSlow(CONNECT_MAX))) {
+        Ok(pump) => {
             calls.connected();
+            shared.outages.note_connected(to);
             pump.run(&*calls).await
+        }
+        Err(error) => {
+            // A node that was removed has no address.
+            if let Some(address) = shared.address(to) {
+                shared.outages.note_failure(to, &address, &error);
+            }
+            error
         }
     };
     tracing::debug!(%to, ?lane, %error, "a connection to another node has ended");

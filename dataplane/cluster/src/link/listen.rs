@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_outage::Outage;
 use tessera_shard::Lane;
 use tessera_tenancy::NodeId;
 use tokio::io::BufReader;
@@ -29,6 +30,7 @@ const HELLO_BYTES_MAX: usize = 1_024;
 
 pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
     let strangers = Arc::new(Semaphore::new(STRANGERS_MAX));
+    let outage = Outage::default();
     loop {
         let Ok(permit) = Arc::clone(&strangers).acquire_owned().await else {
             return;
@@ -36,11 +38,16 @@ pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
         let stream = match listener.accept().await {
             Ok((stream, _address)) => stream,
             Err(error) => {
-                tracing::warn!(%error, "a connection of another node was not accepted");
+                if outage.note_failure() {
+                    tracing::warn!(%error, "a connection of another node was not accepted");
+                }
                 tokio::time::sleep(ACCEPT_PAUSE).await;
                 continue;
             }
         };
+        if let Some(lasted) = outage.note_success() {
+            tracing::warn!(?lasted, "connections of other nodes are accepted again");
+        }
         let owner = Arc::clone(&shared);
         shared.spawn(async move {
             let greeted = timeout(CONNECT_MAX, greet(&owner, stream)).await;

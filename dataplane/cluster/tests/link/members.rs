@@ -6,6 +6,7 @@ use tessera_cluster::{
     ClusterKey, Life, Link, MemberChange, MemberStatus, MembersError, Membership, Standing,
 };
 use tessera_tenancy::{Incarnation, NodeId};
+use tokio::net::TcpSocket;
 
 use crate::nodes::{listening, options};
 
@@ -17,6 +18,7 @@ struct Hosts {
 /// A running process.
 struct Host {
     link: Link,
+    address: String,
     membership: Membership,
 }
 
@@ -38,7 +40,11 @@ impl Hosts {
         let (link, address) = listening(options).await;
         let membership =
             Membership::start(&link, self.file(node), &address.to_string(), Vec::new())?;
-        Ok(Host { link, membership })
+        Ok(Host {
+            link,
+            address: address.to_string(),
+            membership,
+        })
     }
 
     async fn start(&self, node: u64, incarnation: u64) -> Host {
@@ -100,6 +106,39 @@ async fn members_find_each_other_notice_a_death_and_take_a_new_address_over() {
     first.sees(is_removed).await;
     third.is_outdated().await;
     for host in [first, second, third] {
+        host.link.shutdown().await;
+    }
+}
+
+#[tokio::test]
+async fn members_that_all_have_new_addresses_find_each_other_through_one_hint() {
+    let hosts = Hosts::new();
+    // Each gets the list of the one before it.
+    let former_ports = [(); 3].map(|()| TcpSocket::new_v4().unwrap());
+    for (node, former) in (1..).zip(&former_ports) {
+        if node > 1 {
+            hosts.join(node, node - 1);
+        }
+        // Nobody listens at this port, and nobody else can take it.
+        former.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let address = former.local_addr().unwrap().to_string();
+        let link = Link::start(options(node, &hosts.key)).unwrap();
+        Membership::start(&link, hosts.file(node), &address, Vec::new()).unwrap();
+        link.shutdown().await;
+    }
+    let moved = [
+        hosts.start(1, 2).await,
+        hosts.start(2, 2).await,
+        hosts.start(3, 2).await,
+    ];
+    for host in &moved {
+        host.membership
+            .follow_hints(std::slice::from_ref(&moved[0].address));
+    }
+    for host in &moved {
+        host.reaches(&[1, 2, 3]).await;
+    }
+    for host in moved {
         host.link.shutdown().await;
     }
 }
