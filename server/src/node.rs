@@ -111,11 +111,11 @@ struct Flags {
     /// The address at which other nodes reach this one. Default: that of --cluster-listen.
     #[arg(long, value_name = "HOST:PORT")]
     cluster_advertise: Option<String>,
-    /// Joins the cluster of this node if the data folder is empty. May be given several times: one node that answers is
-    /// enough.
+    /// The address of a member. A node with an empty data folder joins its cluster. A member asks there for the addresses of
+    /// members that it cannot reach. May be given several times: one node that answers is enough.
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "init_cluster")]
     join: Vec<String>,
-    /// The file with the token to join with. `tessera cluster token` makes one.
+    /// The file with the token to join with, if the data folder is empty. `tessera cluster token` makes one.
     #[arg(long, value_name = "FILE")]
     join_token_file: Option<PathBuf>,
     /// What this member of a cluster may do, separated by commas: serve `devices`, and vote for routes (`dist`), sessions
@@ -174,6 +174,7 @@ impl NodeArgs {
         let print_config = self.flags.print_config;
         let holding = self.holding()?;
         if print_config {
+            crate::log::filter(holding.log.as_deref().unwrap_or_default())?;
             let text = toml::to_string(&holding)?;
             return Ok(std::io::stdout().lock().write_all(text.as_bytes())?);
         }
@@ -347,7 +348,7 @@ fn cluster_options(
         }
         (through, token_file) => Some(JoinOptions {
             through: through.to_vec(),
-            token_file: required(token_file.clone(), "join-token-file")?,
+            token_file: token_file.clone(),
         }),
     };
     let level_max = holding

@@ -177,6 +177,11 @@ pub(crate) mod v311 {
             sending.await.unwrap();
         }
 
+        /// Waits until the server has closed the connection.
+        pub(crate) async fn until_disconnected(&mut self) {
+            while timeout(TIMEOUT, self.events.poll()).await.unwrap().is_ok() {}
+        }
+
         /// Whether any message was received before the next PUBACK.
         pub(crate) async fn has_messages(&mut self) -> bool {
             self.publish("nobody", QoS::AtLeastOnce, false, "").await;

@@ -14,14 +14,15 @@ use tokio::time::timeout;
 
 use crate::clients::{Login, v311};
 use crate::cluster::publish;
-use crate::dev::{Dev, Sandbox, TESSERA, TIMEOUT, free_port, kill, text, until};
+use crate::dev::{TESSERA, TIMEOUT, free_port, kill, text, until};
+use crate::installation::{Installation, Postgres};
 
 const PAGE: &str = include_str!("../../docs/cluster.md");
 
-/// Somebody who follows the page. `dev` provides the control plane.
+/// Somebody who follows the page.
 struct Operator {
-    sandbox: Sandbox,
-    dev: Dev,
+    installation: Installation,
+    device: Login,
     /// Machine N has the address 127.0.0.N, with the same port on all.
     cluster_port: u16,
     running: BTreeMap<u8, (Child, Login)>,
@@ -36,11 +37,11 @@ fn commands() -> impl Iterator<Item = &'static str> {
 }
 
 impl Operator {
-    async fn new() -> Self {
-        let sandbox = Sandbox::new();
+    async fn new(postgres: &Postgres) -> Self {
+        let (installation, device) = Installation::start_without_node(postgres).await;
         Self {
-            dev: sandbox.start().await,
-            sandbox,
+            installation,
+            device,
             cluster_port: free_port(),
             running: BTreeMap::new(),
             settings: "",
@@ -69,8 +70,8 @@ impl Operator {
         let mut shell = Command::new("sh");
         shell.arg("-c").arg(words.collect::<Vec<_>>().join(" "));
         shell
-            .current_dir(self.sandbox.path("."))
-            .env("TESSERA_CONTEXT", self.sandbox.data().join("dev.json"));
+            .current_dir(self.installation.sandbox.path("."))
+            .envs(self.installation.client_environment());
         shell.stdin(Stdio::null()).kill_on_drop(true);
         shell
     }
@@ -93,21 +94,30 @@ impl Operator {
     }
 
     fn log(&self, machine: u8) -> PathBuf {
-        self.sandbox.path(&format!("node-{machine}.log"))
+        self.installation
+            .sandbox
+            .path(&format!("node-{machine}.log"))
     }
 
     fn configure(&self, machine: u8) -> Login {
-        let (port, admin, control) = (free_port(), free_port(), &self.dev.ready["api_url"]);
+        let (port, admin, control) = (free_port(), free_port(), self.installation.url());
         let file = format!(
-            "data-dir = 'machine-{machine}'\ncontrol-url = {control}\n\
-             push-key-file = 'data/keys/push.key'\nserver-key-file = 'data/keys/server.key'\n\
+            "data-dir = 'machine-{machine}'\ncontrol-url = '{control}'\n\
+             push-key-file = 'push.key'\nserver-key-file = 'server.key'\n\
              mqtt-listen = '127.0.0.1:{port}'\nadmin-listen = '127.0.0.1:{admin}'\n{}",
             self.settings
         );
-        fs::write(self.sandbox.path(&format!("node-{machine}.toml")), file).unwrap();
+        fs::write(
+            self.installation
+                .sandbox
+                .path(&format!("node-{machine}.toml")),
+            file,
+        )
+        .unwrap();
         Login {
             port,
-            ..Login::of(&self.dev.ready, 0)
+            username: self.device.username.clone(),
+            password: self.device.password.clone(),
         }
     }
 
@@ -155,9 +165,8 @@ impl Operator {
     }
 
     async fn cluster(&self) -> Cluster {
-        let status = self.sandbox.tessera("cluster status -o json").await;
-        assert!(status.status.success(), "{}", text(&status.stderr));
-        serde_json::from_slice(&status.stdout).unwrap()
+        let status = self.installation.tessera("cluster status -o json").await;
+        serde_json::from_slice(&status).unwrap()
     }
 
     async fn member(&self, machine: u8) -> ClusterMember {
@@ -295,7 +304,8 @@ impl Drop for Operator {
 
 #[tokio::test]
 async fn every_command_of_the_page_works_and_no_message_is_lost() {
-    let mut operator = Operator::new().await;
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::new(&postgres).await;
     operator.settings = "cluster-level-max = 1";
     operator.start(1, "--init-cluster").await;
     operator
@@ -326,5 +336,4 @@ async fn every_command_of_the_page_works_and_no_message_is_lost() {
         operator.published.retain(|topic| *topic != arrived);
     }
     assert_eq!(operator.not_run, BTreeSet::new());
-    operator.dev.stop().await;
 }

@@ -32,7 +32,7 @@ pub(crate) struct Installation {
 }
 
 /// A process of the product; killed when dropped.
-struct Process(Child);
+pub(crate) struct Process(Child);
 
 impl Drop for Process {
     fn drop(&mut self) {
@@ -190,17 +190,9 @@ impl Drop for Postgres {
 impl Installation {
     /// Starts both and creates the tenant `acme`.
     pub(crate) async fn start(postgres: &Postgres) -> Self {
-        let sandbox = Sandbox::new();
-        fs::write(sandbox.path("push.key"), "11".repeat(32)).unwrap();
-        fs::write(sandbox.path("server.key"), "22".repeat(32)).unwrap();
-        let mut installation = Self {
-            sandbox,
-            control: None,
-            node: None,
-        };
-        installation.use_database(postgres);
+        let mut installation = Self::prepare(postgres);
         installation.start_control().await;
-        installation.start_node().await;
+        installation.start_node(&[]).await;
         let acme = TenantCreate {
             slug: "acme".to_owned(),
             plan: "free".to_owned(),
@@ -213,6 +205,64 @@ impl Installation {
         installation
     }
 
+    /// Starts only the control plane, and creates the tenant `acme`. Also returns the login of a device, without a port.
+    pub(crate) async fn start_without_node(postgres: &Postgres) -> (Self, Login) {
+        let mut installation = Self::prepare(postgres);
+        installation.start_control().await;
+        installation
+            .tessera("tenant create acme --plan enterprise")
+            .await;
+        let created = installation
+            .tessera("credential create acme device -o json")
+            .await;
+        let created: serde_json::Value = serde_json::from_slice(&created).unwrap();
+        let login = Login {
+            port: 0,
+            username: "acme.device".to_owned(),
+            password: created["secret"].as_str().unwrap().to_owned(),
+        };
+        (installation, login)
+    }
+
+    /// Runs a client command that must succeed, and returns its output.
+    pub(crate) async fn tessera(&self, line: &str) -> Vec<u8> {
+        let mut command = tokio::process::Command::new(TESSERA);
+        command
+            .args(line.split(' '))
+            .envs(self.client_environment())
+            .stdin(Stdio::null());
+        let output = command.output().await.unwrap();
+        assert!(
+            output.status.success(),
+            "{line}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        output.stdout
+    }
+
+    /// The variables with which client commands act as the platform administrator.
+    pub(crate) fn client_environment(&self) -> [(&'static str, String); 2] {
+        let key = fs::read_to_string(self.sandbox.path("admin.key")).unwrap();
+        [
+            ("TESSERA_API_URL", self.url()),
+            ("TESSERA_API_KEY", key.trim().to_owned()),
+        ]
+    }
+
+    /// Writes the keys, and starts nothing.
+    pub(crate) fn prepare(postgres: &Postgres) -> Self {
+        let sandbox = Sandbox::new();
+        fs::write(sandbox.path("push.key"), "11".repeat(32)).unwrap();
+        fs::write(sandbox.path("server.key"), "22".repeat(32)).unwrap();
+        let installation = Self {
+            sandbox,
+            control: None,
+            node: None,
+        };
+        installation.use_database(postgres);
+        installation
+    }
+
     /// Makes the control plane use this database server.
     pub(crate) fn use_database(&self, postgres: &Postgres) {
         let next = self.sandbox.path("next");
@@ -221,18 +271,22 @@ impl Installation {
     }
 
     pub(crate) async fn start_control(&mut self) {
+        self.control = Some(self.spawn_control(self.sandbox.api_port));
+        self.until_ready().await;
+    }
+
+    pub(crate) fn spawn_control(&self, port: u16) -> Process {
         let address = self.sandbox.path("address");
         let database = format!(
             "postgres://tess@localhost/{DATABASE}?host={}",
             address.display()
         );
-        let listen = format!("127.0.0.1:{}", self.sandbox.api_port);
+        let listen = format!("127.0.0.1:{port}");
         let key = self.sandbox.path("admin.key");
         let mut command = self.command("control", &self.sandbox.path("."));
         command.args(["--database-url", &database, "--listen", &listen]);
         command.arg("--bootstrap-platform-key-file").arg(key);
-        self.control = Some(Process(command.spawn().unwrap()));
-        self.until_ready().await;
+        Process(command.spawn().unwrap())
     }
 
     pub(crate) fn stop_control(&mut self) {
@@ -247,12 +301,13 @@ impl Installation {
         .await;
     }
 
-    async fn start_node(&mut self) {
+    pub(crate) async fn start_node(&mut self, options: &[&str]) {
         let (mqtt, admin) = (self.sandbox.mqtt_port, free_port());
         let key = |name| self.sandbox.path(name);
         let mut command = self.command("node", &self.sandbox.path("node"));
         command
             .args(["--init-cluster", "--control-url", &self.url()])
+            .args(options)
             .args(["--mqtt-listen", &format!("127.0.0.1:{mqtt}")])
             .args(["--admin-listen", &format!("127.0.0.1:{admin}")])
             .arg("--push-key-file")
@@ -294,7 +349,7 @@ impl Installation {
         fs::read_to_string(self.log(what)).unwrap()
     }
 
-    fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://127.0.0.1:{}", self.sandbox.api_port)
     }
 

@@ -6,6 +6,7 @@
 )]
 
 mod backup;
+mod belonging;
 mod clients;
 mod cluster;
 mod cluster_page;

@@ -34,9 +34,22 @@ pub struct NodeStatus {
     pub incarnation: u64,
     /// The newest configuration revision that it reported; null if none yet.
     pub applied_revision: Option<u64>,
-    /// Why it keeps the configuration that it has, and refuses what it is sent; null if it follows.
+    /// Why it serves no device, or refuses the configuration that it is sent, or what is wrong with its keys; null if
+    /// nothing is wrong.
     #[serde(default)]
     pub problem: Option<String>,
+    /// The id of its cluster; null if its version does not report it.
+    #[serde(default)]
+    pub cluster: Option<String>,
+    /// A fingerprint of each key in its `server.key`. The control plane logs its own when it starts.
+    #[serde(default)]
+    pub server_key_fingerprints: Vec<String>,
+    /// A fingerprint of each key in its `push.key`.
+    #[serde(default)]
+    pub push_key_fingerprints: Vec<String>,
+    /// Whether it has left, was removed, or belongs to another cluster than the accepted one. Nothing waits for it then.
+    #[serde(default)]
+    pub gone: bool,
     /// Whether it was heard from in the last ten seconds.
     pub live: bool,
     /// When it was last heard from.
@@ -51,6 +64,10 @@ impl From<Node> for NodeStatus {
             incarnation: node.incarnation,
             applied_revision: node.applied_revision,
             problem: None,
+            cluster: None,
+            server_key_fingerprints: Vec::new(),
+            push_key_fingerprints: Vec::new(),
+            gone: false,
             live: node.live,
             last_seen_at: node.last_seen_at,
         }

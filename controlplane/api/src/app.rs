@@ -1,10 +1,12 @@
 //! What all requests share.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde_json::Value;
 use tessera_domain::CursorKey;
 use tessera_egress::AllowedNetworks;
+use tessera_outage::Outage;
 use tessera_push::{Hub, NodeRequests};
 use tessera_store::Store;
 use tessera_tenancy::{FrameKey, ServerKey};
@@ -23,13 +25,15 @@ use crate::request_rates::RequestRates;
 const HASHING_MAX: usize = 4;
 /// Streams to nodes at once.
 pub(crate) const STREAMS_MAX: usize = 1_024;
-/// Streams that read from the database at once. The other connections are left to requests.
-pub(crate) const STREAM_READS_MAX: usize = 4;
+/// Work on the database that fails for this time is logged. An outage of the whole database is noticed sooner.
+pub(crate) const FAILURES_TOLERATED: Duration = Duration::from_secs(5);
 
 /// What all requests share.
 #[derive(Debug)]
 pub(crate) struct App {
     pub(crate) store: Store,
+    pub(crate) database_outage: Outage,
+    pub(crate) check_in_outage: Outage,
     pub(crate) hub: Hub,
     pub(crate) propagation: PropagationTimes,
     pub(crate) node_requests: NodeRequests,
@@ -43,6 +47,7 @@ pub(crate) struct App {
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) streams: Arc<Semaphore>,
+    /// Streams that read from the database at once: a quarter of its connections. The others are left to requests.
     pub(crate) stream_reads: Arc<Semaphore>,
     pub(crate) tasks: TaskTracker,
     pub(crate) stopping: CancellationToken,
@@ -57,9 +62,12 @@ impl App {
         allowed_networks: AllowedNetworks,
         document: Value,
     ) -> Result<Self, prometheus::Error> {
+        let connections = store.connections_max();
         Ok(Self {
             cursors: CursorKey::new(&server_key),
             store,
+            database_outage: Outage::default(),
+            check_in_outage: Outage::after(FAILURES_TOLERATED),
             hub,
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
@@ -69,10 +77,13 @@ impl App {
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
-            request_rates: RequestRates::new(Handle::current().metrics().num_workers()),
+            request_rates: RequestRates::new(
+                Handle::current().metrics().num_workers(),
+                connections,
+            ),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
-            stream_reads: Arc::new(Semaphore::new(STREAM_READS_MAX)),
+            stream_reads: Arc::new(Semaphore::new((connections / 4).max(1))),
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),
         })

@@ -10,12 +10,14 @@ use axum::{Extension, Router};
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_api_types::Endpoints;
 use tessera_domain::Role;
+use tessera_outage::Outage;
 use tessera_push::Hub;
 use tessera_store::{
     ApiKeyNew, CreateApiKeyError, MigrateError, Store, StoreError, StoreOptions, View, migrate,
 };
 use tessera_tenancy::{ApiKeyId, ServerKey};
 use tokio::time::Instant;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::app::App;
 use crate::document;
@@ -25,7 +27,7 @@ use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key,
 use crate::ports::Ports;
 use crate::push_source::head_of;
 use crate::random::random_bytes;
-use crate::{jobs, query_routes, routes};
+use crate::{jobs, query_routes, routes, sharing};
 
 /// Connections to the database at most.
 const CONNECTIONS_MAX: u32 = 16;
@@ -33,6 +35,8 @@ const CONNECTIONS_MAX: u32 = 16;
 const ACQUIRE_LIMIT: Duration = Duration::from_millis(1_500);
 /// How long a start waits for the database to answer.
 const START_LIMIT: Duration = Duration::from_secs(30);
+/// After this time, the log says what the start waits for.
+const START_TOLERATED: Duration = Duration::from_secs(1);
 /// How long to wait before asking it again.
 const START_AGAIN: Duration = Duration::from_millis(200);
 /// How long requests may still take when the process stops. Supervisors kill after 10 s as a rule.
@@ -71,18 +75,10 @@ impl Control {
     pub async fn start(options: ControlOptions) -> anyhow::Result<Self> {
         let push_key = read_push_key(&options.push_key_file)?;
         let server_key = read_server_key(&options.server_key_file)?;
+        tracing::info!(server_key = ?server_key.short_fingerprints(), push_key = ?push_key.short_fingerprints(),
+            "the fingerprints of the keys");
         let ports = Ports::open(&options).await?;
-        migrate_when_it_answers(&options.database_url).await?;
-        let store = Store::open(StoreOptions {
-            url: options.database_url,
-            connections_max: CONNECTIONS_MAX,
-            acquire_timeout: ACQUIRE_LIMIT,
-        })
-        .await?;
-        store
-            .seed_plans()
-            .await
-            .context("cannot make the built-in plans")?;
+        let store = open_when_it_answers(&options.database_url).await?;
         if let Some(path) = &options.bootstrap_platform_key_file {
             bootstrap_platform_key(&store, &server_key, path).await?;
         }
@@ -92,7 +88,8 @@ impl Control {
         let app = Arc::new(App::new(
             store, hub, server_key, push_key, networks, document,
         )?);
-        jobs::expect_nodes(&app).await?;
+        sharing::expect_nodes(&app).await?;
+        app.read_gone_nodes().await?;
         let router = wired(router, &app)
             .layer(Extension(RequestTimes::new()?))
             .layer(Extension(Endpoints::new(options.endpoints)));
@@ -109,6 +106,8 @@ impl Control {
     pub async fn serve(self, shutdown: impl Future<Output = ()> + Send) {
         let Self { app, ports, router } = self;
         jobs::start(&app);
+        // It outlives the requests: their nodes go on at another control plane when this one stops.
+        let sharing = AbortOnDropHandle::new(tokio::spawn(sharing::run(app.clone())));
         let connections = app.tasks.clone();
         tokio::select! {
             () = ports.serve(router, &connections, &app.stopping) => {}
@@ -122,6 +121,7 @@ impl Control {
         {
             tracing::warn!("some requests did not end in time");
         }
+        drop(sharing);
         // Closing waits for connections in use, and the database may never answer.
         if tokio::time::timeout(CLOSE_LIMIT, app.store.close())
             .await
@@ -135,6 +135,7 @@ impl Control {
 fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
     router
         .merge(routes::push::router())
+        .merge(routes::check_ins::router())
         .merge(routes::reports::router())
         .merge(routes::node_requests::router())
         .merge(routes::backups::router())
@@ -145,21 +146,38 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .with_state(app.clone())
 }
 
-/// The database is often started together with its control plane.
-async fn migrate_when_it_answers(url: &str) -> anyhow::Result<()> {
+/// The database is often started together with its control plane, and another control plane may hold its locks.
+async fn open_when_it_answers(url: &str) -> anyhow::Result<Store> {
     let deadline = Instant::now() + START_LIMIT;
+    let outage = Outage::after(START_TOLERATED);
     loop {
-        match migrate(url).await {
-            Ok(()) => return Ok(()),
+        match open(url).await {
+            Ok(store) => return Ok(store),
             Err(
-                error @ (MigrateError::Store(StoreError::Unavailable(_)) | MigrateError::Standby),
+                error @ (MigrateError::Store(StoreError::Unavailable(_) | StoreError::Conflict(_))
+                | MigrateError::Standby),
             ) if Instant::now() < deadline => {
-                tracing::debug!(%error, "the database does not answer yet");
+                if outage.note_failure() {
+                    tracing::warn!(%error, "the database cannot be reached; the start waits for it");
+                }
                 tokio::time::sleep(START_AGAIN).await;
             }
             Err(error) => return Err(error.into()),
         }
     }
+}
+
+async fn open(url: &str) -> Result<Store, MigrateError> {
+    migrate(url).await?;
+    let store = Store::open(StoreOptions {
+        url: url.to_owned(),
+        connections_max: CONNECTIONS_MAX,
+        acquire_timeout: ACQUIRE_LIMIT,
+    })
+    .await?;
+    store.seed_plans().await?;
+    jobs::seed(&store).await?;
+    Ok(store)
 }
 
 async fn bootstrap_platform_key(

@@ -161,7 +161,12 @@ impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
         match error {
             StoreError::Unavailable(source) => {
-                tracing::warn!(error = %source, "the database does not answer or takes no writes");
+                // `database_watch` warns of an outage. An error that the database itself sends may concern only this request.
+                if source.as_database_error().is_some() {
+                    tracing::warn!(error = %source, "the database cannot carry out a statement now");
+                } else {
+                    tracing::debug!(error = %source, "the database does not answer");
+                }
                 Self::unavailable()
             }
             StoreError::Conflict(source) => {

@@ -9,14 +9,16 @@
 //! - `permits`, `request_rates`: how many requests are handled at once, and how many a tenant may make.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do.
-//! - `node_requests`: sends requests to the nodes.
+//! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
 //!   such a file hands over.
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
-//! - `jobs`: news from the database, what nodes said, pruning, purging deleted tenants.
+//! - `sharing`: what several control planes learn from each other through the database.
+//! - `jobs`: ending overrides, pruning, purging deleted tenants; each step in one control plane only.
+//! - `database_watch`: which nodes are gone, and whether the database answers.
 //! - `ports`: where the API is served.
 //!
 //! # Invariants
@@ -42,9 +44,11 @@ pub mod time_limits;
 mod app;
 mod caller;
 mod contract;
+mod database_watch;
 mod edge;
 mod error;
 mod extract;
+mod forwarding;
 mod jobs;
 mod json;
 mod list;
@@ -65,6 +69,7 @@ mod request_rates;
 mod resource;
 mod routes;
 mod shape;
+mod sharing;
 mod upgrade;
 mod write;
 

@@ -16,6 +16,8 @@ use crate::metrics::RequestTimes;
 
 /// How the paths begin that only nodes call, each about once a second.
 const NODES_PATHS: &str = "/internal/";
+/// The routes that load balancers, supervisors and nodes call every few seconds, whatever the answer is.
+const PROBES: [&str; 3] = ["/healthz", "/readyz", "/internal/v1/check-in"];
 /// The header with which a caller makes the request a part of its own trace (W3C Trace Context).
 const TRACE_PARENT: &str = "traceparent";
 
@@ -165,6 +167,13 @@ impl RequestLog {
     }
 }
 
+/// Whether a request says nothing new. Nodes repeat theirs while the database is down, which is logged once elsewhere, and
+/// they leave their polls when they stop.
+fn is_routine(route: &str, status: Option<u16>) -> bool {
+    let is_refused = status.is_some_and(|status| status >= 400 && status != 503);
+    PROBES.contains(&route) || (route.starts_with(NODES_PATHS) && !is_refused)
+}
+
 impl Drop for RequestLog {
     fn drop(&mut self) {
         let millis = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
@@ -174,7 +183,7 @@ impl Drop for RequestLog {
         let api_key = self.about.0.api_key.get().map(tracing::field::display);
         let (id, method) = (&self.id, &self.method);
         match self.status {
-            Some(status) if status < 400 && route.starts_with(NODES_PATHS) => {
+            status if is_routine(route, status) => {
                 tracing::debug!(request_id = id, %method, route, status, millis, "request");
             }
             Some(status) => {

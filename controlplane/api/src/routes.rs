@@ -5,6 +5,7 @@
 
 pub(crate) mod api_keys;
 pub(crate) mod backups;
+pub(crate) mod check_ins;
 pub(crate) mod client_subscriptions;
 pub(crate) mod clients;
 pub(crate) mod cluster;
@@ -15,6 +16,7 @@ pub(crate) mod endpoints;
 pub(crate) mod meta;
 pub(crate) mod metrics;
 pub(crate) mod node_requests;
+pub(crate) mod nodes;
 pub(crate) mod objects;
 pub(crate) mod operations;
 pub(crate) mod organizations;
@@ -53,6 +55,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         quotas::resource(),
         metrics::resource(),
         operations::resource(),
+        nodes::resource(),
         platform::resource(),
         cluster::resource(),
         unknown_tenants::resource(),

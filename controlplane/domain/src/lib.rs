@@ -10,6 +10,7 @@
 //! - [`precondition`]: `If-Match` against a resource's revision.
 //! - [`clients`]: puts together what several nodes know of a tenant's devices.
 //! - [`backup`]: what a backup has of a tenant besides its data; [`backup_call`]: the steps of backups and restores.
+//! - [`roster`]: which cluster serves the tenants, and which nodes are gone.
 //! - [`cursor`]: opaque, signed list positions.
 //! - [`idempotency`]: keys of repeatable requests, and how a stored answer is sealed.
 //! - [`secrets`]: which live secrets a credential keeps when it is rotated.
@@ -37,6 +38,7 @@ pub mod possession;
 pub mod precondition;
 pub mod quota;
 pub mod role;
+pub mod roster;
 pub mod secrets;
 pub mod setting;
 pub mod text;

@@ -4,7 +4,7 @@
 //! A standby may take the database's place at any moment, or a backup may be restored. Changes may be lost then.
 //! So what is known here does not prove that a node has a change: the database decides.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -156,13 +156,26 @@ impl Hub {
     /// The nodes that gave this process a sign of life since the last call.
     pub fn take_unsaved(&self) -> Vec<NodeView> {
         let unsaved = std::mem::take(&mut *self.state.unsaved.lock());
-        let mut nodes = self.nodes();
+        let mut nodes = self.all_nodes();
         nodes.retain(|view| unsaved.contains(&view.node));
         nodes
     }
 
-    /// Every node, by id.
+    /// Takes the nodes that are gone, from a read of the database that began at `read_at`.
+    pub fn set_gone(&self, gone: BTreeSet<NodeId>, read_at: Instant) {
+        self.state.nodes.lock().set_gone(gone, read_at);
+    }
+
+    /// Every node that is not gone, by id.
     pub fn nodes(&self) -> Vec<NodeView> {
+        let known = self.state.nodes.lock();
+        let mut nodes = known.nodes();
+        nodes.retain(|view| !known.is_gone(view.node));
+        nodes
+    }
+
+    /// Every node, by id.
+    pub fn all_nodes(&self) -> Vec<NodeView> {
         self.state.nodes.lock().nodes()
     }
 

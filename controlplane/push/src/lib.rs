@@ -2,7 +2,7 @@
 //!
 //! # Contents
 //! - [`plan`]: what a node that asks gets: the changes after its last one, or a snapshot.
-//! - [`nodes`]: what each node has applied according to its last report, and which nodes are live.
+//! - [`nodes`]: what each node has applied according to its last report, and which nodes are live or gone.
 //! - [`sealing`]: numbers and signs the frames of one stream.
 //! - [`source`]: a trait for reading changes and snapshots, which the store implements.
 //! - [`hub`]: the shared state of one control plane: the newest change, the nodes, and waiting for `applied`.

@@ -1,6 +1,6 @@
 //! What each node has applied, according to its last report.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
 use tessera_tenancy::{ConfigReport, HistoryPoint, Incarnation, NodeId};
@@ -45,6 +45,10 @@ impl AppliedCount {
 #[derive(Debug, Default)]
 pub struct KnownNodes {
     nodes: HashMap<NodeId, NodeView>,
+    /// They were removed, or belong to another cluster. Nothing waits for them, even if they are live.
+    gone: BTreeSet<NodeId>,
+    /// When the read of `gone` began.
+    gone_read_at: Option<Instant>,
 }
 
 impl KnownNodes {
@@ -78,9 +82,24 @@ impl KnownNodes {
         }
     }
 
-    /// What each node that is live at `now` has applied.
+    /// Takes the nodes that are gone, unless a read that began later has told them already.
+    pub fn set_gone(&mut self, gone: BTreeSet<NodeId>, read_at: Instant) {
+        if self.gone_read_at <= Some(read_at) {
+            (self.gone, self.gone_read_at) = (gone, Some(read_at));
+        }
+    }
+
+    /// Whether a node was removed, or belongs to another cluster.
+    pub fn is_gone(&self, node: NodeId) -> bool {
+        self.gone.contains(&node)
+    }
+
+    /// What each node that is live at `now`, and not gone, has applied.
     pub fn applied(&self, now: Instant) -> Vec<HistoryPoint> {
-        let live = self.nodes.values().filter(|view| view.is_live(now));
+        let live = self
+            .nodes
+            .values()
+            .filter(|view| view.is_live(now) && !self.is_gone(view.node));
         live.map(|view| {
             let report = view.report.as_ref();
             report.map_or(HistoryPoint::START, ConfigReport::point)
@@ -198,6 +217,16 @@ mod tests {
             nodes.take_report(next, now);
             assert_eq!(nodes.applied(now), [point(expected)]);
         }
+    }
+
+    #[test]
+    fn a_node_that_is_gone_does_not_count_whatever_an_earlier_read_says() {
+        let (mut nodes, now) = (KnownNodes::default(), Instant::now());
+        nodes.take_report(report(1, 1, 1, 7), now);
+        nodes.take_report(report(2, 1, 1, 3), now);
+        nodes.set_gone(BTreeSet::from([NodeId(2)]), now + Duration::from_millis(1));
+        nodes.set_gone(BTreeSet::new(), now);
+        assert_eq!(nodes.applied(now), [point(7)]);
     }
 
     #[test]

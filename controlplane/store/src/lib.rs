@@ -12,6 +12,7 @@
 //!   nodes have of others.
 //! - `purge`: deletes the rows of a deleted tenant in steps. `prune`: the same for expired rows.
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
+//! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`idempotency`]: stored answers; [`listen`]: notifications of changes.
 //! - [`nodes`]: what nodes have applied; [`reports`]: what else they report, each report counted once;
@@ -36,6 +37,8 @@
 pub mod api_keys;
 mod backups;
 pub mod changes;
+pub mod check_ins;
+mod connect_error;
 mod credential_proofs;
 pub mod credential_writes;
 pub mod credentials;
@@ -66,6 +69,7 @@ mod tls_files;
 
 pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeletePlatformKeyError};
 pub use changes::{CommittedChange, ConfigHeadRow};
+pub use check_ins::{CheckInRow, CheckedIn};
 pub use credential_writes::{
     CredentialNew, CredentialUpdate, PasswordUpdate, SecretNew, StoredMessages,
     WriteCredentialError,

@@ -16,7 +16,8 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::cluster::ClusterView;
+use crate::acceptance::Acceptance;
+use crate::cluster::{CatchUp, ClusterView, Ports};
 use crate::control_plane::PushProblem;
 use crate::figures::{FiguresError, TenantFigures};
 use crate::metrics::NodeMetrics;
@@ -31,6 +32,7 @@ const STOP_LIMIT: Duration = Duration::from_secs(1);
 pub(crate) struct Admin {
     pub(crate) config: Config,
     pub(crate) problem: PushProblem,
+    pub(crate) acceptance: Acceptance,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) tenants: TenantFigures,
     pub(crate) life: Life,
@@ -44,6 +46,8 @@ pub(crate) struct Life {
     pub(crate) opened: CancellationToken,
     /// `None`: the node is alone.
     pub(crate) cluster: Option<ClusterView>,
+    /// `None`: the node is alone.
+    pub(crate) catch_up: Option<CatchUp>,
     /// The node has begun to stop.
     pub(crate) stopping: CancellationToken,
 }
@@ -57,7 +61,15 @@ impl Life {
         if self.stopping.is_cancelled() {
             return Some("the node stops".to_owned());
         }
-        if !self.opened.is_cancelled() {
+        let ports = if self.opened.is_cancelled() {
+            Ports::Open
+        } else {
+            Ports::Closed
+        };
+        if let Some(why) = self.catch_up.as_ref().and_then(|node| node.obstacle(ports)) {
+            return Some(why);
+        }
+        if ports == Ports::Closed {
             return Some("the node starts".to_owned());
         }
         self.cluster.as_ref()?.obstacle().map(str::to_owned)
@@ -96,21 +108,26 @@ async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// The node serves devices: its shards have leaders, the port is open, and it has a configuration. The answer
+/// The node serves devices: its replicas have caught up, the port is open, and it has a configuration. The answer
 /// also says why the node refuses a newer configuration, if it does.
 async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
-    if let Some(why) = admin.life.obstacle() {
+    let verdict = admin.acceptance.verdict();
+    if let Some(why) = verdict.obstacle().or_else(|| admin.life.obstacle()) {
         return (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
     }
     match admin.config.position() {
         (Some(_timeline), revision) => {
-            let problem = admin.problem.get().map(|problem| format!("; {problem}"));
-            let problem = problem.unwrap_or_default();
-            let clock = admin.metrics.clock.status().problem();
-            let clock = clock
+            let problems = [
+                admin.problem.get(),
+                verdict.problem().map(str::to_owned),
+                admin.metrics.clock.status().problem(),
+            ];
+            let problems: String = problems
+                .into_iter()
+                .flatten()
                 .map(|problem| format!("; {problem}"))
-                .unwrap_or_default();
-            let text = format!("ready at revision {revision}{problem}{clock}\n");
+                .collect();
+            let text = format!("ready at revision {revision}{problems}\n");
             (StatusCode::OK, text)
         }
         (None, _) => (
@@ -165,6 +182,7 @@ mod tests {
             fenced,
             opened,
             cluster: None,
+            catch_up: None,
             stopping,
         };
         assert_eq!(life.obstacle().unwrap(), "the node starts");

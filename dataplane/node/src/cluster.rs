@@ -45,6 +45,7 @@ pub use self::operator::{OperatorError, join_token, request_cluster};
 pub(crate) use self::requests::OperatorRequests;
 use self::serving::Serving;
 pub(crate) use self::view::ClusterView;
+use crate::acceptance::Acceptance;
 
 /// How long the last message of a node that leaves may travel. If it is lost, an operator has to remove the node.
 const FAREWELL: Duration = Duration::from_secs(1);
@@ -56,7 +57,7 @@ pub struct ClusterOptions {
     pub listen: SocketAddr,
     /// The address that they use: `HOST:PORT`.
     pub advertise: String,
-    /// How the node becomes a member, if its data folder is empty.
+    /// Where the node finds other members.
     pub join: Option<JoinOptions>,
     /// What the node may do for tenants. At least one.
     pub roles: Vec<Role>,
@@ -66,13 +67,13 @@ pub struct ClusterOptions {
     pub version: &'static str,
 }
 
-/// How a new node becomes a member.
+/// How a new node becomes a member, and where a member asks for the addresses of the others.
 #[derive(Debug, Clone)]
 pub struct JoinOptions {
     /// Members to ask, `HOST:PORT`. One that answers is enough.
     pub through: Vec<String>,
-    /// The file with the token.
-    pub token_file: PathBuf,
+    /// The file with the token. Only a new node needs one.
+    pub token_file: Option<PathBuf>,
 }
 
 /// Why a node cannot be a member of its cluster.
@@ -89,6 +90,11 @@ pub enum ClusterError {
         /// The cause.
         source: io::Error,
     },
+    /// A new node was started without a token.
+    #[error(
+        "join-token-file is missing: a node with an empty data folder needs it to join. `tessera cluster token` makes a token"
+    )]
+    NoTokenFile,
     /// The file has no token.
     #[error("{} has no join token: `tessera cluster token` makes one", .0.display())]
     NoToken(PathBuf),
@@ -138,7 +144,7 @@ pub(crate) struct ClusterMember {
     folder: MemberFolder,
     pub(crate) link: Link,
     pub(crate) view: ClusterView,
-    membership: Membership,
+    pub(crate) membership: Membership,
     info: OwnMemberInfo,
     _threads: LinkThreads,
 }
@@ -161,7 +167,10 @@ pub(crate) async fn join(
     data_dir: &Path,
     options: &JoinOptions,
 ) -> Result<ClusterId, ClusterError> {
-    let file = &options.token_file;
+    let file = options
+        .token_file
+        .as_ref()
+        .ok_or(ClusterError::NoTokenFile)?;
     let text = std::fs::read_to_string(file);
     let text = text.map_err(|source| ClusterError::TokenFile {
         path: file.clone(),
@@ -254,6 +263,9 @@ impl ClusterMember {
         let listener = TcpListener::bind(address).await;
         let listener = listener.map_err(|source| ClusterError::Listen { address, source })?;
         self.link.listen(listener);
+        if let Some(join) = &self.options.join {
+            self.membership.follow_hints(&join.through);
+        }
         Ok(())
     }
 
@@ -263,6 +275,7 @@ impl ClusterMember {
         &self,
         (engine, stores, config): (Engine, Stores, Config),
         frontend: &Frontend,
+        acceptance: Acceptance,
     ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
         let (view, info) = (self.view.clone(), self.info.clone());
         let forwarder =
@@ -274,6 +287,7 @@ impl ClusterMember {
             stores,
             config,
             frontend: frontend.clone(),
+            acceptance,
         };
         let requests = Arc::new(OperatorRequests {
             link: self.link.clone(),

@@ -1,6 +1,7 @@
 //! The client of the control plane. A node always dials; the control plane never does.
 //!
-//! There are three protocols, because they promise different things:
+//! There are four protocols, because they promise different things:
+//! - `check_in`: each one stands alone, and its response says whether the node may serve.
 //! - `push`: changes of the configuration arrive in order, and are made durable.
 //! - `reports`: a report is repeated until it is accepted, and counts once.
 //! - `requests`: neither a request nor its response is ever repeated.
@@ -8,18 +9,23 @@
 //! They share [`ControlPlane`], which signs what they send, and `backoff`. `endpoint` says where the control plane is.
 
 mod backoff;
+mod check_in;
 mod endpoint;
 mod push;
 mod reports;
 mod requests;
 
+use std::error::Error;
+use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, Response};
 use serde::Serialize;
+use tessera_outage::{Outage, with_causes};
 use tessera_tenancy::FrameKey;
 
+pub(crate) use self::check_in::CheckInClient;
 pub use self::endpoint::ControlPlaneError;
 pub(crate) use self::endpoint::Endpoint;
 pub(crate) use self::push::{PushClient, PushProblem};
@@ -30,6 +36,10 @@ pub(crate) use self::requests::{RequestHandler, RequestPoller};
 
 /// The header with the signature of a request or a response.
 const SIGNATURE: &str = "x-tessera-signature";
+/// A control plane that is away for longer is logged.
+const OUTAGE_TOLERATED: Duration = Duration::from_secs(1);
+/// One kind of request that fails for longer is logged. An outage of the whole control plane is noticed sooner.
+const FAILURES_TOLERATED: Duration = Duration::from_secs(10);
 
 /// Sends signed HTTP requests to the control plane. Clones share their connections.
 #[derive(Debug, Clone)]
@@ -37,6 +47,8 @@ pub(crate) struct ControlPlane {
     endpoint: Endpoint,
     http: Client,
     key: FrameKey,
+    /// Of the check-ins, and so of the control plane as a whole.
+    outage: Arc<Outage>,
 }
 
 impl ControlPlane {
@@ -46,6 +58,7 @@ impl ControlPlane {
             endpoint,
             http,
             key,
+            outage: Arc::new(Outage::after(OUTAGE_TOLERATED)),
         })
     }
 
@@ -56,6 +69,15 @@ impl ControlPlane {
             http,
             ..self.clone()
         })
+    }
+
+    /// Follows the attempts at one kind of request. `work` names it in the log.
+    fn attempts(&self, work: &'static str) -> Attempts {
+        Attempts {
+            work,
+            own: Outage::after(FAILURES_TOLERATED),
+            control_plane: Arc::clone(&self.outage),
+        }
     }
 
     /// Posts `body` as JSON, with its signature. `timeout` lasts until the end of the response's body.
@@ -79,6 +101,31 @@ impl ControlPlane {
         let signature = self.key.sign(format!("GET {path}").as_bytes());
         let request = self.http.get(self.endpoint.at(path));
         request.header(SIGNATURE, signature).send().await
+    }
+}
+
+/// Logs when one kind of request keeps failing although the control plane can be reached, and when that ends.
+#[derive(Debug)]
+struct Attempts {
+    work: &'static str,
+    own: Outage,
+    control_plane: Arc<Outage>,
+}
+
+impl Attempts {
+    fn note_failure(&self, error: &(dyn Error + 'static)) {
+        let error = with_causes(error);
+        if !self.control_plane.is_failing() && self.own.note_failure() {
+            tracing::warn!(error, "{} keeps failing", self.work);
+        } else {
+            tracing::debug!(error, "{} has failed", self.work);
+        }
+    }
+
+    fn note_success(&self) {
+        if let Some(lasted) = self.own.note_success() {
+            tracing::warn!(?lasted, "{} succeeds again", self.work);
+        }
     }
 }
 

@@ -7,6 +7,7 @@
 //!   [`request_cluster`]: how operators see and change it.
 //! - `control_plane`: receives the configuration from the control plane, sends it reports, and polls it for requests.
 //!   `dispatch`: which part of the node carries out such a request.
+//! - `acceptance`: whether the node belongs to its installation, and so may serve devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //!   [`EgressOptions`]: what the webhooks of tenants may reach.
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
@@ -21,6 +22,7 @@
 //! - A storage error ends the process: the next start verifies what is on disk.
 //! - The node id, the cluster id and a growing incarnation are on disk before anything is served.
 
+mod acceptance;
 mod admin;
 mod backup;
 mod clock;

@@ -5,6 +5,7 @@ use std::future::Future;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_cluster::Link;
@@ -18,12 +19,14 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::info;
 
+use crate::acceptance::{Acceptance, Verdict};
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock;
 use crate::cluster::{ClusterLevel, ClusterMember, ServingMember};
 use crate::control_plane::{
-    ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter, RequestPoller,
+    CheckInClient, ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter,
+    RequestPoller,
 };
 use crate::disk::ConfigDisk;
 use crate::dispatch::Dispatcher;
@@ -37,6 +40,9 @@ use crate::options::NodeOptions;
 use crate::tenant_settings;
 use crate::unused_data::UnusedData;
 use crate::usage;
+
+/// How often a node that does not belong looks for devices that were still logging in when it closed its ports.
+const DISCONNECT_EVERY: Duration = Duration::from_millis(100);
 
 /// The tasks of a node, and what ends them.
 #[derive(Debug, Clone, Default)]
@@ -60,6 +66,21 @@ impl Tasks {
         let stop = self.stop.clone();
         self.spawn(async move {
             stop.run_until_cancelled(task).await;
+        });
+    }
+
+    /// For a task that begins when the node is known to be a member of the accepted cluster.
+    fn spawn_for_member(
+        &self,
+        acceptance: &Acceptance,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let (acceptance, stop) = (acceptance.clone(), self.stop.clone());
+        self.spawn(async move {
+            let accepted = stop.run_until_cancelled(acceptance.until(Verdict::is_member));
+            if accepted.await.is_some() {
+                task.await;
+            }
         });
     }
 
@@ -120,6 +141,7 @@ struct Node {
     clock: ClusterClock,
     /// `None`: the node is alone.
     member: Option<ClusterMember>,
+    acceptance: Acceptance,
 }
 
 impl Node {
@@ -130,7 +152,8 @@ impl Node {
         let identity = identity::open(options).await?;
         let clock = clock::open(&options.data_dir);
         info!(node = %identity.node, cluster = %identity.cluster,
-            incarnation = %identity.incarnation, "opening");
+            incarnation = %identity.incarnation, server_key = ?options.server_key.short_fingerprints(),
+            push_key = ?options.push_key.short_fingerprints(), "opening");
         let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
         let link = member.as_ref().map(|member| &member.link);
         let engine = open_engine(shards, identity, &clock, link)?;
@@ -153,6 +176,7 @@ impl Node {
             stores,
             clock,
             member,
+            acceptance: Acceptance::new(Verdict::Pending),
         })
     }
 
@@ -187,18 +211,14 @@ impl Node {
         let listener = admin_listener(options.admin_listen).await?;
         tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
         let config_failed = CancellationToken::new();
-        tasks.spawn(push_client.run(tasks.stop.clone(), config_failed.clone()));
+        let pushes = push_client.run(tasks.stop.clone(), config_failed.clone());
+        tasks.spawn_for_member(&self.acceptance, pushes);
         tasks.spawn(frontend.background().run(tasks.stop.clone()));
         if let Some(settings) = tenant_settings {
             let frontend = frontend.clone();
             tasks.spawn(settings.run(move || frontend.connected_tenants(), tasks.stop.clone()));
         }
-        let (reporter, sender) = ReportSender::new(
-            control_plane.clone(),
-            self.identity.node,
-            self.identity.incarnation,
-        );
-        tasks.spawn(sender.run(tasks.stop.clone()));
+        let reporter = self.start_reports(options, &control_plane, &tasks);
         self.start_requests(options, control_plane, &frontend, member.as_ref(), &tasks);
         self.start_clean_up(&frontend, &reporter, &tasks);
         tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
@@ -207,7 +227,7 @@ impl Node {
         tasks.spawn(clock::keep_saved(folder, clock, tasks.stop.clone()));
         let serving = serve_devices(
             options,
-            (&frontend, member.as_ref()),
+            (&frontend, member.as_ref(), &self.acceptance),
             &tls_failures,
             &tasks,
             on_ready,
@@ -233,7 +253,10 @@ impl Node {
             self.stores.clone(),
             self.config.clone(),
         );
-        let (member, work) = self.member.as_ref()?.serve(parts, frontend);
+        let (member, work) = self
+            .member
+            .as_ref()?
+            .serve(parts, frontend, self.acceptance.clone());
         tasks.spawn_until_stop(work);
         Some(member)
     }
@@ -264,6 +287,7 @@ impl Node {
         Admin {
             config: self.config.clone(),
             problem,
+            acceptance: self.acceptance.clone(),
             metrics: Arc::new(metrics),
             tenants: TenantFigures {
                 frontend: frontend.clone(),
@@ -292,6 +316,33 @@ impl Node {
             self.config.clone(),
         )
         .map_err(|error| NodeError::Setup(error.to_string()))
+    }
+
+    /// Starts the check-ins, and the sender of all other reports.
+    fn start_reports(
+        &self,
+        options: &NodeOptions,
+        control_plane: &ControlPlane,
+        tasks: &Tasks,
+    ) -> Reporter {
+        let check_ins = CheckInClient {
+            control_plane: control_plane.clone(),
+            identity: self.identity,
+            data_dir: options.data_dir.clone(),
+            server_keys: options.server_key.short_fingerprints(),
+            config: self.config.clone(),
+            membership: self.member.as_ref().map(|member| member.membership.clone()),
+            acceptance: self.acceptance.clone(),
+        };
+        tasks.spawn_until_stop(check_ins.run());
+        let (reporter, sender) = ReportSender::new(
+            control_plane.clone(),
+            self.acceptance.clone(),
+            self.identity.node,
+            self.identity.incarnation,
+        );
+        tasks.spawn(sender.run(tasks.stop.clone()));
+        reporter
     }
 
     /// Starts to carry out the requests of the control plane.
@@ -326,7 +377,7 @@ impl Node {
             node,
             handler,
         };
-        tasks.spawn(poller.run(tasks.stop.clone()));
+        tasks.spawn_for_member(&self.acceptance, poller.run(tasks.stop.clone()));
     }
 
     /// Starts what removes data that is not needed any more.
@@ -348,10 +399,10 @@ impl Node {
     }
 }
 
-/// Opens the ports for devices as soon as the cluster lets this node serve. Returns only if that fails.
+/// Keeps the ports for devices open while this node may serve. Returns only if one cannot be opened.
 async fn serve_devices(
     options: &NodeOptions,
-    (frontend, member): (&Frontend, Option<&ServingMember>),
+    (frontend, member, acceptance): (&Frontend, Option<&ServingMember>, &Acceptance),
     tls_failures: &Arc<TlsFailures>,
     tasks: &Tasks,
     on_ready: fn(),
@@ -359,26 +410,46 @@ async fn serve_devices(
     if let Some(member) = member {
         member.until_ready().await;
     }
+    acceptance.until(Verdict::opens_ports).await;
+    loop {
+        let (ports, close) = (TaskTracker::new(), tasks.stopping.child_token());
+        for listener in open_ports(options)? {
+            info!(on = %listener.on(), "devices may connect");
+            let listener = listener.count_in(Arc::clone(tls_failures));
+            tasks.spawn(ports.track_future(listener.serve(frontend.clone(), close.clone())));
+        }
+        tasks.opened.cancel();
+        info!("serving");
+        on_ready();
+        acceptance.until(|verdict| !verdict.opens_ports()).await;
+        close.cancel();
+        ports.close();
+        ports.wait().await;
+        tokio::select! {
+            () = acceptance.until(Verdict::opens_ports) => {}
+            () = keep_disconnecting(frontend) => {}
+        }
+    }
+}
+
+/// Runs until it is dropped.
+async fn keep_disconnecting(frontend: &Frontend) {
+    loop {
+        for tenant in frontend.connected_tenants() {
+            frontend.end_part_of_connections(tenant, 0, 1);
+        }
+        tokio::time::sleep(DISCONNECT_EVERY).await;
+    }
+}
+
+/// All are open before the first one is served.
+fn open_ports(options: &NodeOptions) -> Result<Vec<Listener>, OpenError> {
     let takes_devices = options
         .cluster
         .as_ref()
         .is_none_or(|cluster| cluster.roles.contains(&Role::Devices));
-    let listeners = options
-        .listeners
-        .iter()
-        .filter(|_| takes_devices)
-        .cloned()
-        .map(Listener::open);
-    // All are open before the first one is served.
-    for listener in listeners.collect::<Result<Vec<_>, _>>()? {
-        info!(on = %listener.on(), "devices may connect");
-        let listener = listener.count_in(Arc::clone(tls_failures));
-        tasks.spawn(listener.serve(frontend.clone(), tasks.stopping.clone()));
-    }
-    tasks.opened.cancel();
-    info!("serving");
-    on_ready();
-    std::future::pending().await
+    let listeners = options.listeners.iter().filter(|_| takes_devices);
+    listeners.cloned().map(Listener::open).collect()
 }
 
 /// Returns when this node does not belong to its cluster any more.

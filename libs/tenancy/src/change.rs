@@ -21,7 +21,7 @@ use subtle::ConstantTimeEq as _;
 use crate::hex::{decode_hex, encode_hex};
 use crate::history::{ChangeId, Revision, TimelineId};
 use crate::ids::{CredentialId, ObjectId, TenantId};
-use crate::key_file::{KeyFileError, read_keys};
+use crate::key_file::{KeyFileError, KeyFingerprint, read_keys};
 use crate::limits::LimitValues;
 use crate::login::{CertificateFingerprint, PasswordHash, ScramKeys};
 use crate::names::{DeviceUsername, PlanSlug, TenantSlug};
@@ -282,6 +282,13 @@ impl FrameKey {
         };
         let mut keys = std::iter::once(&self.current).chain(&self.others);
         keys.any(|key| given.ct_eq(&mac(key, text)).into())
+    }
+
+    /// A name for each key, for operators.
+    pub fn short_fingerprints(&self) -> Vec<KeyFingerprint> {
+        let keys = std::iter::once(&self.current).chain(&self.others);
+        keys.map(|key| KeyFingerprint::of(&mac(key, b"fingerprint of a push key")))
+            .collect()
     }
 
     /// The signed line of an envelope.

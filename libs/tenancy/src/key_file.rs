@@ -4,7 +4,12 @@
 //! everything runs: add the new one as the second line everywhere, then make it the first line, and at last remove the
 //! old one.
 
-use crate::hex::decode_hex;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use crate::hex::{decode_hex, encode_hex};
 
 /// Keys of one file.
 pub(crate) const KEYS_MAX: usize = 4;
@@ -18,6 +23,32 @@ pub enum KeyFileError {
     /// A line is no key. Lines count from 1.
     #[error("line {0} does not hold 64 hexadecimal digits")]
     Line(usize),
+}
+
+/// Names a key for operators, in 16 hexadecimal digits.
+///
+/// It is the beginning of the SHA-256 of an HMAC under the key. So it shows no bit of the key, and is no valid signature.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct KeyFingerprint(String);
+
+impl KeyFingerprint {
+    /// `mac` is the HMAC of a fixed text under the key.
+    pub(crate) fn of(mac: &[u8; 32]) -> Self {
+        Self(encode_hex(&Sha256::digest(mac)[..8]))
+    }
+}
+
+impl fmt::Display for KeyFingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl fmt::Debug for KeyFingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
 }
 
 /// The keys of a file: the first one, and the others.

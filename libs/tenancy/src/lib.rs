@@ -13,6 +13,7 @@
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
+//! - [`CheckIn`]: how a node asks whether it belongs to the installation.
 //!
 //! # Invariants
 //! - No I/O, no clock, no randomness: random bytes are arguments.
@@ -36,6 +37,7 @@ pub mod secret;
 pub mod settings;
 
 mod base32;
+mod check_in;
 mod cluster_level;
 mod cluster_request;
 mod hex;
@@ -45,6 +47,7 @@ pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
 };
+pub use check_in::{AcceptedCluster, CheckIn, CheckInResponse, NodeProfile};
 pub use cluster_level::ClusterLevel;
 pub use cluster_request::ClusterRequest;
 pub use hex::{decode_hex, encode_hex};
@@ -53,7 +56,7 @@ pub use ids::{
     ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, NodeId,
     NodeRequestId, ObjectId, OperationId, OrganizationId, PrincipalId, TenantId,
 };
-pub use key_file::KeyFileError;
+pub use key_file::{KeyFileError, KeyFingerprint};
 pub use limits::LimitValues;
 pub use login::{CertificateFingerprint, PasswordHash, PasswordHashError, ScramKeys};
 pub use names::{DeviceUsername, NameError, ObjectName, PlanSlug, TenantSlug};

@@ -16,7 +16,7 @@ use subtle::ConstantTimeEq as _;
 
 use crate::backup::Checksum;
 use crate::hex::{decode_hex, encode_hex};
-use crate::key_file::{KeyFileError, read_keys};
+use crate::key_file::{KeyFileError, KeyFingerprint, read_keys};
 
 const ALPHABET: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 /// Characters of a key id: 8 of base 62.
@@ -260,9 +260,21 @@ impl ServerKey {
     /// A name for each key, from which the key cannot be computed. Installations compare them to find out whether one
     /// knows the secrets of the other.
     pub fn fingerprints(&self) -> Vec<Checksum> {
-        let keys = std::iter::once(&self.current).chain(&self.former);
-        keys.map(|key| Checksum::of(digest_under(key, b"fingerprint of a server key").as_bytes()))
+        self.fingerprinted()
+            .map(|digest| Checksum::of(digest.as_bytes()))
             .collect()
+    }
+
+    /// The beginning of each of the [`fingerprints`](Self::fingerprints), for operators.
+    pub fn short_fingerprints(&self) -> Vec<KeyFingerprint> {
+        self.fingerprinted()
+            .map(|digest| KeyFingerprint::of(digest.as_bytes()))
+            .collect()
+    }
+
+    fn fingerprinted(&self) -> impl Iterator<Item = SecretDigest> {
+        let keys = std::iter::once(&self.current).chain(&self.former);
+        keys.map(|key| digest_under(key, b"fingerprint of a server key"))
     }
 
     /// Whether a secret is the one that is stored as `known`. All keys are tried, whichever fits.
@@ -448,6 +460,21 @@ mod tests {
         assert!(during.is_digest_of(&known, b"x") && !during.is_digest_of(&known, b"y"));
         assert!(!after.is_digest_of(&known, b"x"));
         assert_eq!(during.digest(b"x"), after.digest(b"x"));
+    }
+
+    #[test]
+    fn the_fingerprints_of_keys_are_golden() {
+        let keys = format!("{}\n{}", "11".repeat(32), "22".repeat(32));
+        let server = keys.parse::<ServerKey>().unwrap().short_fingerprints();
+        assert_eq!(
+            format!("{server:?}"),
+            "[ea50d3cfbe23995d, 61bddeaff4d1e664]"
+        );
+        let push = keys
+            .parse::<crate::FrameKey>()
+            .unwrap()
+            .short_fingerprints();
+        assert_eq!(format!("{push:?}"), "[5f31bb9818ac1a39, d7c0b68a5e41cc2a]");
     }
 
     #[test]

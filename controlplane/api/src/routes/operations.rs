@@ -29,7 +29,7 @@ pub(crate) fn begin() -> Result<(OperationId, String), NoRandomness> {
 /// Tells how far an operation is.
 ///
 /// Its path is the `Location` of the answer that started it. Deleting a tenant is finished when neither the
-/// database nor any node has data of it.
+/// database nor any node has data of it. It does not wait for a node that has left its cluster or was removed.
 #[utoipa::path(get, path = "/v1/operations/{operation}", tag = "operations",
     params(("operation" = String, Path, description = "Its id")),
     responses((status = 200, body = Operation, description = "The operation")))]
@@ -38,7 +38,11 @@ async fn get_operation(read: Read, At(name): At<String>) -> Result<Response, Api
     let no_such = || ApiError::no_such("operation", &name);
     let id = name.parse().map_err(|_| no_such())?;
     let mut tx = read.app.store.begin(View::Platform).await?;
-    let deletion = tx.deletion(id).await?.ok_or_else(no_such)?;
+    let mut deletion = tx.deletion(id).await?.ok_or_else(no_such)?;
+    let gone = tx.gone_nodes().await?;
+    deletion
+        .nodes
+        .retain(|row| row.finished_at.is_some() || !gone.contains(&row.node));
     tx.commit().await?;
     Ok(Json(shape(deletion)).into_response())
 }

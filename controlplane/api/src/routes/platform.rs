@@ -1,23 +1,16 @@
-//! `/v1/platform/nodes`, `/v1/platform/config-revisions` and `/v1/platform/older-secrets`
+//! `/v1/platform/config-revisions` and `/v1/platform/older-secrets`
 
-use std::sync::Arc;
-use std::time::Instant;
-
-use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
-use tessera_api_types::{ConfigHead, ConfigStatus, Node, NodeStatus, OlderSecrets, Page};
+use tessera_api_types::{ConfigHead, ConfigStatus, OlderSecrets};
 use tessera_domain::Scope;
-use tessera_push::NodeView;
 use tessera_store::ConfigHeadRow;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{NoBody, Params};
-use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::Resource;
@@ -25,28 +18,10 @@ use crate::write::Write;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
-        .routes(routes!(list_nodes))
         .routes(routes!(get_config_head))
         .routes(routes!(allow_empty_config))
         .routes(routes!(count_older_secrets));
     Resource::new(operations)
-}
-
-/// Lists the data nodes that were ever heard from, by id.
-#[utoipa::path(get, path = "/v1/platform/nodes", tag = "platform", params(ListParams),
-    responses((status = 200, body = Page<NodeStatus>, description = "A page")))]
-async fn list_nodes(
-    State(app): State<Arc<App>>,
-    read: Read,
-    Params(params): Params<ListParams>,
-) -> Result<Response, ApiError> {
-    read.caller.require(Scope::PlatformRead)?;
-    let paging = Paging::new(&app, "nodes".into(), params)?;
-    let after = paging.after.parse().ok();
-    let mut nodes = app.hub.nodes();
-    nodes.retain(|view| after.is_none_or(|after: u64| view.node.0 > after));
-    let page = paging.page(nodes, |view| view.node.to_string(), |view| node(&view));
-    Ok(Json(page).into_response())
 }
 
 /// Gets the head of the configuration, which nodes follow.
@@ -114,18 +89,5 @@ fn shown(head: &ConfigHeadRow) -> ConfigStatus {
         oldest_change: head.oldest_change.map(|revision| revision.0),
     });
     status.empty_allowed = head.empty_allowed;
-    status
-}
-
-fn node(view: &NodeView) -> NodeStatus {
-    let (now, report) = (Instant::now(), view.report.as_ref());
-    let mut status = NodeStatus::from(Node {
-        id: view.node.to_string(),
-        incarnation: view.incarnation.0,
-        applied_revision: report.map(|report| report.revision.0),
-        live: view.is_live(now),
-        last_seen_at: OffsetDateTime::now_utc() - now.saturating_duration_since(view.last_seen_at),
-    });
-    status.problem = report.and_then(|report| report.problem.clone());
     status
 }

@@ -11,6 +11,7 @@
 )]
 
 mod authority;
+mod check_ins;
 mod clients;
 mod connect_attempts;
 mod credentials;

@@ -94,6 +94,20 @@ async fn each_request_has_one_line_without_secrets() {
 }
 
 #[tokio::test]
+async fn probes_are_not_logged() {
+    let log = &*LOG;
+    let rig = Rig::start().await;
+    for (path, lines) in [("/healthz", 0), ("/readyz", 0), ("/v1/whoami", 1)] {
+        let answer = rig.get(path).expect(200).await;
+        assert_eq!(
+            log.lines_with(answer.header("x-request-id")).len(),
+            lines,
+            "{path}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn the_line_of_a_write_names_its_object() {
     let log = &*LOG;
     let rig = Rig::start().await;

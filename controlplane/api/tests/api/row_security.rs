@@ -229,6 +229,7 @@ async fn filled() -> Rig {
     let mut owner = rig.database.owner().await;
     for row in [
         "insert into nodes (node_id, incarnation) values ('1', 1)",
+        "insert into node_check_ins (node_id, incarnation, profile) values ('1', 1, '{}')",
         "insert into node_reports (node_id, incarnation, number) values ('1', 1, 1)",
         "insert into former_plan_versions values ('free', 0, '{}')",
         "insert into quota_usage select tenant_id, 'connections' from tenants",

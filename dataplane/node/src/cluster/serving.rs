@@ -7,9 +7,12 @@ use tessera_config::Config;
 use tessera_frontend::{Frontend, ServedSlots, Stores};
 use tessera_shard::{DiskState, Engine, Slot, Slots};
 use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
 
+use super::catch_up::{CatchUp, Ports};
 use super::member_info::{Disk, OwnMemberInfo};
 use super::view::ClusterView;
+use crate::acceptance::Acceptance;
 
 /// Pause between two rounds.
 const ROUND_PAUSE: Duration = ServedSlots::ROUND_PAUSE;
@@ -29,6 +32,9 @@ pub(super) struct Serving {
     pub(super) stores: Stores,
     pub(super) config: Config,
     pub(super) frontend: Frontend,
+    pub(super) acceptance: Acceptance,
+    /// Cancelled when the node begins to stop.
+    pub(super) withdrawn: CancellationToken,
 }
 
 impl Serving {
@@ -48,9 +54,7 @@ impl Serving {
 
     /// Returns when this node should open its ports for devices.
     pub(super) async fn until_ready(&self) {
-        while self.view.obstacle().is_some() {
-            sleep(ROUND_PAUSE / 4).await;
-        }
+        self.until_caught_up().await;
         let settled = async {
             while !self.is_settled() {
                 sleep(ROUND_PAUSE / 4).await;
@@ -58,6 +62,25 @@ impl Serving {
         };
         // After that, it forwards what it cannot serve yet.
         timeout(SETTLE_MAX, settled).await.unwrap_or_default();
+        // It may have got further replicas meanwhile.
+        self.until_caught_up().await;
+    }
+
+    async fn until_caught_up(&self) {
+        let catch_up = CatchUp {
+            view: self.view.clone(),
+            engine: self.engine.clone(),
+        };
+        while self.view.obstacle().is_some() || catch_up.obstacle(Ports::Closed).is_some() {
+            sleep(ROUND_PAUSE / 4).await;
+        }
+    }
+
+    /// Tells the others that this node is ready for no slot, and hands over what it leads.
+    pub(super) async fn withdraw(&self) {
+        self.withdrawn.cancel();
+        self.info.change(|info| info.ready = Slots::NONE);
+        self.engine.hand_over().await;
     }
 
     /// Whether this node has all replicas and votes that it should have, and knows a server for every tenant.
@@ -81,7 +104,9 @@ impl Serving {
     fn tell_others(&self, in_use: Slots, is_slow: bool) {
         // Without a configuration it would refuse every device, and drop every will.
         let is_configured = self.config.position().0.is_some();
-        let ready = if is_configured {
+        // Other nodes must forward no device to a node that does not belong.
+        let belongs = self.acceptance.verdict().opens_ports();
+        let ready = if !self.withdrawn.is_cancelled() && is_configured && belongs {
             self.stores.ready_slots()
         } else {
             Slots::NONE

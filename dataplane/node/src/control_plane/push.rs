@@ -11,11 +11,11 @@ use tessera_config::{Config, Progress, PushRefused, PushStream};
 use tessera_tenancy::{ClusterLevel, ConfigReport, Frame, Incarnation, NodeId};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info, warn};
+use tracing::{info, warn};
 
 use super::backoff::Backoff;
 use super::endpoint::tls_problem;
-use super::{ControlPlane, nonce};
+use super::{Attempts, ControlPlane, nonce};
 
 /// A stream without data for this long has failed: the control plane sends something every second.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -60,6 +60,8 @@ pub(crate) struct PushClient {
     /// Acknowledgements sent so far.
     reports: u64,
     problem: PushProblem,
+    streams: Attempts,
+    acknowledgements: Attempts,
 }
 
 /// Why the node refuses what the control plane sends, as a text for operators. Cheap to clone.
@@ -91,6 +93,8 @@ impl PushClient {
             config,
             reports: 0,
             problem: PushProblem::default(),
+            streams: control_plane.attempts("receiving the configuration"),
+            acknowledgements: control_plane.attempts("acknowledging the configuration"),
         })
     }
 
@@ -144,7 +148,7 @@ impl PushClient {
             | PushStreamError::LineTooLong
             | PushStreamError::LineNotText
             | PushStreamError::Random(_)
-            | PushStreamError::Apply(_) => debug!(node = %self.node, %error, "push stream ended"),
+            | PushStreamError::Apply(_) => self.streams.note_failure(error),
         }
     }
 
@@ -171,7 +175,11 @@ impl PushClient {
                 let (back, outcome) = apply_line(stream, line).await?;
                 stream = back;
                 let progress = outcome?;
+                self.streams.note_success();
                 let solved = progress.same_history && self.problem.set(None);
+                if solved {
+                    warn!(node = %self.node, "new configurations are taken again");
+                }
                 if let Some(revision) = progress.applied {
                     info!(node = %self.node, %revision, "configuration applied");
                 }
@@ -250,8 +258,9 @@ impl PushClient {
             .control_plane
             .post_signed(path, report, ACKNOWLEDGE_TIMEOUT)
             .await;
-        if let Err(error) = &sent {
-            debug!(node = %self.node, revision = %report.revision, %error, "acknowledgement not delivered");
+        match &sent {
+            Ok(_response) => self.acknowledgements.note_success(),
+            Err(error) => self.acknowledgements.note_failure(error),
         }
         sent.ok().map(|response| response.status())
     }

@@ -12,10 +12,11 @@ use reqwest::StatusCode;
 use tessera_tenancy::{Incarnation, NodeId, NumberedReport, Report, ReportBatch};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, error};
+use tracing::error;
 
-use super::ControlPlane;
 use super::backoff::Backoff;
+use super::{Attempts, ControlPlane};
+use crate::acceptance::{Acceptance, Verdict};
 
 /// Reports that wait for the control plane. Callers with more wait for room.
 const WAITING_MAX: usize = 256;
@@ -33,6 +34,11 @@ pub(crate) enum ReportError {
     Stopping,
 }
 
+/// A response after which the reports are sent again.
+#[derive(Debug, thiserror::Error)]
+#[error("the control plane answers {0}")]
+struct NotTaken(StatusCode);
+
 /// Accepts reports, to be sent. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Reporter(mpsc::Sender<QueuedReport>);
@@ -41,6 +47,8 @@ pub(crate) struct Reporter(mpsc::Sender<QueuedReport>);
 #[derive(Debug)]
 pub(crate) struct ReportSender {
     control_plane: ControlPlane,
+    acceptance: Acceptance,
+    attempts: Attempts,
     node: NodeId,
     incarnation: Incarnation,
     waiting: mpsc::Receiver<QueuedReport>,
@@ -67,12 +75,15 @@ impl Reporter {
 impl ReportSender {
     pub(crate) fn new(
         control_plane: ControlPlane,
+        acceptance: Acceptance,
         node: NodeId,
         incarnation: Incarnation,
     ) -> (Reporter, Self) {
         let (sender, waiting) = mpsc::channel(WAITING_MAX);
         let this = Self {
+            attempts: control_plane.attempts("sending reports"),
             control_plane,
+            acceptance,
             node,
             incarnation,
             waiting,
@@ -126,17 +137,22 @@ impl ReportSender {
     async fn send(&self, batch: &ReportBatch) -> Result<(), ReportError> {
         let mut backoff = Backoff::new(RETRY_MAX);
         loop {
+            // The usage that another cluster measures would replace the true one.
+            self.acceptance.until(Verdict::is_member).await;
             let sent =
                 self.control_plane
                     .post_signed("/internal/v1/reports", batch, RESPONSE_TIMEOUT);
             match sent.await.map(|response| response.status()) {
-                Ok(status) if status.is_success() => return Ok(()),
+                Ok(status) if status.is_success() => {
+                    self.attempts.note_success();
+                    return Ok(());
+                }
                 Ok(status) if is_refusal(status) => {
                     error!(node = %self.node, %status, "the control plane refuses reports of this node");
                     return Err(ReportError::Refused);
                 }
-                Ok(status) => debug!(node = %self.node, %status, "reports not accepted yet"),
-                Err(error) => debug!(node = %self.node, %error, "reports not accepted yet"),
+                Ok(status) => self.attempts.note_failure(&NotTaken(status)),
+                Err(error) => self.attempts.note_failure(&error),
             }
             backoff.wait().await;
         }

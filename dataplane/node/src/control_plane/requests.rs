@@ -72,16 +72,18 @@ impl<H: RequestHandler> RequestPoller<H> {
     async fn poll_for_ever(&self, handling: &TaskTracker, shutdown: &CancellationToken) {
         let permits = Arc::new(Semaphore::new(HANDLED_MAX));
         let mut backoff = Backoff::new(RETRY_MAX);
+        let attempts = self.control_plane.attempts("polling for requests");
         loop {
             let requests = match self.poll().await {
                 Ok(requests) => requests,
                 Err(error) => {
-                    debug!(node = %self.node, %error, "no requests fetched");
+                    attempts.note_failure(&error);
                     backoff.wait().await;
                     continue;
                 }
             };
             backoff.reset();
+            attempts.note_success();
             for request in requests {
                 let Ok(permit) = Arc::clone(&permits).acquire_owned().await else {
                     return;

@@ -20,8 +20,8 @@ pub(crate) struct PlatformArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists all data nodes that have ever connected. Shows the configuration revision that each one uses and, if it
-    /// refuses a newer one, the reason.
+    /// Lists all data nodes that have ever connected. Shows the configuration revision that each one uses, its cluster,
+    /// the fingerprints of its keys, and what is wrong with it.
     Nodes,
     /// Shows the newest revision of the configuration.
     Revision,
@@ -97,15 +97,29 @@ fn revision(format: Format, head: &ConfigStatus) -> anyhow::Result<()> {
 }
 
 fn nodes(nodes: &[NodeStatus]) -> Table {
-    let mut table = Table::new(&["node", "live", "revision", "last seen", "problem"]);
+    let mut table = Table::new(&[
+        "node",
+        "live",
+        "revision",
+        "last seen",
+        "cluster",
+        "gone",
+        "server key",
+        "push key",
+        "problem",
+    ]);
     for node in nodes {
         let revision = node.applied_revision.map(|revision| revision.to_string());
-        let live = if node.live { "yes" } else { "no" };
+        let word = |is_so| if is_so { "yes" } else { "no" }.to_owned();
         table.row([
             node.id.clone(),
-            live.to_owned(),
+            word(node.live),
             revision.unwrap_or_default(),
             node.last_seen_at.to_string(),
+            node.cluster.clone().unwrap_or_default(),
+            word(node.gone),
+            node.server_key_fingerprints.join(","),
+            node.push_key_fingerprints.join(","),
             node.problem.clone().unwrap_or_default(),
         ]);
     }

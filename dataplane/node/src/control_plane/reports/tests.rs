@@ -44,7 +44,9 @@ async fn start(statuses: &[StatusCode]) -> (Control, Reporter, CancellationToken
     tokio::spawn(async move { server.await.unwrap() });
     let key = FrameKey::from_bytes(KEY);
     let control_plane = ControlPlane::new(Endpoint::new(&url, None).unwrap(), key).unwrap();
-    let (reporter, sender) = ReportSender::new(control_plane, NodeId(4), Incarnation(2));
+    let acceptance = Acceptance::new(Verdict::Accepted { warning: None });
+    let (reporter, sender) =
+        ReportSender::new(control_plane, acceptance, NodeId(4), Incarnation(2));
     tokio::spawn(sender.run(stop.clone()));
     (control, reporter, stop)
 }

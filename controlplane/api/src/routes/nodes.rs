@@ -1,0 +1,115 @@
+//! `/v1/platform/nodes`
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use axum::response::{IntoResponse, Json, Response};
+use tessera_api_types::{Node, NodeStatus, Page};
+use tessera_domain::Scope;
+use tessera_push::NodeView;
+use tessera_push::nodes::LIVE_FOR;
+use tessera_store::CheckInRow;
+use tessera_tenancy::{Incarnation, NodeId};
+use time::OffsetDateTime;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::error::ApiError;
+use crate::extract::Params;
+use crate::list::{ListParams, Paging};
+use crate::read::Read;
+use crate::resource::Resource;
+
+/// The problem of a node that is gone, and goes on serving because its version does not check in.
+const UNCHECKED: &str = "this node is no member of the accepted cluster, and its version does not stop serving \
+    devices by itself: stop it";
+
+pub(crate) fn resource() -> Resource {
+    Resource::new(OpenApiRouter::new().routes(routes!(list_nodes)))
+}
+
+/// Lists the data nodes that were ever heard from, by id.
+#[utoipa::path(get, path = "/v1/platform/nodes", tag = "platform", params(ListParams),
+    responses((status = 200, body = Page<NodeStatus>, description = "A page")))]
+async fn list_nodes(read: Read, Params(params): Params<ListParams>) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::PlatformRead).await?;
+    let (check_ins, gone) = (tx.check_ins().await?, tx.gone_nodes().await?);
+    tx.commit().await?;
+    let paging = Paging::new(&read.app, "nodes".into(), params)?;
+    let after = paging.after.parse().ok().map(NodeId);
+    let nodes = statuses(&read.app.hub.all_nodes(), check_ins, &gone).into_iter();
+    let nodes = nodes
+        .filter(|(node, _)| Some(*node) > after)
+        .map(|(_, status)| status);
+    let page = paging.page(nodes.collect(), |status| status.id.clone(), |status| status);
+    Ok(Json(page).into_response())
+}
+
+/// Puts together what the streams of nodes and their check-ins say.
+fn statuses(
+    views: &[NodeView],
+    check_ins: Vec<CheckInRow>,
+    gone: &BTreeSet<NodeId>,
+) -> BTreeMap<NodeId, NodeStatus> {
+    let mut nodes: BTreeMap<_, _> = views
+        .iter()
+        .map(|view| (view.node, status_of(view)))
+        .collect();
+    for row in check_ins {
+        // A node that is refused opens no stream. One that is accepted is listed once changes reach it.
+        if gone.contains(&row.node) {
+            let checked_in = seen(row.node, row.incarnation, row.silent_for);
+            let known = nodes.entry(row.node).or_insert_with(|| checked_in.clone());
+            if checked_in.incarnation > known.incarnation {
+                *known = checked_in;
+            }
+        }
+        if let Some(status) = nodes.get_mut(&row.node) {
+            add_profile(status, row);
+        }
+    }
+    for (node, status) in &mut nodes {
+        status.gone = gone.contains(node);
+        if status.gone && status.live && status.cluster.is_none() {
+            status.problem = Some(UNCHECKED.to_owned());
+        }
+    }
+    nodes
+}
+
+fn status_of(view: &NodeView) -> NodeStatus {
+    let silent_for = Instant::now().saturating_duration_since(view.last_seen_at);
+    let mut status = seen(view.node, view.incarnation, silent_for);
+    if let Some(report) = &view.report {
+        status.applied_revision = Some(report.revision.0);
+        status.problem.clone_from(&report.problem);
+    }
+    status
+}
+
+fn seen(node: NodeId, incarnation: Incarnation, silent_for: Duration) -> NodeStatus {
+    NodeStatus::from(Node {
+        id: node.to_string(),
+        incarnation: incarnation.0,
+        applied_revision: None,
+        live: silent_for < LIVE_FOR,
+        last_seen_at: OffsetDateTime::now_utc() - silent_for,
+    })
+}
+
+fn add_profile(status: &mut NodeStatus, row: CheckInRow) {
+    // The node has gone back to a version that does not check in.
+    if row.incarnation.0 < status.incarnation {
+        return;
+    }
+    let profile = row.profile;
+    status.cluster = Some(profile.cluster.to_string());
+    status.server_key_fingerprints = profile
+        .server_keys
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+    status.push_key_fingerprints = profile.push_keys.iter().map(ToString::to_string).collect();
+    let problems = profile.problem.into_iter().chain(status.problem.take());
+    status.problem = problems.reduce(|first, second| format!("{first}; {second}"));
+}

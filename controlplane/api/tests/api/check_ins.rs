@@ -1,0 +1,188 @@
+//! Which nodes belong: one cluster is accepted, and nothing waits for a node that is gone.
+
+use std::collections::BTreeSet;
+
+use futures_util::future::join_all;
+use reqwest::Method;
+use serde_json::{Value, json};
+use sqlx::AssertSqlSafe;
+use tessera_store::StoreError;
+use tessera_tenancy::{
+    CheckIn, CheckInResponse, ClusterId, Incarnation, NodeId, NodeProfile, ServerKey,
+};
+
+use crate::pruning::store;
+use crate::push::Node;
+use crate::rig::Rig;
+
+const PATH: &str = "/internal/v1/check-in";
+
+/// Of the first of these members, which is new.
+fn check_in(cluster: u8, members: &[u64]) -> CheckIn {
+    CheckIn {
+        nonce: "n".to_owned(),
+        node: NodeId(members[0]),
+        incarnation: Incarnation(1),
+        profile: NodeProfile {
+            cluster: ClusterId::from_bytes([cluster; 16]),
+            server_keys: ServerKey::from_bytes([0x22; 32]).short_fingerprints(),
+            push_keys: Rig::push_key().short_fingerprints(),
+            problem: None,
+        },
+        is_configured: false,
+        accepted: None,
+        members: members.iter().copied().map(NodeId).collect(),
+        removed: BTreeSet::new(),
+    }
+}
+
+async fn send(rig: &Rig, check_in: &CheckIn) -> CheckInResponse {
+    let body = serde_json::to_string(check_in).unwrap();
+    let call = rig.call(Method::POST, PATH);
+    let call = call.header(
+        "x-tessera-signature",
+        &Rig::push_key().sign(body.as_bytes()),
+    );
+    let answer = call.raw("application/json", body).expect(200).await;
+    assert!(Rig::push_key().verifies(answer.text.as_bytes(), answer.header("x-tessera-signature")));
+    serde_json::from_str(&answer.text).unwrap()
+}
+
+/// Makes a node's last check-in, and its first one without a gap, so many minutes old. A negative age keeps a node live
+/// however slow the test is.
+async fn set_ages(rig: &Rig, node: u64, last: i32, first: i32) {
+    let statement = format!(
+        "update node_check_ins set checked_in_at = now() - make_interval(mins => {last}),
+            regular_since = now() - make_interval(mins => {first}) where node_id = '{node}'"
+    );
+    let mut owner = rig.database.owner().await;
+    let done = sqlx::query(AssertSqlSafe(statement))
+        .execute(&mut owner)
+        .await;
+    assert_eq!(done.unwrap().rows_affected(), 1);
+}
+
+async fn listed(rig: &Rig, node: u64) -> Value {
+    let page = rig.get("/v1/platform/nodes").expect(200).await.json();
+    let id = node.to_string();
+    let mut nodes = page["data"].as_array().unwrap().iter();
+    nodes.find(|found| found["id"] == id).unwrap().clone()
+}
+
+#[tokio::test]
+async fn a_second_cluster_is_refused_until_the_first_is_lost_and_then_the_first_is() {
+    let rig = Rig::start().await;
+    let (first, mut second) = (check_in(1, &[1]), check_in(2, &[2]));
+    let response = send(&rig, &first).await;
+    assert_eq!(response.refusal, None);
+    assert_eq!(response.server_keys, first.profile.server_keys);
+    let _stream = Node::open(&rig, 1, None, 0).await.snapshot().await;
+    rig.tenant("acme").await;
+    let deletion = rig.delete("/v1/tenants/acme").expect(204).await;
+    let state = async || {
+        rig.get(deletion.header("location"))
+            .expect(200)
+            .await
+            .field("/state")
+    };
+
+    second.profile.problem = send(&rig, &second).await.refusal;
+    set_ages(&rig, 1, -60, 60).await;
+    set_ages(&rig, 2, -60, 60).await;
+    let refusal = send(&rig, &second).await.refusal.unwrap();
+    assert!(
+        refusal.contains(&first.profile.cluster.to_string()),
+        "{refusal}"
+    );
+    let shown = listed(&rig, 2).await;
+    assert_eq!(
+        (&shown["problem"], &shown["gone"]),
+        (&json!(refusal), &json!(true))
+    );
+    assert_eq!(shown["cluster"], json!(second.profile.cluster));
+    assert_eq!(
+        shown["server_key_fingerprints"],
+        json!(second.profile.server_keys)
+    );
+    assert_eq!(
+        shown["push_key_fingerprints"],
+        json!(second.profile.push_keys)
+    );
+
+    // Nobody could check in for half an hour, so the silence of the first proves nothing.
+    set_ages(&rig, 1, 30, 60).await;
+    set_ages(&rig, 2, 30, 60).await;
+    assert!(send(&rig, &second).await.refusal.is_some());
+    assert_eq!(state().await, "running");
+
+    set_ages(&rig, 2, -60, 60).await;
+    assert_eq!(send(&rig, &second).await.refusal, None);
+    assert_eq!(state().await, "finished");
+    assert!(send(&rig, &first).await.refusal.is_some());
+    assert_eq!(listed(&rig, 1).await["gone"], true);
+}
+
+#[tokio::test]
+async fn of_clusters_that_check_in_at_once_one_is_accepted() {
+    let rig = Rig::start().await;
+    let store = store(&rig).await;
+    let accepted = join_all((1..=4).map(async |number| {
+        let check_in = check_in(number, &[number.into()]);
+        // Like a node, it asks again if the database was busy.
+        loop {
+            match store.check_in(&check_in).await {
+                Ok(checked_in) => break checked_in.decision.refusal.is_none(),
+                Err(StoreError::Conflict(_) | StoreError::Unavailable(_)) => {}
+                Err(error) => panic!("{error}"),
+            }
+        }
+    }));
+    assert_eq!(accepted.await.iter().filter(|is_so| **is_so).count(), 1);
+}
+
+#[tokio::test]
+async fn nothing_waits_for_a_node_that_was_removed() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    // Its version does not check in. It keeps its stream open, and applies nothing.
+    let mut lost = Node::open(&rig, 2, None, 0).await;
+    lost.snapshot().await;
+    let mut member = check_in(1, &[1, 2]);
+    assert_eq!(send(&rig, &member).await.refusal, None);
+    let deletion = rig.delete("/v1/tenants/acme").expect(204).await;
+    let state = async || {
+        rig.get(deletion.header("location"))
+            .expect(200)
+            .await
+            .field("/state")
+    };
+    assert_eq!(state().await, "running");
+    assert_eq!(listed(&rig, 2).await["gone"], false);
+
+    member.removed = member.members.split_off(&NodeId(2));
+    send(&rig, &member).await;
+    assert_eq!(state().await, "finished");
+    assert_eq!(listed(&rig, 2).await["gone"], true);
+    let tenant = json!({"slug": "other", "plan": "free"});
+    let created = rig
+        .post("/v1/tenants?wait=applied", &tenant)
+        .expect(201)
+        .await;
+    assert_eq!(created.number("/applied/of"), 0);
+    let clients = rig
+        .get("/v1/tenants/other/clients")
+        .refused(503, "nodes_unavailable")
+        .await;
+    assert!(
+        clients.text.contains("none of 0 live nodes"),
+        "{}",
+        clients.text
+    );
+}
+
+#[tokio::test]
+async fn a_check_in_needs_the_signature_of_a_node() {
+    let rig = Rig::start().await;
+    let unsigned = rig.call(Method::POST, PATH).json(&json!(check_in(1, &[1])));
+    unsigned.refused(401, "unauthenticated").await;
+}

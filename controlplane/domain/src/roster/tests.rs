@@ -1,0 +1,187 @@
+use tessera_tenancy::{Incarnation, NodeProfile};
+
+use super::*;
+
+const TIMELINE: TimelineId = TimelineId::from_bytes([7; 16]);
+const FIRST: ClusterId = ClusterId::from_bytes([1; 16]);
+const SECOND: ClusterId = ClusterId::from_bytes([2; 16]);
+
+fn ids(nodes: &[u64]) -> BTreeSet<NodeId> {
+    nodes.iter().copied().map(NodeId).collect()
+}
+
+/// Of the first of these members, which is new.
+fn check_in(cluster: ClusterId, members: &[u64]) -> CheckIn {
+    CheckIn {
+        nonce: String::new(),
+        node: NodeId(members[0]),
+        incarnation: Incarnation(1),
+        profile: NodeProfile {
+            cluster,
+            server_keys: Vec::new(),
+            push_keys: Vec::new(),
+            problem: None,
+        },
+        is_configured: false,
+        accepted: None,
+        members: ids(members),
+        removed: BTreeSet::new(),
+    }
+}
+
+fn seen(node: u64, cluster: Option<ClusterId>, silent_seconds: u64) -> Sighting {
+    Sighting {
+        node: NodeId(node),
+        cluster,
+        silent_for: Duration::from_secs(silent_seconds),
+    }
+}
+
+fn decide(
+    stored: Option<&Roster>,
+    check_in: &CheckIn,
+    regular_seconds: u64,
+    sightings: &[Sighting],
+) -> Decision {
+    let regular_for = Duration::from_secs(regular_seconds);
+    Applicant {
+        check_in,
+        regular_for,
+        timeline: TIMELINE,
+        sightings,
+    }
+    .decide(stored.cloned())
+}
+
+fn accepted(decision: Decision) -> Roster {
+    assert_eq!(decision.refusal, None);
+    decision.roster.unwrap()
+}
+
+/// Has the members 1, 2 and 3.
+fn first_roster() -> Roster {
+    accepted(decide(None, &check_in(FIRST, &[1, 2, 3]), 0, &[]))
+}
+
+#[test]
+fn a_second_cluster_is_accepted_only_after_the_first_was_silent_while_a_control_plane_listened() {
+    let (roster, second) = (first_roster(), check_in(SECOND, &[9]));
+    for (other, regular_seconds, is_accepted) in [
+        (seen(2, Some(FIRST), 9), 600, false),
+        (seen(2, None, 9), 600, false),
+        (seen(2, Some(FIRST), 600), 9, false),
+        (seen(2, Some(FIRST), 10), 10, true),
+        // A third cluster is refused itself, and serves nobody.
+        (seen(8, Some(ClusterId::from_bytes([3; 16])), 0), 10, true),
+    ] {
+        let sightings = [seen(1, Some(FIRST), 600), seen(9, Some(SECOND), 0), other];
+        let decision = decide(Some(&roster), &second, regular_seconds, &sightings);
+        assert_eq!(decision.refusal.is_none(), is_accepted, "{other:?}");
+        assert_eq!(decision.roster.as_ref() != Some(&roster), is_accepted);
+    }
+}
+
+#[test]
+fn nodes_that_do_not_check_in_keep_a_new_cluster_out_but_not_their_own() {
+    let former_version = [seen(1, None, 0), seen(2, None, 0)];
+    assert!(
+        decide(None, &check_in(SECOND, &[9]), 600, &former_version)
+            .refusal
+            .is_some()
+    );
+    accepted(decide(
+        None,
+        &check_in(FIRST, &[3, 1, 2]),
+        0,
+        &former_version,
+    ));
+    let upgraded = CheckIn {
+        is_configured: true,
+        ..check_in(FIRST, &[1])
+    };
+    accepted(decide(None, &upgraded, 0, &former_version));
+}
+
+#[test]
+fn a_restored_database_learns_the_later_cluster_from_any_node() {
+    let restored = first_roster();
+    let later = accepted(decide(Some(&restored), &check_in(SECOND, &[9]), 10, &[])).accepted;
+    for stored in [Some(&restored), None] {
+        for (cluster, node) in [(SECOND, 9), (FIRST, 1)] {
+            let told = CheckIn {
+                accepted: Some(later),
+                is_configured: true,
+                ..check_in(cluster, &[node])
+            };
+            let decision = decide(stored, &told, 0, &[seen(1, Some(FIRST), 0)]);
+            assert_eq!(decision.roster.unwrap().accepted, later);
+            assert_eq!(decision.refusal.is_none(), cluster == SECOND);
+        }
+    }
+    let timeline = TimelineId::from_bytes([8; 16]);
+    let of_another_database = CheckIn {
+        accepted: Some(AcceptedCluster { timeline, ..later }),
+        ..check_in(SECOND, &[9])
+    };
+    assert_eq!(
+        decide(Some(&restored), &of_another_database, 0, &[]).roster,
+        Some(restored)
+    );
+}
+
+#[test]
+fn nodes_that_a_recovery_has_removed_are_refused_while_the_survivor_is_live() {
+    let survivor = CheckIn {
+        removed: ids(&[2, 3]),
+        ..check_in(FIRST, &[1])
+    };
+    let roster = accepted(decide(Some(&first_roster()), &survivor, 0, &[]));
+    let unaware = check_in(FIRST, &[2, 1, 3]);
+    let sightings = |survivor| [seen(1, Some(FIRST), survivor), seen(2, Some(FIRST), 0)];
+    let refusal = decide(Some(&roster), &unaware, 600, &sightings(0))
+        .refusal
+        .unwrap();
+    assert!(refusal.contains("was removed"), "{refusal}");
+    let roster = accepted(decide(Some(&roster), &unaware, 600, &sightings(10)));
+    assert_eq!(roster.gone_nodes(&sightings(10)), ids(&[]));
+}
+
+#[test]
+fn only_a_check_in_without_news_is_confirmed() {
+    let roster = first_roster();
+    let usual = |members: &[u64]| CheckIn {
+        accepted: Some(roster.accepted),
+        ..check_in(FIRST, members)
+    };
+    assert!(roster.confirms(&usual(&[2, 1])));
+    assert!(!roster.confirms(&usual(&[2, 4])));
+    assert!(!roster.confirms(&CheckIn {
+        removed: ids(&[3]),
+        ..usual(&[2])
+    }));
+    assert!(!roster.confirms(&CheckIn {
+        profile: check_in(SECOND, &[2]).profile,
+        ..usual(&[2])
+    }));
+}
+
+#[test]
+fn a_node_is_gone_if_it_was_removed_or_is_no_member() {
+    let news = CheckIn {
+        removed: ids(&[3]),
+        ..check_in(FIRST, &[1, 2])
+    };
+    let roster = accepted(decide(Some(&first_roster()), &news, 0, &[]));
+    let roster = accepted(decide(Some(&roster), &check_in(FIRST, &[2, 1, 3]), 0, &[]));
+    let gone = |last_check_in| {
+        let others = [
+            seen(2, None, 600),
+            seen(7, None, 600),
+            seen(8, None, 0),
+            seen(9, Some(SECOND), 0),
+        ];
+        roster.gone_nodes(&[&[seen(1, Some(FIRST), last_check_in)], &others[..]].concat())
+    };
+    assert_eq!(gone(0), ids(&[3, 7, 8, 9]));
+    assert_eq!(gone(60), ids(&[3, 7, 9]), "8 may have joined since");
+}

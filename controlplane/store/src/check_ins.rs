@@ -1,0 +1,194 @@
+//! The check-ins of nodes, and the roster of the accepted cluster. All times are those of the database.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use tessera_domain::roster::{Applicant, CHECK_IN_GAP_MAX, Decision, Roster, Sighting};
+use tessera_tenancy::{CheckIn, Incarnation, NodeId, NodeProfile};
+
+use crate::convert::{from_json, parsed, signed, to_json, unsigned};
+use crate::error::StoreError;
+use crate::store::{Store, Tx, View};
+
+/// Nodes that are read at most, the latest first.
+const NODES_MAX: i64 = 10_000;
+
+/// The last check-in of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CheckInRow {
+    /// Which node.
+    pub node: NodeId,
+    /// Which start of its process.
+    pub incarnation: Incarnation,
+    /// What it said.
+    pub profile: NodeProfile,
+    /// How long ago.
+    pub silent_for: Duration,
+}
+
+/// What a check-in has led to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CheckedIn {
+    /// Whether the node belongs.
+    pub decision: Decision,
+    /// The roster before this check-in.
+    pub former_roster: Option<Roster>,
+    /// The problem that the node named in its check-in before this one.
+    pub former_problem: Option<String>,
+}
+
+impl Store {
+    /// Records a check-in, and decides whether its node belongs.
+    pub async fn check_in(&self, check_in: &CheckIn) -> Result<CheckedIn, StoreError> {
+        let mut tx = self.begin(View::Platform).await?;
+        let (regular_for, former_problem) = tx.save_check_in(check_in).await?;
+        let (former_roster, decision) = match tx.roster().await? {
+            // Nearly all check-ins end here, without waiting for each other.
+            Some(roster) if roster.confirms(check_in) => {
+                let roster = Some(roster);
+                (
+                    roster.clone(),
+                    Decision {
+                        roster,
+                        refusal: None,
+                    },
+                )
+            }
+            Some(_) | None => tx.decide(check_in, regular_for).await?,
+        };
+        tx.commit().await?;
+        Ok(CheckedIn {
+            decision,
+            former_roster,
+            former_problem,
+        })
+    }
+}
+
+impl Tx {
+    /// The nodes that were removed, or belong to another cluster than the accepted one.
+    pub async fn gone_nodes(&mut self) -> Result<BTreeSet<NodeId>, StoreError> {
+        let Some(roster) = self.roster().await? else {
+            return Ok(BTreeSet::new());
+        };
+        Ok(roster.gone_nodes(&self.sightings().await?))
+    }
+
+    /// The last check-in of each node.
+    pub async fn check_ins(&mut self) -> Result<Vec<CheckInRow>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select node_id, incarnation, profile,
+                extract(epoch from now() - checked_in_at)::float8 as "silent_seconds!"
+            from node_check_ins order by checked_in_at desc limit $1"#,
+            NODES_MAX
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter()
+            .map(|row| {
+                Ok(CheckInRow {
+                    node: NodeId(parsed(&row.node_id, "node id")?),
+                    incarnation: Incarnation(unsigned(row.incarnation)?),
+                    profile: from_json(row.profile, "node's profile")?,
+                    silent_for: duration(row.silent_seconds),
+                })
+            })
+            .collect()
+    }
+
+    /// Returns for how long the node has checked in without a gap, and the problem that it named before.
+    async fn save_check_in(
+        &mut self,
+        check_in: &CheckIn,
+    ) -> Result<(Duration, Option<String>), StoreError> {
+        let row = sqlx::query!(
+            r#"with former as (select profile ->> 'problem' as problem from node_check_ins where node_id = $1)
+            insert into node_check_ins (node_id, incarnation, profile) values ($1, $2, $3)
+            on conflict (node_id) do update set
+                incarnation = excluded.incarnation,
+                profile = excluded.profile,
+                checked_in_at = now(),
+                regular_since = case when node_check_ins.checked_in_at > now() - make_interval(secs => $4)
+                    then node_check_ins.regular_since else now() end
+            returning extract(epoch from now() - regular_since)::float8 as "regular_seconds!",
+                (select problem from former) as "former_problem?""#,
+            check_in.node.to_string(),
+            signed(check_in.incarnation.0)?,
+            to_json(&check_in.profile)?,
+            CHECK_IN_GAP_MAX.as_secs_f64()
+        )
+        .fetch_one(&mut *self.sql)
+        .await?;
+        Ok((duration(row.regular_seconds), row.former_problem))
+    }
+
+    /// Locks the roster, so that control planes decide one after the other. Also returns the roster that it found.
+    async fn decide(
+        &mut self,
+        check_in: &CheckIn,
+        regular_for: Duration,
+    ) -> Result<(Option<Roster>, Decision), StoreError> {
+        let stored = sqlx::query_scalar!("select roster from cluster_roster for update")
+            .fetch_one(&mut *self.sql)
+            .await?;
+        let stored: Option<Roster> = stored.map(|json| from_json(json, "roster")).transpose()?;
+        let applicant = Applicant {
+            check_in,
+            regular_for,
+            timeline: self.config_head().await?.timeline,
+            sightings: &self.sightings().await?,
+        };
+        let decision = applicant.decide(stored.clone());
+        if decision.roster != stored {
+            let roster = decision.roster.as_ref().map(to_json).transpose()?;
+            self.run(sqlx::query!(
+                "update cluster_roster set roster = $1",
+                roster
+            ))
+            .await?;
+        }
+        Ok((stored, decision))
+    }
+
+    async fn roster(&mut self) -> Result<Option<Roster>, StoreError> {
+        let roster = sqlx::query_scalar!("select roster from cluster_roster")
+            .fetch_one(&mut *self.sql)
+            .await?;
+        roster.map(|json| from_json(json, "roster")).transpose()
+    }
+
+    /// Only check-ins count for a node that makes them: the stream to a machine without power stays open for minutes.
+    /// A check-in does not count if the node has since started a version that makes none.
+    async fn sightings(&mut self) -> Result<Vec<Sighting>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select node_id as "node_id!", cluster as "cluster?",
+                extract(epoch from now() - seen_at)::float8 as "silent_seconds!"
+            from (select distinct on (node_id) node_id, cluster, seen_at from (
+                    select node_id, incarnation, profile ->> 'cluster' as cluster, checked_in_at as seen_at
+                    from node_check_ins
+                    union all select node_id, incarnation, null, last_seen_at from nodes
+                ) as signs order by node_id, incarnation desc, cluster nulls last
+            ) as latest order by seen_at desc limit $1"#,
+            NODES_MAX
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter()
+            .map(|row| {
+                Ok(Sighting {
+                    node: NodeId(parsed(&row.node_id, "node id")?),
+                    cluster: row
+                        .cluster
+                        .map(|id| parsed(&id, "cluster id"))
+                        .transpose()?,
+                    silent_for: duration(row.silent_seconds),
+                })
+            })
+            .collect()
+    }
+}
+
+/// A row of a transaction that began later than this one has a negative age.
+fn duration(seconds: f64) -> Duration {
+    Duration::try_from_secs_f64(seconds).unwrap_or_default()
+}

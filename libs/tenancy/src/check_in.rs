@@ -1,0 +1,102 @@
+//! How a node asks the control plane whether it belongs to the installation (PROTOCOLS.md, Which nodes belong).
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::history::TimelineId;
+use crate::ids::{ClusterId, Incarnation, NodeId};
+use crate::key_file::KeyFingerprint;
+
+/// What a node says about itself, once a second. Later versions may add members.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckIn {
+    /// The response repeats it, so that nobody can replay one.
+    pub nonce: String,
+    /// Which node.
+    pub node: NodeId,
+    /// Which start of its process.
+    pub incarnation: Incarnation,
+    /// What the list of nodes shows of it.
+    pub profile: NodeProfile,
+    /// Whether it has ever been given a configuration.
+    pub is_configured: bool,
+    /// What the control plane has last told it. A restored database may have forgotten that.
+    pub accepted: Option<AcceptedCluster>,
+    /// The members of its cluster, with itself.
+    pub members: BTreeSet<NodeId>,
+    /// The former members, which have left or were removed.
+    pub removed: BTreeSet<NodeId>,
+}
+
+impl CheckIn {
+    /// Bytes of a check-in or of its response, as JSON. A cluster has 1,000 members at most, with the former ones.
+    pub const BYTES_MAX: usize = 64 * 1024;
+}
+
+/// The cluster and the keys of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeProfile {
+    /// Its cluster. A node that is alone is a cluster of its own.
+    pub cluster: ClusterId,
+    /// The keys in its `server.key`.
+    pub server_keys: Vec<KeyFingerprint>,
+    /// The keys in its `push.key`.
+    pub push_keys: Vec<KeyFingerprint>,
+    /// Why it serves no device, or what is wrong with its keys.
+    pub problem: Option<String>,
+}
+
+/// The one cluster that may serve the tenants of a database.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcceptedCluster {
+    /// The database.
+    pub timeline: TimelineId,
+    /// Counts the clusters that this database has accepted, from 1.
+    pub generation: u64,
+    /// The cluster.
+    pub cluster: ClusterId,
+}
+
+/// The response to a [`CheckIn`]. Later versions may add members.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckInResponse {
+    /// That of the check-in.
+    pub nonce: String,
+    /// `None`: no cluster has been accepted yet.
+    pub accepted: Option<AcceptedCluster>,
+    /// Why the node is no member of that cluster. `None`: it is one.
+    pub refusal: Option<String>,
+    /// The keys in the `server.key` of the control plane.
+    pub server_keys: Vec<KeyFingerprint>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wire_form_is_golden() {
+        let cluster = ClusterId::from_bytes([1; 16]);
+        let accepted = format!(
+            r#"{{"timeline":"{}","generation":2,"cluster":"{cluster}"}}"#,
+            "ab".repeat(16)
+        );
+        let fill = |text: &str| {
+            text.replace("ACCEPTED", &accepted)
+                .replace("CLUSTER", &cluster.to_string())
+        };
+        let check_in = fill(concat!(
+            r#"{"nonce":"n","node":4,"incarnation":2,"profile":{"cluster":"CLUSTER","#,
+            r#""server_keys":["0102030405060708"],"push_keys":["1112131415161718"],"problem":"why"},"#,
+            r#""is_configured":true,"accepted":ACCEPTED,"members":[4,5],"removed":[6]}"#
+        ));
+        let read: CheckIn = serde_json::from_str(&check_in).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), check_in);
+        let response = fill(
+            r#"{"nonce":"n","accepted":ACCEPTED,"refusal":"why","server_keys":["0102030405060708"]}"#,
+        );
+        let read: CheckInResponse = serde_json::from_str(&response).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), response);
+    }
+}
