@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 pub struct Cluster {
     /// What all members must be able to do. 1: every node has all data. 2: a node has only the data of its tenants.
     pub level: u16,
-    /// Whether all members answer, none leaves, and all data is where it should be. Wait for it before you stop a node.
+    /// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you stop a node.
     pub is_settled: bool,
     /// All nodes that belong to the cluster, or did.
     pub members: Vec<ClusterMember>,
@@ -48,6 +48,9 @@ pub struct ClusterMember {
     pub bytes: u64,
     /// Committed log entries that it has not applied, in the range where these are most.
     pub entries_behind: u64,
+    /// Whether it needs more than a second to apply what is committed. The cluster is not settled then.
+    #[serde(default)]
+    pub is_behind: bool,
     /// The members that it cannot reach directly. The cluster is not settled while there are any.
     #[serde(default)]
     pub relayed: Vec<RelayedMember>,

@@ -80,10 +80,13 @@ impl Stores {
         Ok(stores)
     }
 
-    /// The slots whose tenants this node can serve now: it has their data in all stores, and its lease.
+    /// The slots whose tenants this node can serve now: it has their data in all stores, has caught up since its start,
+    /// and has its lease.
     pub fn ready_slots(&self) -> Slots {
         let covered = |shards: Vec<ShardStatus>| {
-            let joined = shards.iter().filter(|shard| shard.has_joined);
+            let joined = shards
+                .iter()
+                .filter(|shard| shard.has_joined && !shard.lag.is_starting());
             Slots::covered_by(joined.map(|shard| (&shard.start[..], shard.end.as_deref())))
         };
         covered(self.dist.leased_shards())

@@ -2,8 +2,10 @@
 //!
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
+//! - `catch_up`: the node is not ready while its replicas are far behind.
 //! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status`: what operators see.
 
+mod catch_up;
 mod forward;
 #[cfg(test)]
 mod golden;
@@ -38,6 +40,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::catch_up::{CatchUp, Ports};
 use self::forward::ConnectionForwarder;
 pub use self::member_info::ClusterLevel;
 use self::member_info::{MemberInfo, OwnMemberInfo};
@@ -281,6 +284,7 @@ impl ClusterMember {
         let forwarder =
             ConnectionForwarder::start(view.clone(), self.link.clone(), frontend.clone());
         let serving = Serving {
+            withdrawn: CancellationToken::new(),
             view,
             info,
             engine,
@@ -349,6 +353,11 @@ impl ServingMember {
     /// Returns when the node should open its ports for devices.
     pub(crate) async fn until_ready(&self) {
         self.requests.serving.until_ready().await;
+    }
+
+    /// The first step of a planned stop: the other nodes take over what this one leads, and forward no more devices to it.
+    pub(crate) async fn withdraw(&self) {
+        self.requests.serving.withdraw().await;
     }
 
     /// Returns when the node has left its cluster, as an operator has requested, or must not go on. Cancels `ports` when it

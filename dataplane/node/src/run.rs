@@ -23,7 +23,7 @@ use crate::acceptance::{Acceptance, Verdict};
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock;
-use crate::cluster::{ClusterLevel, ClusterMember, ServingMember};
+use crate::cluster::{CatchUp, ClusterLevel, ClusterMember, ServingMember};
 use crate::control_plane::{
     CheckInClient, ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter,
     RequestPoller,
@@ -242,6 +242,10 @@ impl Node {
         };
         info!(node = %self.identity.node, "stopping");
         tasks.stopping.cancel();
+        // Before the front end stops: a leader needs it to end node sessions and to publish wills.
+        if let Some(member) = &member {
+            member.withdraw().await;
+        }
         frontend.shutdown().await;
         tasks.end().await;
         outcome
@@ -296,6 +300,10 @@ impl Node {
             life: Life {
                 fenced: self.engine.fenced(),
                 opened: tasks.opened.clone(),
+                catch_up: self.member.as_ref().map(|member| CatchUp {
+                    view: member.view.clone(),
+                    engine: self.engine.clone(),
+                }),
                 cluster: self.member.as_ref().map(|member| member.view.clone()),
                 stopping: tasks.stopping.clone(),
             },

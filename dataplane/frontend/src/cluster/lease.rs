@@ -19,6 +19,8 @@ use crate::state::FrontendState;
 
 /// How long one round of renewals may take: a leader that does not answer must not delay the others.
 const ROUND_MAX: Duration = Duration::from_millis(700);
+/// How long a front end that stops tries to end its sessions. Enough for a change of leader on a busy machine.
+const END_MAX: Duration = Duration::from_secs(2);
 /// Pause between two checks whether all connections of an ended session are closed.
 const CLOSE_PAUSE: Duration = Duration::from_millis(20);
 /// Pause before the front end looks again for shards in which it has no session.
@@ -79,7 +81,7 @@ pub(crate) async fn end_overdue(state: Arc<FrontendState>) {
 
 /// For a front end that stops. If this fails, the sessions end with their leases.
 pub(crate) async fn end_own_sessions(state: &FrontendState) {
-    let ended = timeout(ROUND_MAX, state.dist.end_own_sessions()).await;
+    let ended = timeout(END_MAX, state.dist.end_own_sessions()).await;
     if !matches!(ended, Ok(Ok(()))) {
         tracing::info!("the other nodes wait until the leases of this one are over");
     }

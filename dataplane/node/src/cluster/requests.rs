@@ -20,7 +20,7 @@ use tokio::time::timeout;
 use super::member_info::ClusterLevel;
 use super::rules::{Refused, check_change, check_level, present};
 use super::serving::Serving;
-use super::status::{MemberReport, RelayedMember, ReplicaReport, Status};
+use super::status::{MemberReport, RelayedMember, ReplicaReport, Reports, Status};
 
 /// How long a member has for its report.
 const REPORT_MAX: Duration = Duration::from_millis(1_500);
@@ -140,11 +140,12 @@ impl OperatorRequests {
 
     async fn status(self: &Arc<Self>) -> Status {
         let members = self.members();
-        let reporting = self
-            .nodes()
-            .into_iter()
-            .map(async |node| Some((node, self.report_of(node).await?)));
-        let reports = join_all(reporting).await.into_iter().flatten().collect();
+        let this = Arc::clone(self);
+        let ask = move |node: NodeId| {
+            let this = Arc::clone(&this);
+            async move { this.report_of(node).await }
+        };
+        let reports = Reports::collect(self.nodes(), ask).await;
         Status::new(&members, &reports, &self.serving.view.layout())
     }
 

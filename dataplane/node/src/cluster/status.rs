@@ -1,14 +1,25 @@
 //! The state of a cluster, put together from what each member says. Its JSON is the `Cluster` of the REST API.
 
-use std::collections::BTreeMap;
+#[cfg(test)]
+mod tests;
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::MemberStatus;
-use tessera_shard::{Layout, LogPosition, PlacementState, Role, ShardStatus, Slot};
+use tessera_shard::{
+    CAUGHT_UP_WITHIN, Layout, LogPosition, PlacementState, Role, ShardStatus, Slot,
+};
 use tessera_tenancy::{NodeId, encode_hex};
+use tokio::time::{Instant, sleep};
 
 use super::layout::{level_of, placement_state};
 use super::member_info::{ClusterLevel, Disk, MemberInfo};
+
+/// Pause before a member that lacks committed entries is asked again.
+const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// What a member says when it is asked.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -36,7 +47,7 @@ impl RelayedMember {
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct ReplicaReport {
     range: Range,
     term: u64,
@@ -67,6 +78,7 @@ struct Member {
     replicas: usize,
     bytes: u64,
     entries_behind: u64,
+    is_behind: bool,
     relayed: Vec<RelayedMember>,
 }
 
@@ -117,35 +129,99 @@ impl ReplicaReport {
 /// For each range, the replica that knows most.
 type Newest<'r> = BTreeMap<&'r str, &'r ReplicaReport>;
 
-impl Status {
-    /// `reports` are of the members that have answered.
-    pub(super) fn new(
-        members: &[MemberStatus],
-        reports: &BTreeMap<NodeId, MemberReport>,
-        layout: &Layout,
-    ) -> Self {
-        let mut replicas: Vec<_> = reports
-            .values()
-            .flat_map(|report| &report.replicas)
-            .collect();
-        replicas.sort_by_key(|replica| {
-            (
-                replica.range.leader.is_some(),
-                replica.term,
-                replica.committed,
+fn newest(reports: &BTreeMap<NodeId, MemberReport>) -> Newest<'_> {
+    let mut replicas: Vec<_> = reports
+        .values()
+        .flat_map(|report| &report.replicas)
+        .collect();
+    replicas.sort_by_key(|replica| {
+        (
+            replica.range.leader.is_some(),
+            replica.term,
+            replica.committed,
+        )
+    });
+    let by_range = replicas
+        .into_iter()
+        .map(|replica| (&*replica.range.id, replica));
+    by_range.collect()
+}
+
+/// The reports of the members that have answered.
+#[derive(Debug, Default)]
+pub(super) struct Reports {
+    latest: BTreeMap<NodeId, MemberReport>,
+    /// The members that did not apply in time what was committed at the first reports.
+    behind: BTreeSet<NodeId>,
+}
+
+impl Reports {
+    /// Asks all nodes. Under load each lacks some entries, and their number does not say how long it needs for them. So those
+    /// that lack any are asked again, until they have them or [`CAUGHT_UP_WITHIN`] is over.
+    pub(super) async fn collect<F>(nodes: Vec<NodeId>, ask: impl Fn(NodeId) -> F) -> Self
+    where
+        F: Future<Output = Option<MemberReport>>,
+    {
+        let mut reports = Self::default();
+        reports.ask_all(nodes, &ask).await;
+        let committed: Vec<_> = newest(&reports.latest).into_values().cloned().collect();
+        let deadline = Instant::now() + CAUGHT_UP_WITHIN;
+        loop {
+            reports.behind = reports.lacking(&committed);
+            if reports.behind.is_empty() || Instant::now() >= deadline {
+                return reports;
+            }
+            sleep(ASK_AGAIN_AFTER).await;
+            let behind = reports.behind.iter().copied().collect();
+            reports.ask_all(behind, &ask).await;
+        }
+    }
+
+    async fn ask_all<F>(&mut self, nodes: Vec<NodeId>, ask: &impl Fn(NodeId) -> F)
+    where
+        F: Future<Output = Option<MemberReport>>,
+    {
+        let asking: Vec<_> = nodes.iter().copied().map(ask).collect();
+        let answers = join_all(asking).await;
+        let answered = nodes.into_iter().zip(answers);
+        self.latest
+            .extend(answered.filter_map(|(node, report)| Some((node, report?))));
+    }
+
+    /// The members of these ranges that have not applied what is committed there.
+    fn lacking(&self, committed: &[ReplicaReport]) -> BTreeSet<NodeId> {
+        let lacks_any = |node: String, report: &MemberReport| {
+            let applied = report
+                .replicas
+                .iter()
+                .map(|own| (&own.range.id, own.applied));
+            let applied: BTreeMap<_, _> = applied.collect();
+            committed.iter().any(
+                |ReplicaReport {
+                     range, committed, ..
+                 }| {
+                    let is_member = range.voters.contains(&node) || range.learners.contains(&node);
+                    is_member && applied.get(&range.id).copied().unwrap_or(0) < *committed
+                },
             )
-        });
-        let newest: Newest<'_> = replicas
-            .into_iter()
-            .map(|replica| (&*replica.range.id, replica))
-            .collect();
+        };
+        let lacking = self
+            .latest
+            .iter()
+            .filter(|(node, report)| lacks_any(node.to_string(), report));
+        lacking.map(|(node, _)| *node).collect()
+    }
+}
+
+impl Status {
+    pub(super) fn new(members: &[MemberStatus], reports: &Reports, layout: &Layout) -> Self {
+        let newest = newest(&reports.latest);
         let mut ranges: Vec<_> = newest
             .values()
             .map(|replica| replica.range.clone())
             .collect();
         ranges.sort_by(|a, b| (&a.store, &a.first_key).cmp(&(&b.store, &b.first_key)));
-        let member =
-            |status: &MemberStatus| Member::new(status, reports.get(&status.node), &newest);
+        let member = |status: &MemberStatus| Member::new(status, reports, &newest);
         let (level, members) = (
             level_of(members),
             members.iter().map(member).collect::<Vec<_>>(),
@@ -165,7 +241,8 @@ impl Status {
 }
 
 impl Member {
-    fn new(status: &MemberStatus, report: Option<&MemberReport>, newest: &Newest<'_>) -> Self {
+    fn new(status: &MemberStatus, reports: &Reports, newest: &Newest<'_>) -> Self {
+        let report = reports.latest.get(&status.node);
         let (info, silent) = (MemberInfo::of(&status.member), MemberReport::default());
         let MemberReport {
             connections,
@@ -196,13 +273,16 @@ impl Member {
                 .filter_map(|(own, newest)| own.range.bytes.or(newest.range.bytes))
                 .sum(),
             entries_behind: behind.max().unwrap_or(0),
+            is_behind: reports.behind.contains(&status.node),
         }
     }
 
     const fn is_settled(&self) -> bool {
         match self.state {
             // Two members that need a relay would lose each other if that node were stopped.
-            PlacementState::Active => self.relayed.is_empty() && self.is_reachable,
+            PlacementState::Active => {
+                self.relayed.is_empty() && self.is_reachable && !self.is_behind
+            }
             PlacementState::Leaving => false,
             PlacementState::Removed => true,
         }

@@ -10,7 +10,6 @@
 use std::fmt;
 
 use bytes::{Bytes, BytesMut};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
 use crate::bytes_io::Reader;
@@ -161,18 +160,6 @@ impl fmt::Debug for EncodedBatch {
 impl fmt::Display for EncodedBatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(self, f)
-    }
-}
-
-impl Serialize for EncodedBatch {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_bytes(&self.0)
-    }
-}
-
-impl<'de> Deserialize<'de> for EncodedBatch {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Vec::<u8>::deserialize(deserializer).map(|bytes| Self(bytes.into()))
     }
 }
 

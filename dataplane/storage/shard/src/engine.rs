@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::future::{BoxFuture, try_join_all};
 use parking_lot::Mutex;
 use tessera_tenancy::{Incarnation, NodeId};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use crate::disk::Storage;
 use crate::error::{ChangeError, OpenError};
@@ -30,6 +30,7 @@ use crate::replica::ReplicaSetup;
 use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
 use crate::slots::Slots;
+use crate::snapshot::TRANSFERS_MAX;
 use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
 use crate::status::ShardStatus;
 use crate::store::{Machines, Store};
@@ -80,6 +81,8 @@ impl Engine {
             workers,
             timing: options.timing,
             transfers: AtomicU64::new(0),
+            send_permits: Arc::new(Semaphore::new(TRANSFERS_MAX)),
+            receive_permits: Arc::new(Semaphore::new(TRANSFERS_MAX)),
         });
         let setup = ReplicaSetup {
             options,
@@ -328,14 +331,21 @@ impl Engine {
         self.0.time_ms()
     }
 
+    /// The first step of a planned stop: hands the ranges that this node leads to other nodes, and takes no new ranges or
+    /// leaderships. The node still proposes and reads.
+    pub async fn hand_over(&self) {
+        self.0.stores.lock().is_stopping = true;
+        if !self.0.setup.fence.is_tripped() {
+            hand_over_all(&self.0.replicas()).await;
+        }
+    }
+
     /// Hands the ranges that this node leads to other nodes, accepts no more proposals, finishes those
     /// in flight, makes the state durable and closes the files. After that the folder can be opened
     /// again. Stores that still exist return the error that the engine is shut down.
     pub async fn shutdown(&self) {
         self.0.stores.lock().is_shut_down = true;
-        if !self.0.setup.fence.is_tripped() {
-            hand_over_all(&self.0.replicas()).await;
-        }
+        self.hand_over().await;
         let stores = std::mem::take(&mut self.0.stores.lock().open);
         for store in stores {
             store.shutdown().await;

@@ -16,6 +16,7 @@ use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 
 use crate::batch::{BatchHeader, EncodedBatch, ProposerId};
 use crate::machine::Scope;
+use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
 use crate::raft_types::{BatchReply, Entry, Membership, SnapshotMeta, Types, Vote, log_id};
 use crate::range::{KeyRange, RangeRecord, ShardId, StoreKind};
 use crate::wire::{
@@ -25,8 +26,9 @@ use crate::wire::{
 /// Reads the input as a request and as each kind of answer. Returns whether it is one of them.
 pub fn check(input: &[u8]) -> bool {
     check_request(input)
-        | check_answer::<AppendEntriesResponse<Types>>(input)
-        | check_answer::<VoteResponse<Types>>(input)
+        | check_answer::<WireAppendResponse>(input)
+        | check_answer::<WireVoteResponse>(input)
+        | check_answer::<WireTransferResponse>(input)
         | check_answer::<Vec<ForwardOutcome>>(input)
 }
 
@@ -102,13 +104,11 @@ pub fn seeds() -> Vec<Vec<u8>> {
         ForwardOutcome::Reply(BatchReply::Answers(vec![Bytes::from_static(b"done")])),
         ForwardOutcome::NotLeader(Some(2)),
     ];
+    let higher = AppendEntriesResponse::<Types>::HigherVote(Vote::new(3, 1));
+    let granted = VoteResponse::<Types>::new(Vote::new(3, 1), Some(log_id(2, 7)), true);
     let answers = [
-        answer(&AppendEntriesResponse::<Types>::HigherVote(Vote::new(3, 1))),
-        answer(&VoteResponse::<Types>::new(
-            Vote::new(3, 1),
-            Some(log_id(2, 7)),
-            true,
-        )),
+        answer(&WireAppendResponse::from(higher)),
+        answer(&WireVoteResponse::from(granted)),
         answer(&outcomes),
     ];
     let requests = requests(envelope.shard).map(|request| request.encode(&envelope).unwrap());
@@ -150,7 +150,7 @@ fn requests(shard: ShardId) -> [Request; 9] {
         initial_members: vec![NodeId(1)],
     };
     let end = SnapshotEnd {
-        meta: SnapshotMeta::default(),
+        meta: (&SnapshotMeta::default()).into(),
         check: 1,
     };
     [

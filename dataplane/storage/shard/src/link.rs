@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, NodeId};
+use tokio::sync::Semaphore;
 
 use crate::options::RaftTiming;
 use crate::raft_types::LogId;
@@ -25,6 +26,10 @@ pub(crate) struct NodeLink {
     pub(crate) timing: RaftTiming,
     /// The number of the next snapshot transfer.
     pub(crate) transfers: AtomicU64,
+    /// Bounds the snapshots that this node sends at once.
+    pub(crate) send_permits: Arc<Semaphore>,
+    /// Bounds those that it receives.
+    pub(crate) receive_permits: Arc<Semaphore>,
 }
 
 /// Why a request to another node failed.

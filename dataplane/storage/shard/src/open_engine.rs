@@ -39,6 +39,8 @@ pub(crate) struct OpenEngine {
 #[derive(Default)]
 pub(crate) struct Stores {
     pub(crate) open: Vec<Arc<OpenStore>>,
+    /// The node hands over what it leads. Also set when it is shut down.
+    pub(crate) is_stopping: bool,
     pub(crate) is_shut_down: bool,
 }
 
@@ -207,7 +209,7 @@ impl OpenEngine {
         if self.setup.fence.is_tripped() {
             return Err(Refusal::Unavailable);
         }
-        if matches!(request, Request::CreateReplica(..)) && self.stores.lock().is_shut_down {
+        if matches!(request, Request::CreateReplica(..)) && self.stores.lock().is_stopping {
             return Err(Refusal::Unavailable);
         }
         let store = self.store(envelope.kind).ok_or(Refusal::Unavailable)?;

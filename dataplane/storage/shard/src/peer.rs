@@ -17,8 +17,9 @@ use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
 
 use crate::link::{CallError, GroupLink};
+use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
 use crate::raft_types::{Types, Vote};
-use crate::snapshot::send_snapshot;
+use crate::snapshot::{SendError, Sender};
 use crate::state::SnapshotData;
 use crate::transport::TransportError;
 use crate::wire::{Refusal, Request};
@@ -30,6 +31,7 @@ impl RaftNetworkFactory<Types> for GroupLink {
         Peer {
             target: NodeId(target),
             group: self.clone(),
+            sender: None,
         }
     }
 }
@@ -39,6 +41,8 @@ impl RaftNetworkFactory<Types> for GroupLink {
 pub(crate) struct Peer {
     target: NodeId,
     group: GroupLink,
+    /// Has the permits for the next snapshot.
+    sender: Option<Sender>,
 }
 
 impl Peer {
@@ -69,6 +73,29 @@ impl Peer {
 }
 
 impl Peer {
+    /// Raft calls this twice for each snapshot. The first call waits for the permits, and drops the snapshot meanwhile,
+    /// because it keeps pages of the state file in use. Then it reports a timeout, after which Raft calls again at once, with
+    /// the newest snapshot.
+    async fn send_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: SnapshotOf<Types, SnapshotData>,
+    ) -> Result<Vote, StreamingError<Types>> {
+        let failed = |error: SendError| StreamingError::Unreachable(Unreachable::new(&error));
+        if let Some(sender) = self.sender.take() {
+            return sender.send(snapshot).await.map_err(failed);
+        }
+        drop(snapshot);
+        let sender = Sender::with_permits(self.group.clone(), self.target, vote).await;
+        self.sender = Some(sender.map_err(failed)?);
+        Err(StreamingError::Timeout(Timeout {
+            action: RPCTypes::InstallSnapshot,
+            id: self.group.node_link.node.0,
+            target: self.target.0,
+            timeout: Duration::ZERO,
+        }))
+    }
+
     fn check_candidate(&self, request: &VoteRequest<Types>) -> Result<(), RPCError<Types>> {
         if self.group.can_elect(request.last_log_id) {
             return Ok(());
@@ -95,7 +122,8 @@ impl RaftNetworkV2<Types> for Peer {
             self.group.node_link.timing.disk_answer_max()
         };
         let request = Request::Append(request);
-        self.call(RPCTypes::AppendEntries, request, within).await
+        let response = self.call(RPCTypes::AppendEntries, request, within).await;
+        response.map(WireAppendResponse::into)
     }
 
     async fn vote(
@@ -105,7 +133,8 @@ impl RaftNetworkV2<Types> for Peer {
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         self.check_candidate(&request)?;
         let request = Request::Vote(request);
-        self.call(RPCTypes::Vote, request, option.soft_ttl()).await
+        let response = self.call(RPCTypes::Vote, request, option.soft_ttl()).await;
+        response.map(WireVoteResponse::into)
     }
 
     async fn pre_vote(
@@ -115,7 +144,8 @@ impl RaftNetworkV2<Types> for Peer {
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         self.check_candidate(&request)?;
         let request = Request::PreVote(request);
-        self.call(RPCTypes::Vote, request, option.soft_ttl()).await
+        let response = self.call(RPCTypes::Vote, request, option.soft_ttl()).await;
+        response.map(WireVoteResponse::into)
     }
 
     async fn transfer_leader(
@@ -124,8 +154,10 @@ impl RaftNetworkV2<Types> for Peer {
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
         let request = Request::TransferLeader(request);
-        self.call(RPCTypes::TransferLeader, request, option.soft_ttl())
-            .await
+        let response = self
+            .call(RPCTypes::TransferLeader, request, option.soft_ttl())
+            .await;
+        response.map(WireTransferResponse::into)
     }
 
     async fn full_snapshot(
@@ -133,17 +165,13 @@ impl RaftNetworkV2<Types> for Peer {
         vote: Vote,
         snapshot: SnapshotOf<Types, SnapshotData>,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
-        let sending = send_snapshot(&self.group, self.target, vote, snapshot);
+        // The option's time limit is not used: a transfer takes as long as it makes progress.
         tokio::select! {
             biased;
             closed = cancel => Err(closed.into()),
-            sent = tokio::time::timeout(option.soft_ttl(), sending) => match sent {
-                Ok(Ok(vote)) => Ok(SnapshotResponse::new(vote)),
-                Ok(Err(error)) => Err(Unreachable::new(&error).into()),
-                Err(late) => Err(Unreachable::new(&late).into()),
-            },
+            sent = self.send_snapshot(vote, snapshot) => sent.map(SnapshotResponse::new),
         }
     }
 }

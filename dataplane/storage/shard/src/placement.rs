@@ -154,7 +154,15 @@ impl<'a> Range<'a> {
         let lacks_stores = shard.kind == StoreKind::Inbox && !own.ready.contains(self.first_slot);
         let must_go = lacks_stores || !self.should_lead(own);
         let leads_more = self.leads(leader) >= self.leads(to) + LEADS_MORE_MIN;
-        (must_go || (leads_more && !self.shard.is_chosen_leader)).then_some(Step::HandOver(to))
+        let balances = leads_more && !shard.is_chosen_leader && !self.has_restarting_voter();
+        (must_go || balances).then_some(Step::HandOver(to))
+    }
+
+    /// Whether a voter is stopping or starting. Who leads how many ranges is about to change then.
+    fn has_restarting_voter(&self) -> bool {
+        let voters = self.shard.members.voters.iter();
+        let mut placements = voters.filter_map(|voter| self.layout.placement(*voter));
+        placements.any(|voter| voter.is_reachable && !voter.ready.contains(self.first_slot))
     }
 
     /// The voter that leads the fewest ranges, among those that can take over this one.

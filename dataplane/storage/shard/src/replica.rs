@@ -9,7 +9,9 @@ use openraft::error::{InitializeError, LinearizableReadError, RaftError};
 use openraft::impls::EmptyNode;
 use openraft::raft::linearizable_read::ReadLogId;
 use openraft::{Config, RaftState, ReadPolicy, SnapshotPolicy};
+use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
+use tokio::time::Instant;
 
 use crate::batch::{EncodedBatch, ProposerId};
 use crate::digest::{StateDigest, digest};
@@ -17,6 +19,7 @@ use crate::disk::Storage;
 use crate::error::{OpenError, ReadError, RowError};
 use crate::fence::Fence;
 use crate::figures::Figures;
+use crate::lag::LagTracker;
 use crate::link::{CallError, GroupLink, NodeLink};
 use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
@@ -27,7 +30,7 @@ use crate::raft_types::Types;
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::rerouting::Rerouting;
 use crate::runtime::with_random;
-use crate::snapshot::{Receiver, SNAPSHOT_TIME_MAX};
+use crate::snapshot::Receiver;
 use crate::space::SharedDiskGauge;
 use crate::state::{Extent, StateHandle, Stripe, View};
 use crate::wire::{ForwardOutcome, Request};
@@ -74,6 +77,7 @@ pub(crate) struct Replica {
     pub(crate) raft: Raft,
     pub(crate) state: StateHandle,
     pub(crate) receiver: Receiver,
+    pub(crate) lag: Mutex<LagTracker>,
     pub(crate) link: GroupLink,
     pub(crate) timing: RaftTiming,
     pub(crate) laggard_log_bytes_max: u64,
@@ -132,8 +136,9 @@ impl Replica {
                 rerouting,
             )),
             raft: Raft::new(raft),
+            receiver: Receiver::new(state.clone(), Arc::clone(&setup.link.receive_permits)),
             state,
-            receiver: Receiver::default(),
+            lag: Mutex::new(LagTracker::new(Instant::now())),
             link,
             timing: options.timing,
             laggard_log_bytes_max: options.laggard_log_bytes_max,
@@ -328,6 +333,7 @@ impl Replica {
         if let Err(error) = self.raft.call(shutdown).await {
             tracing::error!(shard = %self.shard(), %error, "Raft stopped with a panic");
         }
+        self.receiver.stop().await;
     }
 }
 
@@ -387,7 +393,6 @@ fn raft_config(
         // The engine creates snapshots and purges logs itself.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
-        install_snapshot_timeout: millis(SNAPSHOT_TIME_MAX),
         enable_pre_vote: Some(true),
         enable_elect: can_elect,
         // A leader without a majority stops its heartbeats for this time, so that the nodes that

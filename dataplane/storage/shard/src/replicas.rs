@@ -271,8 +271,12 @@ impl OpenStore {
         let record = split.extent.to_record(stripe);
         self.record(&record).await?;
         let child = self.start_replica(&record).await?;
-        self.add(Arc::clone(&child));
         let parent = self.replicas.get(split.parent);
+        if let Some(parent) = &parent {
+            let lag = parent.lag.lock().for_child();
+            *child.lag.lock() = lag;
+        }
+        self.add(Arc::clone(&child));
         if parent.is_some_and(|parent| parent.raft.is_leader()) {
             self.tasks
                 .lock()

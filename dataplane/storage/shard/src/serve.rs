@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use openraft::error::RaftError;
 use serde::Serialize;
 
 use crate::raft::{Inner, RunToCompletion};
+use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
 use crate::range::ShardId;
 use crate::replicas::OpenStore;
 use crate::wire::{Refusal, Request, answer};
@@ -53,27 +53,25 @@ async fn serve_replica(
     }
     match request {
         Request::Append(append) => {
+            replica.note_append(&append);
             let is_beginning = append.prev_log_id.is_none() && !append.entries.is_empty();
             if is_beginning && replica.state.group.needs_snapshot() {
                 return Err(Refusal::Unavailable);
             }
             let call = |raft: Inner| async move { raft.append_entries(append).await };
-            raft_answer(raft.call(call).await)
+            raft_answer(raft.call(call).await.map(WireAppendResponse::from))
         }
         Request::Vote(vote) => {
-            raft_answer(raft.call(|raft| async move { raft.vote(vote).await }).await)
+            let call = |raft: Inner| async move { raft.vote(vote).await };
+            raft_answer(raft.call(call).await.map(WireVoteResponse::from))
         }
-        Request::PreVote(vote) => raft_answer(
-            raft.call(|raft| async move { raft.pre_vote(vote).await })
-                .await,
-        ),
+        Request::PreVote(vote) => {
+            let call = |raft: Inner| async move { raft.pre_vote(vote).await };
+            raft_answer(raft.call(call).await.map(WireVoteResponse::from))
+        }
         Request::TransferLeader(transfer) => {
-            let handled = raft
-                .call(|raft| async move { raft.handle_transfer_leader(transfer).await })
-                .await;
-            handled
-                .map(|answered| answer(&answered))
-                .map_err(|_ended| Refusal::Unavailable)
+            let call = |raft: Inner| async move { raft.handle_transfer_leader(transfer).await };
+            raft_answer(raft.call(call).await.map(WireTransferResponse::from))
         }
         Request::Forward(batches) => Ok(answer(&replica.forward(batches).await)),
         Request::ReadIndex => {
@@ -83,20 +81,16 @@ async fn serve_replica(
                 .ok_or(Refusal::Unavailable)
         }
         Request::Snapshot(part) => {
-            let received = replica.receiver.receive(raft, &replica.state, part).await;
-            received.map(|vote| answer(&vote))
+            let received = replica.receiver.receive(raft, part).await;
+            received.map(|vote| answer(&WireVote::from(vote)))
         }
         // Handled above.
         Request::CreateReplica(..) | Request::RemoveReplica(_) => Err(Refusal::Malformed),
     }
 }
 
-fn raft_answer<T: Serialize, E>(
-    answered: Result<T, RaftError<crate::raft_types::Types, E>>,
-) -> Result<Bytes, Refusal>
-where
-    E: std::error::Error,
-{
+/// An error means that Raft has stopped.
+fn raft_answer<T: Serialize, E>(answered: Result<T, E>) -> Result<Bytes, Refusal> {
     answered
         .map(|answered| answer(&answered))
         .map_err(|_ended| Refusal::Unavailable)

@@ -5,12 +5,15 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
+use openraft::raft::AppendEntriesRequest;
 use tessera_tenancy::{NodeId, TenantId};
+use tokio::time::Instant;
 
 use crate::error::ReadError;
+use crate::lag::Lag;
 use crate::log::{LogChecksum, LogPosition};
 use crate::members::Members;
-use crate::raft_types::{LogId, Metrics};
+use crate::raft_types::{LogId, Metrics, Types};
 use crate::range::{ShardId, StoreKind};
 use crate::replica::Replica;
 use crate::slots::Slots;
@@ -36,6 +39,8 @@ pub struct ShardStatus {
     pub is_chosen_leader: bool,
     /// Whether this replica has applied the change that made it a member. Until then it still copies the data.
     pub has_joined: bool,
+    /// Whether this replica keeps up with the leader.
+    pub lag: Lag,
     /// The last entry of its log, which may not be on disk yet.
     pub last: Option<LogPosition>,
     /// The last entry that it knows to be committed.
@@ -86,6 +91,7 @@ impl Replica {
             kind: self.link.kind,
             is_chosen_leader: self.is_chosen_leader.load(Ordering::Relaxed),
             has_joined: Members::of(&applied_members).contains(self.link.node_link.node),
+            lag: self.present_lag(&metrics),
             term: metrics.current_term,
             leader: metrics.current_leader.map(NodeId),
             is_leader: metrics.state.is_leader(),
@@ -100,6 +106,34 @@ impl Replica {
             end: extent.range.end().map(Bytes::copy_from_slice),
             live_bytes: self.state.group.live_bytes(),
         }
+    }
+
+    /// Learns from a leader's request how far the log is committed.
+    pub(crate) fn note_append(&self, append: &AppendEntriesRequest<Types>) {
+        let (term, applied) = {
+            let metrics = self.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            (metrics.current_term, applied_index(&metrics))
+        };
+        let leader_term = append.vote.leader_id.term;
+        if let Some(committed) = committed_in(leader_term, append.leader_commit)
+            && leader_term >= term
+        {
+            self.lag
+                .lock()
+                .note_committed(committed, applied, Instant::now());
+        }
+    }
+
+    fn present_lag(&self, metrics: &Metrics) -> Lag {
+        let (applied, now) = (applied_index(metrics), Instant::now());
+        let mut tracker = self.lag.lock();
+        if let Some(committed) = committed_in(metrics.current_term, metrics.local_committed)
+            && metrics.state.is_leader()
+        {
+            tracker.note_committed(committed, applied, now);
+        }
+        tracker.lag(applied, now)
     }
 
     fn caught_up(&self, metrics: &Metrics) -> Vec<NodeId> {
@@ -134,4 +168,15 @@ impl Replica {
         }
         read.ok_or(ReadError::Closed)?
     }
+}
+
+/// A new leader knows how far the log is committed only when an entry of its own term is.
+fn committed_in(term: u64, committed: Option<LogId>) -> Option<u64> {
+    committed
+        .filter(|id| id.leader_id.term == term)
+        .map(|id| id.index)
+}
+
+fn applied_index(metrics: &Metrics) -> u64 {
+    metrics.last_applied.map_or(0, |id| id.index)
 }

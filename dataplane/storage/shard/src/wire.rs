@@ -7,7 +7,8 @@
 //! ```
 //!
 //! `?` marks an optional value: a byte 0 or 1, and the value if the byte is 1. A part is preceded
-//! by its length. Votes, leadership transfers and answers are encoded with postcard.
+//! by its length. Votes, leadership transfers and answers are encoded with postcard, in the
+//! formats of `raft_formats`.
 
 mod append;
 #[cfg(test)]

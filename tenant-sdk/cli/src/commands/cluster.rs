@@ -157,7 +157,7 @@ impl ClusterArgs {
                 shown = progress;
             }
         }
-        note("settled: all nodes answer, and all data is where it should be");
+        note("settled: all nodes answer and have caught up, and all data is where it should be");
         Ok(())
     }
 

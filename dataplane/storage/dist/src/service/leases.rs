@@ -138,7 +138,8 @@ impl Dist {
         let mut shards = self.shards();
         shards.retain(|shard| {
             let is_lost = self.own.get(&shard.start).lease_until.is_none();
-            is_lost && shard.has_joined && shard.leader.is_some()
+            // Every SUBACK waits for the nodes that have a session, so a node that is far behind opens none.
+            is_lost && shard.has_joined && shard.leader.is_some() && !shard.lag.is_starting()
         });
         shards
     }
@@ -247,13 +248,18 @@ impl Dist {
     pub async fn end_own_sessions(&self) -> Result<(), RouteError> {
         self.own.lose(&[], None);
         let ending = self.store.shards().map(async |shard| {
-            let ShardStatus { start, term, .. } = shard.status();
-            let session = self.session_of(self.own.get(&start));
-            done(
-                &shard
-                    .propose(Scope::Group, &Command::EndNodeSession { session, term })
-                    .await?,
-            )?;
+            let session = self.session_of(self.own.get(&shard.status().start));
+            // The command has no effect if another leader was elected meanwhile.
+            loop {
+                let term = shard.status().term;
+                let command = Command::EndNodeSession { session, term };
+                done(&shard.propose(Scope::Group, &command).await?)?;
+                let is_live =
+                    shard.read_linearizable(|_rows| Ok(shard.machine().nodes().is_live(session)));
+                if is_live.await == Ok(false) {
+                    break;
+                }
+            }
             end_former_sessions(&shard, self.node).await
         });
         join_all(ending).await.into_iter().collect()

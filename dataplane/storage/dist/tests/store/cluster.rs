@@ -57,6 +57,25 @@ async fn a_node_has_no_session_before_it_shows_what_was_known_without_it() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_node_that_stops_ends_its_session_also_if_the_leader_changes_meanwhile() {
+    let folder = TempDir::new().unwrap();
+    let board = LocalNetwork::new(Arc::new(|| 0));
+    let nodes = start(folder.path(), &board, &Arc::default()).await;
+    let leads = |dist: &Dist| dist.shards()[0].is_leader;
+    let (leader, _) = nodes.iter().find(|(_, dist)| leads(dist)).unwrap();
+    let (_, stopping) = nodes.iter().find(|(_, dist)| !leads(dist)).unwrap();
+    let session = stopping.node_session(TENANT);
+    assert!(stopping.is_live(TENANT, session));
+    board.isolate(leader.node());
+    stopping.end_own_sessions().await.unwrap();
+    assert!(!stopping.is_live(TENANT, session));
+    for (engine, dist) in nodes {
+        drop(dist);
+        engine.shutdown().await;
+    }
+}
+
 fn len(routes: &TenantRoutes) -> usize {
     routes.snapshot().len()
 }

@@ -14,6 +14,7 @@ use crate::batch::EncodedBatch;
 use crate::bytes_io::Reader;
 use crate::checksum::{Definition, Tag, insert_sealed, unseal};
 use crate::error::RowError;
+use crate::raft_formats;
 use crate::raft_types::{Entry, LogId, Membership, Vote, log_id};
 use crate::range::{ShardId, StoreKind};
 
@@ -123,14 +124,17 @@ fn read_entry(key: &[u8], value: &[u8]) -> Option<Entry> {
         KIND_BATCH => EntryPayload::Normal(EncodedBatch::from_stored(Bytes::copy_from_slice(
             reader.rest(),
         ))),
-        KIND_MEMBERSHIP => EntryPayload::Membership(postcard::from_bytes(reader.rest()).ok()?),
+        KIND_MEMBERSHIP => {
+            EntryPayload::Membership(raft_formats::decode_membership(reader.rest())?)
+        }
         KIND_BLANK | 3.. => return None,
     };
     Some(Entry { log_id, payload })
 }
 
 pub(crate) fn encode_membership(members: &Membership) -> Result<Vec<u8>, RowError> {
-    postcard::to_stdvec(members).map_err(|error| RowError::Storage(error.to_string().into()))
+    raft_formats::encode_membership(members)
+        .map_err(|error| RowError::Storage(error.to_string().into()))
 }
 
 pub(crate) fn encode_log_id(id: &LogId) -> [u8; 16] {

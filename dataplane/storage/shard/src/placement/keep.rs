@@ -27,7 +27,7 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receive
         let Some(engine) = engine.upgrade() else {
             return;
         };
-        if engine.stores.lock().is_shut_down || engine.setup.fence.is_tripped() {
+        if engine.stores.lock().is_stopping || engine.setup.fence.is_tripped() {
             return;
         }
         let layout = Arc::clone(&layout.borrow());

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use tessera_tenancy::NodeId;
 
+use crate::error::ChangeError;
 use crate::replica::Replica;
 
 /// How long this may take. What is not handed over by then gets a new leader by an election.
@@ -22,16 +24,14 @@ pub(crate) async fn hand_over_all(replicas: &[Arc<Replica>]) {
     let mut hand_overs = Vec::new();
     for (replica, status) in replicas.iter().zip(&all) {
         let voters = status.members.voters.iter();
-        let others = voters.filter(|voter| status.caught_up.contains(voter));
-        let next = others.min_by_key(|voter| leads.get(voter).copied());
-        if let Some(next) = next.filter(|_| status.is_leader) {
-            *leads.entry(*next).or_default() += 1;
-            hand_overs.push(async {
-                if let Err(error) = replica.transfer_leader(*next).await {
-                    let shard = replica.shard();
-                    tracing::info!(%shard, %error, "a range was not handed over and needs an election");
-                }
-            });
+        let mut candidates: Vec<_> = voters
+            .filter(|voter| status.caught_up.contains(voter))
+            .copied()
+            .collect();
+        candidates.sort_by_key(|voter| leads.get(voter).copied());
+        if let Some(first) = candidates.first().filter(|_| status.is_leader) {
+            *leads.entry(*first).or_default() += 1;
+            hand_overs.push(hand_over(replica, candidates));
         }
     }
     if tokio::time::timeout(HAND_OVER_MAX, join_all(hand_overs))
@@ -39,5 +39,17 @@ pub(crate) async fn hand_over_all(replicas: &[Arc<Replica>]) {
         .is_err()
     {
         tracing::info!("not all ranges were handed over in time: some need an election");
+    }
+}
+
+/// Tries one candidate after the other: the first may be behind, or about to stop too.
+async fn hand_over(replica: &Replica, candidates: Vec<NodeId>) {
+    for to in candidates {
+        match replica.transfer_leader(to).await {
+            Ok(()) | Err(ChangeError::NotLeader { .. }) => return,
+            Err(error) => {
+                tracing::info!(shard = %replica.shard(), %to, %error, "a node did not take over a range");
+            }
+        }
     }
 }

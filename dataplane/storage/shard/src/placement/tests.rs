@@ -27,6 +27,7 @@ fn range(start: u8, voters: &[u64], learners: &[u64]) -> ShardStatus {
         kind: StoreKind::Inbox,
         is_chosen_leader: false,
         has_joined: true,
+        lag: crate::Lag::CaughtUp,
         term: 1,
         leader: voters.first().copied().map(NodeId),
         is_leader: true,
@@ -348,6 +349,18 @@ fn a_replica_stays_while_its_node_uses_it() {
         cluster.placements[0].in_use = in_use;
         cluster.settle();
         assert_eq!(cluster.ranges[0].members.learners, learners);
+    }
+}
+
+#[test]
+fn leaders_are_not_balanced_while_a_voter_stops_or_starts() {
+    let mut cluster = one_range((1..=3).map(active).collect());
+    cluster.ranges = vec![cluster.ranges[0].clone(); 4];
+    cluster.placements[2].ready = Slots::NONE;
+    for (is_reachable, leads) in [(true, 4), (false, 2)] {
+        cluster.placements[2].is_reachable = is_reachable;
+        cluster.settle();
+        assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
     }
 }
 

@@ -99,8 +99,8 @@ async fn watch_raft(store: Weak<OpenStore>, replicas: Arc<Replicas>, fence: Fenc
     }
 }
 
-/// Completes unfinished changes of members, purges logs that new members cannot use, and lets nodes
-/// that were added again take part in elections.
+/// Completes unfinished changes of members, purges logs that new members cannot use, ends stalled
+/// snapshots, and lets nodes that were added again take part in elections.
 async fn finish_changes(store: Weak<OpenStore>, replicas: Arc<Replicas>, fence: Fence) {
     loop {
         tokio::select! {
@@ -118,6 +118,7 @@ async fn finish_changes(store: Weak<OpenStore>, replicas: Arc<Replicas>, fence: 
         for replica in replicas {
             replica.finish_change(is_placed).await;
             replica.purge_for_new_members().await;
+            replica.receiver.end_if_stalled().await;
         }
     }
 }

@@ -12,6 +12,7 @@ use redb::{Database, Durability, ReadTransaction};
 use crate::bytes_io::Reader;
 use crate::error::RowError;
 use crate::machine::{RowsMut as _, Scope};
+use crate::raft_formats::WireSnapshotMeta;
 use crate::raft_types::SnapshotMeta;
 use crate::range::KeyRange;
 use crate::state::extent::{Area, Extent};
@@ -49,15 +50,19 @@ impl InstallMark {
     fn encode(&self) -> Result<Vec<u8>, RowError> {
         let mut out = self.len.to_le_bytes().to_vec();
         out.extend_from_slice(&self.check.to_le_bytes());
-        postcard::to_extend(&self.meta, out)
+        postcard::to_extend(&WireSnapshotMeta::from(&self.meta), out)
             .map_err(|error| RowError::Storage(error.to_string().into()))
     }
 
     fn decode(bytes: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let (len, check) = (reader.u64()?, reader.u32()?);
-        let meta = postcard::from_bytes(reader.rest()).ok()?;
-        Some(Self { meta, len, check })
+        let meta: WireSnapshotMeta = postcard::from_bytes(reader.rest()).ok()?;
+        Some(Self {
+            meta: meta.into(),
+            len,
+            check,
+        })
     }
 }
 
@@ -254,4 +259,33 @@ fn commit<T>(
     drop(tables);
     txn.commit().map_err(RowError::storage)?;
     Ok(worked)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use tessera_tenancy::encode_hex;
+
+    use super::*;
+    use crate::raft_types::{Membership, StoredMembership, log_id};
+
+    #[test]
+    fn the_mark_has_the_released_bytes() {
+        let members = Membership::new_with_defaults(vec![BTreeSet::from([5])], [6]);
+        let meta = SnapshotMeta {
+            last_log_id: Some(log_id(3, 6)),
+            last_membership: StoredMembership::new(Some(log_id(1, 2)), members),
+        };
+        let mark = InstallMark {
+            meta,
+            len: 7,
+            check: 8,
+        };
+        let bytes = mark.encode().unwrap();
+        let released = "0700000000000000 08000000 010306 010102 010105 020506 00";
+        assert_eq!(encode_hex(&bytes), released.replace(' ', ""));
+        let read = InstallMark::decode(&bytes).unwrap();
+        assert_eq!((read.meta, read.len, read.check), (mark.meta, 7, 8));
+    }
 }

@@ -10,7 +10,8 @@ use crate::batch::BatchHeader;
 use crate::bytes_io::Reader;
 use crate::dedupe::{OutcomeRow, Proposers};
 use crate::error::RowError;
-use crate::raft_types::{BatchReply, LogId, Membership, StoredMembership, log_id};
+use crate::raft_formats::{decode_membership, encode_membership};
+use crate::raft_types::{BatchReply, LogId, StoredMembership, log_id};
 use crate::range::{RangeRecord, ShardId};
 use crate::state::extent::{Area, Extent, SplitChild};
 use crate::state::position::Position;
@@ -158,7 +159,7 @@ impl GroupMeta {
             value.extend_from_slice(&id.leader_id.term.to_le_bytes());
             value.extend_from_slice(&id.index.to_le_bytes());
         }
-        let members = postcard::to_stdvec(self.membership.membership())
+        let members = encode_membership(self.membership.membership())
             .map_err(|error| RowError::Storage(error.to_string().into()))?;
         value.extend_from_slice(&members);
         tables.put_engine(&self.extent, KEY_MEMBERSHIP, &value)
@@ -191,6 +192,6 @@ fn read_membership(value: &[u8]) -> Option<StoredMembership> {
         1 => Some(log_id(reader.u64()?, reader.u64()?)),
         2.. => return None,
     };
-    let members: Membership = postcard::from_bytes(reader.rest()).ok()?;
+    let members = decode_membership(reader.rest())?;
     Some(StoredMembership::new(id, members))
 }

@@ -152,6 +152,13 @@ impl Stripe {
         writer.finish(&self.shared.storage)
     }
 
+    /// Deletes the file of a snapshot that will not be installed. Blocks.
+    pub(crate) fn remove_snapshot_file(&self, shard: ShardId) -> io::Result<()> {
+        self.shared
+            .storage
+            .remove(&self.shared.snapshot_path(shard))
+    }
+
     pub(crate) fn workers(&self) -> Workers {
         self.shared.workers
     }

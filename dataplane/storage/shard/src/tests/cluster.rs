@@ -12,6 +12,7 @@ use tempfile::TempDir;
 use tessera_tenancy::NodeId;
 use tokio::time::Instant;
 
+use super::delayed::{Delay, delayed};
 use super::disk::TestDisk;
 use super::kit::{Counters, key_of, options, tenant};
 use crate::{
@@ -48,6 +49,9 @@ pub(super) struct Cluster {
     pub(super) capacity: Capacity,
     pub(super) range_bytes_max: Option<u64>,
     pub(super) ranges_max: usize,
+    pub(super) timing: RaftTiming,
+    /// Delays the requests of the nodes that start afterwards.
+    pub(super) delay: Option<Delay>,
 }
 
 /// What a simulated cluster uses instead of the real machine.
@@ -74,6 +78,8 @@ impl Cluster {
             capacity: Capacity::Measured,
             range_bytes_max: None,
             ranges_max: 64,
+            timing: TIMING,
+            delay: None,
         }
     }
 
@@ -125,8 +131,9 @@ impl Cluster {
         let folder = self.folder.path().join(node.to_string());
         let mut options = options(&folder, self.incarnation);
         options.node = NodeId(node);
-        options.transport = Some(self.network.transport_of(NodeId(node)));
-        options.timing = TIMING;
+        let transport = self.network.transport_of(NodeId(node));
+        options.transport = Some(delayed(node, transport, self.delay.clone()));
+        options.timing = self.timing;
         options.checkpoint_interval = Duration::from_millis(50);
         options.laggard_log_bytes_max = self.laggard_log_bytes_max;
         options.capacity = self.capacity;

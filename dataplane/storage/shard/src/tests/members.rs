@@ -14,6 +14,7 @@ use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::{Counters, ECHO, ERASE, FILL, count, key_of, tenant};
 use crate::raft::Inner;
+use crate::raft_formats::WireVoteResponse;
 use crate::raft_types::{Types, log_id};
 use crate::state::View;
 use crate::{ChangeError, Faults, Members, ProposeError, ReadError, Scope, Shard};
@@ -417,7 +418,7 @@ fn a_node_that_was_removed_and_added_again_does_not_vote_for_a_candidate_that_mi
             let answer = link.call(NodeId(back), &request, within).await;
             answer
                 .ok()
-                .map(|answer: VoteResponse<Types>| answer.vote_granted)
+                .map(|answer: WireVoteResponse| VoteResponse::<Types>::from(answer).vote_granted)
         };
         assert_eq!(ask(before).await, None);
         assert_eq!(ask(now).await, Some(true));

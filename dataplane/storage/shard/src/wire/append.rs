@@ -8,6 +8,7 @@ use openraft::raft::AppendEntriesRequest;
 use crate::batch::EncodedBatch;
 use crate::bytes_io::{Reader, put_part};
 use crate::log::{encode_vote, read_vote};
+use crate::raft_formats::{decode_membership, encode_membership};
 use crate::raft_types::{Entry, LogId, Types, log_id};
 
 const KIND_BLANK: u8 = 0;
@@ -36,7 +37,7 @@ pub(super) fn put_append(out: &mut Vec<u8>, append: &AppendEntriesRequest<Types>
             }
             EntryPayload::Membership(members) => {
                 out.push(KIND_MEMBERSHIP);
-                put_part(out, &postcard::to_stdvec(members).ok()?);
+                put_part(out, &encode_membership(members).ok()?);
             }
         }
     }
@@ -69,7 +70,7 @@ fn read_entry(whole: &Bytes, reader: &mut Reader<'_>) -> Option<Entry> {
     let payload = match kind {
         KIND_BLANK if part.is_empty() => EntryPayload::Blank,
         KIND_BATCH => EntryPayload::Normal(EncodedBatch::from_stored(whole.slice_ref(part))),
-        KIND_MEMBERSHIP => EntryPayload::Membership(postcard::from_bytes(part).ok()?),
+        KIND_MEMBERSHIP => EntryPayload::Membership(decode_membership(part)?),
         KIND_BLANK | 3.. => return None,
     };
     Some(Entry { log_id, payload })

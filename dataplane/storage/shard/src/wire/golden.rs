@@ -1,5 +1,5 @@
 //! The bytes that engines of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
-//! these never change. Some follow from the types of openraft, which an update of it could change.
+//! these never change.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -19,6 +19,7 @@ use super::{
     refuse,
 };
 use crate::batch::EncodedBatch;
+use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
 use crate::raft_types::{
     BatchReply, Entry, Membership, SnapshotMeta, StoredMembership, Types, Vote, log_id,
 };
@@ -32,7 +33,7 @@ const ENVELOPE: Envelope = Envelope {
 };
 const ENVELOPE_BYTES: &str =
     "01 cccccccccccccccccccccccccccccccc 02 0201000000000000 0300000000000000";
-/// [`vote`] in appends and snapshots. Elsewhere it is `04010501`: openraft writes the node as an optional value.
+/// [`vote`] in appends and snapshots. Elsewhere it is `04010501`, with the node as an optional value.
 const VOTE_BYTES: &str = "0400000000000000 0500000000000000 01";
 
 fn vote() -> Vote {
@@ -61,6 +62,20 @@ fn assert_answer<T: Serialize + DeserializeOwned + PartialEq + Debug>(body: T, f
     let released = format!("0100{fields}").replace(' ', "");
     assert_eq!(encode_hex(&answer(&body)), released);
     assert_eq!(read_answer(&decode_hex(&released).unwrap()), Ok(body));
+}
+
+/// For an answer of Raft that travels as a `W`.
+#[track_caller]
+fn assert_raft_answer<W, T>(body: T, fields: &str)
+where
+    W: Serialize + DeserializeOwned + PartialEq + Debug + Copy + From<T> + Into<T>,
+    T: Debug,
+{
+    let shown = format!("{body:?}");
+    let wire = W::from(body);
+    assert_answer(wire, fields);
+    let back: T = wire.into();
+    assert_eq!(format!("{back:?}"), shown);
 }
 
 #[test]
@@ -98,7 +113,7 @@ fn appends_have_the_released_bytes() {
         (AppendEntriesResponse::Conflict, "02"),
         (AppendEntriesResponse::HigherVote(vote()), "03 04010501"),
     ] {
-        assert_answer(response, fields);
+        assert_raft_answer::<WireAppendResponse, _>(response, fields);
     }
 }
 
@@ -108,7 +123,7 @@ fn elections_have_the_released_bytes() {
     let request = || VoteRequest::new(Vote::new(4, 5), last);
     assert_request(&Request::Vote(request()), &["02 04010500 010306 00"]);
     assert_request(&Request::PreVote(request()), &["03 04010500 010306 00"]);
-    assert_answer(
+    assert_raft_answer::<WireVoteResponse, _>(
         VoteResponse::<Types>::new(vote(), last, false),
         "04010501 00 010306",
     );
@@ -131,7 +146,7 @@ fn elections_have_the_released_bytes() {
         (Err(changed), "0100 04010501 08010900"),
         (Err(behind), "0101 010306 00"),
     ] {
-        assert_answer(response, fields);
+        assert_raft_answer::<WireTransferResponse, _>(response, fields);
     }
 }
 
@@ -191,10 +206,13 @@ fn parts_of_snapshots_have_the_released_bytes() {
         last_log_id: Some(log_id(3, 6)),
         last_membership: StoredMembership::new(Some(log_id(1, 2)), membership()),
     };
-    let end = SnapshotEnd { meta, check: 300 };
+    let end = SnapshotEnd {
+        meta: (&meta).into(),
+        check: 300,
+    };
     for (last, fields) in [
         (None, "00"),
-        // openraft writes an empty snapshot id after the membership.
+        // An empty snapshot id follows the membership.
         (Some(end), "01 010306 010102 010105 020506 00 ac02"),
     ] {
         let bytes = Bytes::from_static(b"\xaa\xbb");
@@ -211,7 +229,7 @@ fn parts_of_snapshots_have_the_released_bytes() {
             &["08", VOTE_BYTES, common, fields],
         );
     }
-    assert_answer(vote(), "04010501");
+    assert_raft_answer::<WireVote, _>(vote(), "04010501");
 }
 
 #[test]

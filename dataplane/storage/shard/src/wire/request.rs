@@ -9,7 +9,8 @@ use tessera_tenancy::ClusterId;
 use crate::batch::EncodedBatch;
 use crate::bytes_io::{Reader, put_part};
 use crate::log::{encode_vote, read_vote};
-use crate::raft_types::{BatchReply, LogId, SnapshotMeta, Types, Vote, log_id};
+use crate::raft_formats::{WireSnapshotMeta, WireTransferRequest, WireVoteRequest};
+use crate::raft_types::{BatchReply, LogId, Types, Vote, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::transport::Lane;
 use crate::wire::append::{VOTE_LEN, put_append, read_append};
@@ -49,7 +50,7 @@ pub(crate) enum Request {
     Snapshot(SnapshotPart),
 }
 
-/// A part of a snapshot. Parts are sent in order.
+/// A part of a snapshot. Parts are sent in order. A first part without bytes asks whether the receiver is ready for them.
 #[derive(Debug, Clone)]
 pub(crate) struct SnapshotPart {
     /// The vote of the leader that sends the snapshot, and the number of the transfer.
@@ -64,7 +65,7 @@ pub(crate) struct SnapshotPart {
 /// Sent with the last part of a snapshot.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct SnapshotEnd {
-    pub(crate) meta: SnapshotMeta,
+    pub(crate) meta: WireSnapshotMeta,
     /// Checksum of the whole snapshot.
     pub(crate) check: u32,
 }
@@ -141,8 +142,12 @@ impl Request {
         out.push(self.tag());
         match self {
             Self::Append(append) => put_append(&mut out, append)?,
-            Self::Vote(vote) | Self::PreVote(vote) => put_serde(&mut out, vote)?,
-            Self::TransferLeader(transfer) => put_serde(&mut out, transfer)?,
+            Self::Vote(vote) | Self::PreVote(vote) => {
+                put_serde(&mut out, &WireVoteRequest::from(vote))?;
+            }
+            Self::TransferLeader(transfer) => {
+                put_serde(&mut out, &WireTransferRequest::from(transfer))?;
+            }
             Self::Forward(batches) => {
                 for batch in batches {
                     put_part(&mut out, batch.as_bytes());
@@ -258,9 +263,9 @@ fn read_envelope(reader: &mut Reader<'_>) -> Option<Envelope> {
 fn read_request(whole: &Bytes, envelope: &Envelope, mut reader: Reader<'_>) -> Option<Request> {
     Some(match reader.u8()? {
         TAG_APPEND => Request::Append(read_append(whole, &mut reader)?),
-        TAG_VOTE => Request::Vote(read_serde(reader)?),
-        TAG_PRE_VOTE => Request::PreVote(read_serde(reader)?),
-        TAG_TRANSFER => Request::TransferLeader(read_serde(reader)?),
+        TAG_VOTE => Request::Vote(read_serde::<WireVoteRequest>(reader)?.into()),
+        TAG_PRE_VOTE => Request::PreVote(read_serde::<WireVoteRequest>(reader)?.into()),
+        TAG_TRANSFER => Request::TransferLeader(read_serde::<WireTransferRequest>(reader)?.into()),
         TAG_FORWARD => {
             let mut batches = Vec::new();
             while !reader.is_empty() {

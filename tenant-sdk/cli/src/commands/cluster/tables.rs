@@ -74,6 +74,13 @@ pub(super) fn progress(cluster: &Cluster) -> String {
         |member: &&ClusterMember| member.state == MemberState::Active && member.is_reachable;
     let others = present(cluster).filter(|member| !is_well(member));
     parts.extend(others.map(|member| format!("node {} is {}", member.node, state(member))));
+    let behind = present(cluster).filter(|member| member.is_behind);
+    parts.extend(behind.map(|member| {
+        format!(
+            "node {} is {} entries behind",
+            member.node, member.entries_behind
+        )
+    }));
     parts.extend(present(cluster).flat_map(relayed_pairs));
     parts.join("; ")
 }
