@@ -8,7 +8,6 @@ create table cluster_roster (
 );
 
 alter table cluster_roster enable row level security;
-alter table cluster_roster force row level security;
 create policy platform_only on cluster_roster using ((select tessera_is_platform()));
 
 insert into cluster_roster default values;
@@ -25,7 +24,6 @@ create table node_check_ins (
 );
 
 alter table node_check_ins enable row level security;
-alter table node_check_ins force row level security;
 create policy platform_only on node_check_ins using ((select tessera_is_platform()));
 
 grant select, update on cluster_roster to tessera_app;

@@ -10,6 +10,7 @@ mod belonging;
 mod clients;
 mod cluster;
 mod cluster_page;
+mod control_planes;
 mod database;
 mod deletion;
 mod dev;

@@ -16,7 +16,7 @@ use crate::random::random_bytes;
 const ALL_NODES_LIMIT: Duration = Duration::from_millis(1_300);
 
 /// How long a node has to do something: longer than a lost node keeps its connections.
-const ONE_NODE_LIMIT: Duration = Duration::from_secs(10);
+pub(crate) const ONE_NODE_LIMIT: Duration = Duration::from_secs(10);
 
 /// The responses of those nodes that could carry out a request.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ impl App {
         let request = NodeRequest { id, tenant, kind };
         let responses = self
             .node_requests
-            .send(request, &[node], ONE_NODE_LIMIT)
+            .send(&request, &[node], ONE_NODE_LIMIT)
             .await?;
         match responses.responses.into_iter().next() {
             Some((_, NodeResponse::Unavailable | NodeResponse::Unknown)) | None => {
@@ -82,7 +82,7 @@ impl App {
             .collect();
         let NodeResponses { responses, missing } = self
             .node_requests
-            .send(request, &live, ALL_NODES_LIMIT)
+            .send(&request, &live, ALL_NODES_LIMIT)
             .await?;
         let count = responses.len();
         let read = |(node, response)| Some((node, read(response)?));

@@ -61,19 +61,33 @@ pub(crate) fn read_server_key(path: &Path) -> anyhow::Result<ServerKey> {
 
 /// The key in the file; a new one is written where there is no file.
 pub(crate) fn read_or_create_platform_key(path: &Path) -> anyhow::Result<GeneratedSecret> {
+    if let Some(secret) = read_platform_key(path)? {
+        return Ok(secret);
+    }
+    // Control planes that start at once with the same file must not each write a key of their own.
+    let cannot_write = || format!("cannot write {}", path.display());
+    let folder = File::open(folder_of(path)).with_context(cannot_write)?;
+    if let Err(error) = folder.lock() {
+        tracing::debug!(%error, "the file system of the platform key has no locks");
+    }
+    if let Some(secret) = read_platform_key(path)? {
+        return Ok(secret);
+    }
+    let secret = GeneratedSecret::from_random(SecretKind::ApiKey, random_bytes()?);
+    write_private(path, secret.expose()).with_context(cannot_write)?;
+    Ok(secret)
+}
+
+fn read_platform_key(path: &Path) -> anyhow::Result<Option<GeneratedSecret>> {
     match std::fs::read_to_string(path) {
         // A crash while it was written may have left nothing in it.
         Ok(text) if !text.is_empty() => GeneratedSecret::parse(SecretKind::ApiKey, text.trim())
+            .map(Some)
             .with_context(|| format!("{} holds no API key", path.display())),
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(error).with_context(|| format!("cannot read {}", path.display()))
         }
-        Ok(_) | Err(_) => {
-            let secret = GeneratedSecret::from_random(SecretKind::ApiKey, random_bytes()?);
-            write_private(path, secret.expose())
-                .with_context(|| format!("cannot write {}", path.display()))?;
-            Ok(secret)
-        }
+        Ok(_) | Err(_) => Ok(None),
     }
 }
 
@@ -97,10 +111,14 @@ fn write_private(path: &Path, text: &str) -> std::io::Result<()> {
     writeln!(file, "{text}")?;
     file.sync_all()?;
     std::fs::rename(&new, path)?;
+    File::open(folder_of(path))?.sync_all()
+}
+
+fn folder_of(path: &Path) -> &Path {
     let folder = path
         .parent()
         .filter(|folder| !folder.as_os_str().is_empty());
-    File::open(folder.unwrap_or_else(|| Path::new(".")))?.sync_all()
+    folder.unwrap_or_else(|| Path::new("."))
 }
 
 #[cfg(test)]
@@ -125,6 +143,23 @@ mod tests {
         );
         std::fs::write(&path, "tsk_nonsense").unwrap();
         assert!(read_or_create_platform_key(&path).is_err());
+    }
+
+    #[test]
+    fn control_planes_that_start_at_once_get_the_same_platform_key() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("platform.key");
+        let at_once = std::sync::Barrier::new(4);
+        let start = || {
+            at_once.wait();
+            read_or_create_platform_key(&path).unwrap()
+        };
+        let keys = std::thread::scope(|scope| {
+            let threads = [(); 4].map(|()| scope.spawn(start));
+            threads.map(|thread| thread.join().unwrap())
+        });
+        let stored = read_or_create_platform_key(&path).unwrap();
+        assert!(keys.iter().all(|key| *key == stored));
     }
 
     #[test]

@@ -9,8 +9,6 @@ use crate::error::ApiError;
 
 /// Requests that are handled at once. More are refused.
 pub(crate) const REQUESTS_MAX: usize = 256;
-/// Requests of one tenant that are handled at once: half of the connections to the database. More wait.
-pub(crate) const TENANT_REQUESTS_MAX: usize = 8;
 
 /// The permits that a request has. A request that only waits gives them back, so that waiting requests do not keep
 /// others out.

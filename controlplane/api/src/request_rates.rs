@@ -11,7 +11,6 @@ use tessera_tenancy::{HistoryPoint, LimitCode, TenantId};
 use tokio::sync::Semaphore;
 
 use crate::error::ApiError;
-use crate::permits::TENANT_REQUESTS_MAX;
 
 const LIMIT: LimitCode = LimitCode::ApiRequestsPerSecond;
 /// After a pause, the requests of this time pass at once.
@@ -34,6 +33,8 @@ pub(crate) struct RequestRates {
     latest: Mutex<[Option<(TenantId, Instant)>; 2]>,
     /// The time between two requests of a tenant at its pace.
     pace: Duration,
+    /// Requests of one tenant that are handled at once. More wait.
+    tenant_requests_max: usize,
 }
 
 #[derive(Debug)]
@@ -52,12 +53,14 @@ struct Rate {
 type Admission = Result<Arc<Semaphore>, ApiError>;
 
 impl RequestRates {
-    pub(crate) fn new(cores: usize) -> Self {
+    /// A tenant may use half of the `connections` to the database.
+    pub(crate) fn new(cores: usize, connections: usize) -> Self {
         let per_second = u32::try_from(cores).map_or(u32::MAX, |n| n.saturating_mul(PACE_PER_CORE));
         Self {
             rates: Mutex::default(),
             latest: Mutex::default(),
             pace: Duration::from_secs(1) / per_second.max(1),
+            tenant_requests_max: (connections / 2).max(1),
         }
     }
 
@@ -112,7 +115,9 @@ impl RequestRates {
 
     fn count_with(&self, limit: Option<u64>, head: HistoryPoint, tenant: TenantId) -> Admission {
         let (mut rates, now) = (self.lock(), Instant::now());
-        let rate = rates.entry(tenant).or_insert_with(|| Rate::new(now));
+        let rate = rates
+            .entry(tenant)
+            .or_insert_with(|| Rate::new(now, self.tenant_requests_max));
         (rate.limit, rate.read_at) = (limit, head);
         rate.take(now)
     }
@@ -136,13 +141,13 @@ async fn read_limit(store: &Store, tenant: TenantId) -> Result<Option<u64>, ApiE
 }
 
 impl Rate {
-    fn new(now: Instant) -> Self {
+    fn new(now: Instant, requests_max: usize) -> Self {
         Self {
             limit: None,
             read_at: HistoryPoint::START,
             whole_at: now,
             paced_until: now,
-            permits: Arc::new(Semaphore::new(TENANT_REQUESTS_MAX)),
+            permits: Arc::new(Semaphore::new(requests_max)),
         }
     }
 
@@ -171,7 +176,7 @@ mod tests {
         let start = Instant::now();
         let mut rate = Rate {
             limit: Some(10),
-            ..Rate::new(start)
+            ..Rate::new(start, 8)
         };
         let passed =
             (0..=10_000).filter(|ms| rate.take(start + Duration::from_millis(*ms)).is_ok());
@@ -183,7 +188,7 @@ mod tests {
     #[test]
     fn a_tenant_keeps_a_pace_only_while_another_one_makes_requests() {
         let [busy, quiet] = [1, 2].map(|number| TenantId::from_bytes([number; 16]));
-        let (rates, start) = (RequestRates::new(2), Instant::now());
+        let (rates, start) = (RequestRates::new(2, 16), Instant::now());
         let request = |tenant, now| {
             drop(rates.count_with(None, HistoryPoint::START, tenant));
             rates.pause(tenant, now)
@@ -200,7 +205,7 @@ mod tests {
     #[test]
     fn a_flood_has_no_burst_left_when_another_tenant_begins() {
         let [busy, quiet] = [1, 2].map(|number| TenantId::from_bytes([number; 16]));
-        let (rates, now) = (RequestRates::new(2), Instant::now());
+        let (rates, now) = (RequestRates::new(2, 16), Instant::now());
         let request = |tenant| {
             drop(rates.count_with(None, HistoryPoint::START, tenant));
             rates.pause(tenant, now)

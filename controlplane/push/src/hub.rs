@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tessera_tenancy::{ConfigReport, HistoryPoint, Incarnation, NodeId, Revision};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::nodes::{AppliedCount, KnownNodes, NodeView};
 use crate::propagation::Propagation;
@@ -31,6 +31,8 @@ struct HubState {
     nodes: Mutex<KnownNodes>,
     /// Nodes that gave this process a sign of life since they were last saved in the database.
     unsaved: Mutex<HashSet<NodeId>>,
+    /// One of those has told something that other control planes need at once.
+    unsaved_progress: Notify,
     /// Counts reports, so that waiting requests check again.
     reports: watch::Sender<u64>,
     propagation: Mutex<Propagation>,
@@ -43,6 +45,7 @@ impl Hub {
             head: watch::Sender::new(head),
             nodes: Mutex::new(KnownNodes::default()),
             unsaved: Mutex::new(HashSet::new()),
+            unsaved_progress: Notify::new(),
             reports: watch::Sender::new(0),
             propagation: Mutex::default(),
         };
@@ -117,19 +120,32 @@ impl Hub {
 
     /// A node took what it was sent: a sign of life.
     pub fn note_alive(&self, node: NodeId, incarnation: Incarnation) {
-        self.state.unsaved.lock().insert(node);
-        self.state
-            .nodes
-            .lock()
-            .note_alive(node, incarnation, Instant::now());
-        self.wake_waiting();
+        self.hear_from(node, |nodes, now| nodes.note_alive(node, incarnation, now));
     }
 
     /// Takes a report that a node has just sent.
     pub fn take_report(&self, report: ConfigReport) {
-        self.state.unsaved.lock().insert(report.node);
-        self.state.nodes.lock().take_report(report, Instant::now());
+        self.hear_from(report.node, |nodes, now| nodes.take_report(report, now));
+    }
+
+    fn hear_from(&self, node: NodeId, note: impl FnOnce(&mut KnownNodes, Instant)) {
+        let now = Instant::now();
+        let mut nodes = self.state.nodes.lock();
+        let before = nodes.progress(node, now);
+        note(&mut nodes, now);
+        let has_progress = nodes.progress(node, now) != before;
+        drop(nodes);
+        self.state.unsaved.lock().insert(node);
+        if has_progress {
+            self.state.unsaved_progress.notify_one();
+        }
         self.wake_waiting();
+    }
+
+    /// Waits until a node has told this process that it is live, has restarted, or has applied a change. Only one task may
+    /// call this.
+    pub async fn unsaved_progress(&self) {
+        self.state.unsaved_progress.notified().await;
     }
 
     /// Takes what another process knows of a node, which gave it a sign of life at `last_seen_at`.
@@ -346,6 +362,24 @@ mod tests {
             hub.take_propagation_times().len()
         });
         assert_eq!(timed, [0, 2, 0, 1]);
+    }
+
+    #[tokio::test]
+    async fn progress_is_saved_at_once_and_a_mere_sign_of_life_is_not() {
+        let hub = Hub::new(head(5));
+        let is_urgent = async || {
+            tokio::time::timeout(Duration::ZERO, hub.unsaved_progress())
+                .await
+                .is_ok()
+        };
+        for (number, revision, expected) in [(1, 4, true), (2, 4, false), (3, 5, true)] {
+            hub.take_report(report(1, number, point(revision)));
+            assert_eq!(is_urgent().await, expected, "report {number}");
+        }
+        for (node, incarnation, expected) in [(1, 1, false), (1, 2, true), (2, 1, true)] {
+            hub.note_alive(NodeId(node), Incarnation(incarnation));
+            assert_eq!(is_urgent().await, expected, "{node} {incarnation}");
+        }
     }
 
     #[test]

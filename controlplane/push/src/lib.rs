@@ -8,7 +8,7 @@
 //! - [`hub`]: the shared state of one control plane: the newest change, the nodes, and waiting for `applied`.
 //!   `propagation`: how long nodes take to apply a change.
 //! - [`stream`]: writes one node's stream.
-//! - [`requests`]: sends requests to nodes, and collects their responses.
+//! - [`requests`]: sends requests to nodes, and collects their responses, also through other control planes.
 //!
 //! # Invariants
 //! - A stream sends every revision once, in order, without a gap. If it cannot, it ends; the node connects again
@@ -43,7 +43,7 @@ mod testing;
 pub use hub::Hub;
 pub use nodes::{AppliedCount, KnownNodes, NodeView};
 pub use plan::{Ahead, Position, Start, start_for};
-pub use requests::{NodeRequests, NodeResponses, SendError};
+pub use requests::{Delivery, Forwarding, NodeRequests, NodeResponses, SendError};
 pub use sealing::StreamSealer;
 pub use source::{Head, PushSource, SnapshotSource};
 pub use stream::{StreamEnd, StreamRequest, serve_stream};

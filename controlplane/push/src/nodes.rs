@@ -107,6 +107,19 @@ impl KnownNodes {
         .collect()
     }
 
+    /// The start of a node's process and what it has applied, if the node is live at `now`.
+    pub fn progress(
+        &self,
+        node: NodeId,
+        now: Instant,
+    ) -> Option<(Incarnation, Option<HistoryPoint>)> {
+        let view = self.nodes.get(&node).filter(|view| view.is_live(now))?;
+        Some((
+            view.incarnation,
+            view.report.as_ref().map(ConfigReport::point),
+        ))
+    }
+
     /// Every node, by id.
     pub fn nodes(&self) -> Vec<NodeView> {
         let mut nodes: Vec<_> = self.nodes.values().cloned().collect();

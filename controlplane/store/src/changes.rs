@@ -110,6 +110,19 @@ impl Tx {
         .await?;
         Ok(())
     }
+
+    /// Deletes some changes beyond [`CHANGES_KEPT`]; returns how many.
+    pub async fn prune_changes(&mut self) -> Result<u64, StoreError> {
+        let statement = sqlx::query!(
+            r#"delete from config_changes where revision = any(array(
+                select revision from config_changes
+                where revision <= (select revision from config_head) - $1
+                order by revision limit $2))"#,
+            signed(CHANGES_KEPT)?,
+            i64::from(STEP_ROWS_MAX)
+        );
+        self.run(statement).await
+    }
 }
 
 impl Store {
@@ -190,21 +203,5 @@ impl Store {
             })
             .collect();
         changes.map(Some)
-    }
-
-    /// Deletes some changes beyond [`CHANGES_KEPT`]; returns how many.
-    pub async fn prune_changes(&self) -> Result<u64, StoreError> {
-        let mut tx = self.begin(View::Platform).await?;
-        let statement = sqlx::query!(
-            r#"delete from config_changes where revision = any(array(
-                select revision from config_changes
-                where revision <= (select revision from config_head) - $1
-                order by revision limit $2))"#,
-            signed(CHANGES_KEPT)?,
-            i64::from(STEP_ROWS_MAX)
-        );
-        let pruned = tx.run(statement).await?;
-        tx.commit().await?;
-        Ok(pruned)
     }
 }

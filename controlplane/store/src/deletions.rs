@@ -38,7 +38,7 @@ pub struct ErasureRow {
 impl Tx {
     /// Deletes a tenant with its API keys, and records the change for the nodes. Each of `nodes` is expected to
     /// report when it has removed the tenant's data. Of a large tenant, rows are left for
-    /// [`Store::purge_deleted_tenant`](crate::Store::purge_deleted_tenant).
+    /// [`Tx::purge_deleted_tenant`].
     pub async fn delete_tenant(
         &mut self,
         tenant: TenantId,

@@ -7,7 +7,7 @@ use tessera_tenancy::{ApiKeyId, SecretDigest, TenantId};
 
 use crate::convert::{digest_bytes, id_bytes};
 use crate::error::StoreError;
-use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
+use crate::store::{STEP_ROWS_MAX, Tx};
 
 /// What a key finds.
 #[derive(Debug)]
@@ -97,12 +97,9 @@ impl Tx {
         let inserted = self.run(statement).await?;
         Ok(inserted == 1)
     }
-}
 
-impl Store {
     /// Deletes some expired answers; returns how many.
-    pub async fn prune_answers(&self) -> Result<u64, StoreError> {
-        let mut tx = self.begin(View::Platform).await?;
+    pub async fn prune_answers(&mut self) -> Result<u64, StoreError> {
         let statement = sqlx::query!(
             r#"delete from idempotent_answers where ctid = any(array(
                 select ctid from idempotent_answers
@@ -111,9 +108,7 @@ impl Store {
             seconds_kept(),
             i64::from(STEP_ROWS_MAX)
         );
-        let pruned = tx.run(statement).await?;
-        tx.commit().await?;
-        Ok(pruned)
+        self.run(statement).await
     }
 }
 

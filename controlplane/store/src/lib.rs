@@ -3,7 +3,7 @@
 //! # Contents
 //! - [`Store`]: the pool, as the restricted role; [`Tx`]: one transaction. Its [`View`] says which rows it may
 //!   see.
-//! - [`migrate()`]: brings a database up to date, as its owner.
+//! - [`migrate()`]: brings a database up to date, as its owner. `pooler`: what PgBouncer needs.
 //! - [`tenants`], [`credentials`], [`objects`], [`quotas`], [`organizations`], [`plans`], [`api_keys`]: the resources.
 //!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved.
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
@@ -14,13 +14,17 @@
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`older_secrets`]: how many may need a former server key.
-//! - [`idempotency`]: stored answers; [`listen`]: notifications of changes.
+//! - [`idempotency`]: stored answers.
+//! - For several control planes: [`listen`] tells each what the others wrote, [`forwarded`] has requests to nodes and their
+//!   responses, and [`jobs`] lets one of them do each step of a job.
 //! - [`nodes`]: what nodes have applied; [`reports`]: what else they report, each report counted once;
 //!   [`refused_connections`]: devices that could not connect; [`usage`]: what tenants use of their limits.
 //!
 //! # Invariants
 //! - Every transaction first declares which rows it may see; without that it sees none. Row security holds for
 //!   every statement: the store does not start with a role that can bypass it.
+//! - Nothing is kept in a session of PostgreSQL but LISTEN, and cached statements where no pooler is in between. Each
+//!   transaction sets its role and its time-outs.
 //! - A change that nodes need takes the next revision in the same transaction, after all other locks. Locks are taken in the order tenant, credential, counter.
 //! - No statement grows with a tenant: lists are paged, counts are capped, deletions take steps, and no cascade leads
 //!   to an unbounded number of rows.
@@ -44,7 +48,9 @@ pub mod credential_writes;
 pub mod credentials;
 pub mod deletions;
 pub mod error;
+pub mod forwarded;
 pub mod idempotency;
+pub mod jobs;
 pub mod listen;
 pub mod migrate;
 pub mod nodes;
@@ -65,6 +71,7 @@ pub mod unknown_tenants;
 pub mod usage;
 
 mod convert;
+mod pooler;
 mod tls_files;
 
 pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeletePlatformKeyError};
@@ -77,8 +84,10 @@ pub use credential_writes::{
 pub use credentials::{CertificateRow, CredentialRef, CredentialRow, PasswordRow, SecretRow};
 pub use deletions::{DeletionRow, ErasureRow};
 pub use error::StoreError;
+pub use forwarded::ForwardedRequest;
 pub use idempotency::{Claim, StoredResponse};
-pub use listen::ChangeListener;
+pub use jobs::ClaimedJob;
+pub use listen::{News, NewsListener};
 pub use migrate::{MigrateError, migrate};
 pub use nodes::NodeRow;
 pub use objects::{CreateObjectError, ObjectRow, PolicyUsers};

@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 
 use sqlx::postgres::PgConnectOptions;
-use sqlx::{ConnectOptions as _, Connection as _, PgConnection};
+use sqlx::{ConnectOptions as _, Connection as _, Executor as _, PgConnection};
 
 use crate::error::StoreError;
 use crate::store::connect_options;
@@ -11,7 +11,8 @@ use crate::store::connect_options;
 /// The oldest major version of PostgreSQL that the migrations run on.
 const MAJOR_MIN: i32 = 14;
 
-static MIGRATIONS: sqlx::migrate::Migrator = sqlx::migrate!("../../migrations");
+/// The advisory lock for which control planes wait that start at the same time: "tessera" in ASCII.
+const MIGRATION_LOCK: i64 = 0x0074_6573_7365_7261;
 
 /// Why a database could not be brought up to date.
 #[derive(Debug, thiserror::Error)]
@@ -32,10 +33,33 @@ pub enum MigrateError {
     Standby,
     /// A newer version of the product, or another product, has written to it; or a migration failed.
     #[error("the database cannot be migrated: {0}")]
-    Migration(#[from] sqlx::migrate::MigrateError),
+    Migration(#[source] sqlx::migrate::MigrateError),
 }
 
-/// Applies the migrations that are missing.
+impl From<sqlx::Error> for MigrateError {
+    fn from(error: sqlx::Error) -> Self {
+        Self::Store(error.into())
+    }
+}
+
+impl From<sqlx::migrate::MigrateError> for MigrateError {
+    fn from(error: sqlx::migrate::MigrateError) -> Self {
+        let sqlx::migrate::MigrateError::ExecuteMigration(cause, version) = error else {
+            return Self::Migration(error);
+        };
+        match StoreError::from(cause) {
+            StoreError::Defect(cause) => Self::Migration(
+                sqlx::migrate::MigrateError::ExecuteMigration(cause, version),
+            ),
+            // Such as a deadlock with a control plane that still serves: another attempt may pass.
+            passing @ (StoreError::Unavailable(_)
+            | StoreError::Conflict(_)
+            | StoreError::Corrupt(_)) => Self::Store(passing),
+        }
+    }
+}
+
+/// Applies the migrations that are missing, all or none.
 ///
 /// `url` names the owner of the database: a role that may create tables and roles, or create tables
 /// where the role `tessera_app` exists and is granted to it.
@@ -44,13 +68,23 @@ pub async fn migrate(url: &str) -> Result<(), MigrateError> {
     let mut owner = match options.connect().await {
         Ok(owner) => owner,
         Err(error) if is_about_tls(&error, &options) => return Err(MigrateError::Tls(error)),
-        Err(error) => return Err(StoreError::from(error).into()),
+        Err(error) => return Err(error.into()),
     };
-    check_server(&mut owner).await?;
-    // Other control planes that start at the same time wait for an advisory lock inside.
-    MIGRATIONS.run(&mut owner).await?;
-    owner.close().await.map_err(StoreError::from)?;
-    Ok(())
+    // Behind a pooler, only a transaction stays in one session, with its lock and its prepared statements. The names of
+    // those are the same for every client, so none may be found in the session, or be left there.
+    let mut tx = owner
+        .begin_with("begin isolation level read committed; deallocate all")
+        .await?;
+    check_server(&mut tx).await?;
+    sqlx::query!("select pg_advisory_xact_lock($1)", MIGRATION_LOCK)
+        .execute(&mut *tx)
+        .await?;
+    let mut migrations = sqlx::migrate!("../../migrations");
+    migrations.set_locking(false);
+    migrations.run(&mut *tx).await?;
+    tx.execute("deallocate all").await?;
+    tx.commit().await?;
+    Ok(owner.close().await?)
 }
 
 /// sqlx reports a refused certificate, and a file that it cannot read, as errors of I/O.
@@ -72,8 +106,7 @@ async fn check_server(owner: &mut PgConnection) -> Result<(), MigrateError> {
             pg_is_in_recovery() as "is_standby!""#
     )
     .fetch_one(owner)
-    .await
-    .map_err(StoreError::from)?;
+    .await?;
     if server.major < MAJOR_MIN {
         return Err(MigrateError::TooOld(server.version));
     }

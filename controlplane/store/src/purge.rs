@@ -9,31 +9,6 @@ use crate::error::StoreError;
 use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
 impl Store {
-    /// Takes one step for the tenant that has waited longest. Returns whether there was one. Several control planes may
-    /// do this at once: each takes another tenant.
-    pub async fn purge_deleted_tenant(&self) -> Result<bool, StoreError> {
-        let mut tx = self.begin(View::Platform).await?;
-        let found = sqlx::query_scalar!(
-            r#"select tenant_id from deleted_tenants where purged_at is null
-            order by deleted_at limit 1 for no key update skip locked"#
-        );
-        let Some(id) = found.fetch_optional(&mut *tx.sql).await? else {
-            tx.commit().await?;
-            return Ok(false);
-        };
-        let tenant = TenantId::from_bytes(id_bytes(&id)?);
-        tx.set_view(View::Tenant(tenant)).await?;
-        if tx.purge_step(tenant).await? {
-            tx.run(sqlx::query!(
-                "update deleted_tenants set purged_at = now() where tenant_id = $1",
-                id
-            ))
-            .await?;
-        }
-        tx.commit().await?;
-        Ok(true)
-    }
-
     /// Purges these secrets ahead of their turn, if they belong to deleted tenants. Key ids are unique in the
     /// installation, and the restore of a deleted tenant brings the same ones again.
     pub async fn purge_secrets(&self, key_ids: &[KeyId]) -> Result<(), StoreError> {
@@ -50,6 +25,28 @@ impl Store {
 }
 
 impl Tx {
+    /// Takes one step for the tenant that has waited longest. Returns whether there was one. It needs [`View::Platform`],
+    /// and leaves the view of that tenant.
+    pub async fn purge_deleted_tenant(&mut self) -> Result<bool, StoreError> {
+        let found = sqlx::query_scalar!(
+            r#"select tenant_id from deleted_tenants where purged_at is null
+            order by deleted_at limit 1 for no key update skip locked"#
+        );
+        let Some(id) = found.fetch_optional(&mut *self.sql).await? else {
+            return Ok(false);
+        };
+        let tenant = TenantId::from_bytes(id_bytes(&id)?);
+        self.set_view(View::Tenant(tenant)).await?;
+        if self.purge_step(tenant).await? {
+            self.run(sqlx::query!(
+                "update deleted_tenants set purged_at = now() where tenant_id = $1",
+                id
+            ))
+            .await?;
+        }
+        Ok(true)
+    }
+
     /// Deletes some of the rows that a deleted tenant has left. Returns whether these were the last ones.
     pub(crate) async fn purge_step(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
         self.prefer_index_scans().await?;

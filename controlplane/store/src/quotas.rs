@@ -4,15 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tessera_domain::{Override, Overrides};
-use tessera_tenancy::{HistoryPoint, LimitValues, PlanSlug, Revision, TenantId};
+use tessera_tenancy::{LimitValues, PlanSlug, Revision, TenantId};
 
 use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
 use crate::error::StoreError;
-use crate::store::{Store, Tx, View};
+use crate::store::{Tx, View};
 use crate::tenants::TenantRow;
-
-/// Tenants with ended overrides that one call finds.
-const ENDED_MAX: i64 = 256;
 
 /// The quotas of a tenant.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,47 +49,28 @@ struct StoredOverride {
     ends_at: Option<u64>,
 }
 
-impl Store {
-    /// Some tenants with an override that has ended by this time, in Unix seconds.
-    pub async fn tenants_with_ended_overrides(
-        &self,
-        now: u64,
-    ) -> Result<Vec<TenantId>, StoreError> {
-        let mut tx = self.begin(View::Platform).await?;
-        let ids = sqlx::query_scalar!(
-            "select tenant_id from tenants where override_ends_at <= $1 limit $2",
-            signed(now)?,
-            ENDED_MAX
-        )
-        .fetch_all(&mut *tx.sql)
-        .await?;
-        tx.commit().await?;
-        ids.iter()
-            .map(|id| id_bytes(id).map(TenantId::from_bytes))
-            .collect()
-    }
-
-    /// Removes those overrides of one tenant. Returns the change, unless another control plane was faster.
-    pub async fn remove_ended_overrides(
-        &self,
-        id: TenantId,
-        now: u64,
-    ) -> Result<Option<HistoryPoint>, StoreError> {
-        let mut tx = self.begin(View::Tenant(id)).await?;
-        if let Some(tenant) = tx.lock_tenant(id).await? {
-            let mut overrides = tx.quotas(id).await?.overrides;
-            if overrides.first_end().is_some_and(|end| end <= now) {
-                overrides.remove_ended(now);
-                tx.set_overrides(&tenant, &overrides).await?;
-            }
-        }
-        let recorded = tx.recorded();
-        tx.commit().await?;
-        Ok(recorded)
-    }
-}
-
 impl Tx {
+    /// Removes the overrides of one tenant that have ended by this time, in Unix seconds. Returns whether there were any.
+    /// It needs [`View::Platform`], and leaves the view of that tenant.
+    pub async fn remove_ended_overrides(&mut self, now: u64) -> Result<bool, StoreError> {
+        let found = sqlx::query_scalar!(
+            "select tenant_id from tenants where override_ends_at <= $1 limit 1 for no key update skip locked",
+            signed(now)?
+        );
+        let Some(id) = found.fetch_optional(&mut *self.sql).await? else {
+            return Ok(false);
+        };
+        let id = TenantId::from_bytes(id_bytes(&id)?);
+        self.set_view(View::Tenant(id)).await?;
+        let Some(tenant) = self.lock_tenant(id).await? else {
+            return Ok(false);
+        };
+        let mut overrides = self.quotas(id).await?.overrides;
+        overrides.remove_ended(now);
+        self.set_overrides(&tenant, &overrides).await?;
+        Ok(true)
+    }
+
     /// The quotas of a tenant. To change them, lock the tenant first.
     pub async fn quotas(&mut self, tenant: TenantId) -> Result<QuotaRows, StoreError> {
         self.find_quotas(tenant)

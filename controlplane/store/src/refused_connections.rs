@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 
 use crate::convert::{signed, unsigned};
 use crate::error::StoreError;
-use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
+use crate::store::{STEP_ROWS_MAX, Tx};
 
 /// Refused connections that are kept for each tenant: the last ones.
 pub const REFUSALS_PER_TENANT_MAX: u32 = 200;
@@ -128,12 +128,9 @@ impl Tx {
         .await?;
         Ok(())
     }
-}
 
-impl Store {
     /// Forgets some refused connections that are older than [`REFUSALS_KEPT_FOR`]. Returns how many.
-    pub async fn prune_refused_connections(&self) -> Result<u64, StoreError> {
-        let mut tx = self.begin(View::Platform).await?;
+    pub async fn prune_refused_connections(&mut self) -> Result<u64, StoreError> {
         let statement = sqlx::query!(
             r#"delete from refused_connections where ctid = any(array(
                 select ctid from refused_connections where last_at < now() - make_interval(secs => $1)
@@ -141,9 +138,7 @@ impl Store {
             REFUSALS_KEPT_FOR.as_secs_f64(),
             i64::from(STEP_ROWS_MAX)
         );
-        let pruned = tx.run(statement).await?;
-        tx.commit().await?;
-        Ok(pruned)
+        self.run(statement).await
     }
 }
 

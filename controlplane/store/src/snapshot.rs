@@ -52,20 +52,6 @@ impl Store {
             stage: Stage::Tenants { after: Vec::new() },
         })
     }
-
-    /// Begins a transaction that only reads, and whose statements all see the same rows.
-    pub(crate) async fn begin_at_one_moment(&self, view: View) -> Result<Tx, StoreError> {
-        let sql = self
-            .pool
-            .begin_with("begin isolation level repeatable read read only")
-            .await?;
-        let mut tx = Tx {
-            sql,
-            recorded: None,
-        };
-        tx.set_view(view).await?;
-        Ok(tx)
-    }
 }
 
 impl SnapshotReader {

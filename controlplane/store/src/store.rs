@@ -1,23 +1,34 @@
 //! The pool and its transactions.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use sqlx::postgres::{PgArguments, PgConnectOptions, PgPoolOptions};
 use sqlx::query::Query;
-use sqlx::{PgConnection, PgPool, Postgres, Transaction};
+use sqlx::{
+    AssertSqlSafe, ConnectOptions as _, Connection as _, Executor as _, PgConnection, PgPool,
+    Postgres, Row as _,
+};
 use tessera_tenancy::{HistoryPoint, KeyId, TenantId, encode_hex};
 
 use crate::error::StoreError;
+use crate::pooler::{Statements, is_behind_pooler};
 use crate::tls_files;
 
 /// The role that the product runs as.
-pub(crate) const ROLE: &str = "tessera_app";
+const ROLE: &str = "tessera_app";
 /// How long a statement may run in the database.
 const STATEMENT_TIMEOUT_MS: u32 = 1_500;
 /// How long a statement may wait for a row that another transaction holds.
 const LOCK_TIMEOUT_MS: u32 = 1_000;
+/// The same for work in the background. It gives up before PostgreSQL looks for a deadlock, so that it never makes a
+/// migration or a restore fail.
+const BACKGROUND_LOCK_TIMEOUT_MS: u32 = 300;
 /// How long a transaction may wait for us. Snapshots wait for slow nodes.
 const IDLE_TIMEOUT_MS: u32 = 30_000;
+/// Connections at most behind a pooler. PgBouncer has 20 by default, and in session mode two control planes must fit in.
+const POOLER_CONNECTIONS_MAX: u32 = 9;
 
 /// Rows of one table that one step of purging or pruning deletes at most.
 pub const STEP_ROWS_MAX: u32 = 1_000;
@@ -27,7 +38,7 @@ pub const STEP_ROWS_MAX: u32 = 1_000;
 pub struct StoreOptions {
     /// `postgres://user@host/database`. Its user may take the role `tessera_app`.
     pub url: String,
-    /// Connections at most.
+    /// Connections at most. Behind a pooler, the store may open fewer.
     pub connections_max: u32,
     /// How long a caller waits for a connection.
     pub acquire_timeout: Duration,
@@ -36,7 +47,10 @@ pub struct StoreOptions {
 /// The database, as the restricted role. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Store {
+    /// Its connections are the owner's, whom row security does not bind: only a [`Tx`] may touch a table.
     pub(crate) pool: PgPool,
+    /// Whether any connection so far has led to a pooler. One may be put in place while this process runs.
+    has_pooler: Arc<AtomicBool>,
 }
 
 /// What a transaction may see.
@@ -53,60 +67,111 @@ pub enum View {
 /// One transaction. Dropping it rolls it back.
 #[derive(Debug)]
 pub struct Tx {
-    pub(crate) sql: Transaction<'static, Postgres>,
+    pub(crate) sql: Box<Statements>,
     /// The last change that it recorded for the nodes.
     pub(crate) recorded: Option<HistoryPoint>,
 }
 
 impl Store {
-    /// Opens the pool and makes sure that row security binds its role. Connects once.
+    /// Opens the pool and makes sure that row security binds its role.
     pub async fn open(options: StoreOptions) -> Result<Self, StoreError> {
-        let restricted = connect_options(&options.url)?.options([
-            ("role", ROLE.to_owned()),
-            ("statement_timeout", STATEMENT_TIMEOUT_MS.to_string()),
-            ("lock_timeout", LOCK_TIMEOUT_MS.to_string()),
-            (
-                "idle_in_transaction_session_timeout",
-                IDLE_TIMEOUT_MS.to_string(),
-            ),
-        ]);
+        let connect = connect_options(&options.url)?;
+        let mut first = connect.connect().await?;
+        let is_pooled = is_behind_pooler(&mut first).await?;
+        first.close().await?;
+        let mut connections_max = options.connections_max;
+        if is_pooled {
+            connections_max = connections_max.min(POOLER_CONNECTIONS_MAX);
+            tracing::info!(
+                connections_max,
+                "the database is behind a connection pooler"
+            );
+        }
+        let has_pooler = Arc::new(AtomicBool::new(is_pooled));
+        let found_pooler = Arc::clone(&has_pooler);
         let pool = PgPoolOptions::new()
-            .max_connections(options.connections_max)
+            .max_connections(connections_max)
             .acquire_timeout(options.acquire_timeout)
+            .after_connect(move |connection, _| {
+                let found_pooler = Arc::clone(&found_pooler);
+                Box::pin(async move {
+                    found_pooler.fetch_or(is_behind_pooler(connection).await?, Ordering::Relaxed);
+                    Ok(())
+                })
+            })
             // Asked instead of the pool's own test, which costs as much.
             .test_before_acquire(false)
-            .before_acquire(|connection, _| Box::pin(leads_to_a_primary(connection)))
-            .connect_with(restricted)
-            .await?;
-        let unbound = sqlx::query_scalar!(
-            r#"select (rolsuper or rolbypassrls) as "unbound!" from pg_roles where rolname = current_user"#
-        )
-        .fetch_one(&pool)
-        .await?;
-        if unbound {
-            return Err(StoreError::Corrupt(
-                "the role, it could bypass row security",
-            ));
-        }
-        Ok(Self { pool })
+            .before_acquire(|connection, _| Box::pin(is_reusable(connection)))
+            .connect_lazy_with(connect);
+        let store = Self { pool, has_pooler };
+        store.check_role().await?;
+        Ok(store)
+    }
+
+    async fn check_role(&self) -> Result<(), StoreError> {
+        let mut tx = self.begin(View::Platform).await?;
+        let is_bound =
+            sqlx::query_scalar!(r#"select row_security_active('tenants') as "is_bound!""#)
+                .fetch_one(&mut *tx.sql)
+                .await?;
+        tx.commit().await?;
+        let unbound = StoreError::Corrupt("the role, it could bypass row security");
+        is_bound.then_some(()).ok_or(unbound)
     }
 
     /// Begins a transaction that sees what `view` says.
     pub async fn begin(&self, view: View) -> Result<Tx, StoreError> {
-        let mut tx = Tx {
-            sql: self.pool.begin().await?,
-            recorded: None,
+        self.begin_with("begin", LOCK_TIMEOUT_MS, view).await
+    }
+
+    /// Begins a transaction that only reads, and whose statements all see the same rows.
+    pub(crate) async fn begin_at_one_moment(&self, view: View) -> Result<Tx, StoreError> {
+        let begin = "begin isolation level repeatable read read only";
+        self.begin_with(begin, LOCK_TIMEOUT_MS, view).await
+    }
+
+    /// Begins a transaction of the platform for work that is repeated if it fails. It does not wait long for a lock.
+    pub async fn begin_in_background(&self) -> Result<Tx, StoreError> {
+        self.begin_with("begin", BACKGROUND_LOCK_TIMEOUT_MS, View::Platform)
+            .await
+    }
+
+    /// Role, time-outs and view are set with `begin`, in one round trip. If that fails, there is no transaction.
+    async fn begin_with(
+        &self,
+        begin: &str,
+        lock_timeout_ms: u32,
+        view: View,
+    ) -> Result<Tx, StoreError> {
+        let statements = format!(
+            "{begin}; set local role {ROLE}; set local statement_timeout = {STATEMENT_TIMEOUT_MS}; \
+             set local lock_timeout = {lock_timeout_ms}; \
+             set local idle_in_transaction_session_timeout = {IDLE_TIMEOUT_MS}; {}",
+            view.statements()
+        );
+        let sql = Statements {
+            transaction: self.pool.begin_with(AssertSqlSafe(statements)).await?,
+            are_cached: !self.has_pooler(),
         };
-        tx.set_view(view).await?;
-        Ok(tx)
+        Ok(Tx {
+            sql: Box::new(sql),
+            recorded: None,
+        })
+    }
+
+    /// Whether the database is reached through a connection pooler.
+    pub fn has_pooler(&self) -> bool {
+        self.has_pooler.load(Ordering::Relaxed)
+    }
+
+    /// How many connections it opens at most.
+    pub fn connections_max(&self) -> usize {
+        self.pool.options().get_max_connections() as usize
     }
 
     /// Whether the database answers.
     pub async fn ping(&self) -> Result<(), StoreError> {
-        sqlx::query!("select 1 as one")
-            .fetch_one(&self.pool)
-            .await?;
-        Ok(())
+        self.begin(View::Platform).await?.commit().await
     }
 
     /// Closes every connection.
@@ -115,22 +180,25 @@ impl Store {
     }
 }
 
+impl View {
+    /// The statements that give a transaction this view. Ids have only letters and digits, so nothing needs escaping.
+    fn statements(self) -> String {
+        let (tenant, platform, key_id) = match self {
+            Self::Tenant(id) => (encode_hex(id.as_bytes()), "", String::new()),
+            Self::Platform => (String::new(), "on", String::new()),
+            Self::Key(id) => (String::new(), "", id.to_string()),
+        };
+        format!(
+            "set local tessera.tenant = '{tenant}'; set local tessera.platform = '{platform}'; \
+             set local tessera.key_id = '{key_id}'"
+        )
+    }
+}
+
 impl Tx {
     /// From here on sees the rows that `view` says, and no others.
     pub async fn set_view(&mut self, view: View) -> Result<(), StoreError> {
-        let (tenant, platform, key_id) = match view {
-            View::Tenant(id) => (encode_hex(id.as_bytes()), "", String::new()),
-            View::Platform => (String::new(), "on", String::new()),
-            View::Key(id) => (String::new(), "", id.to_string()),
-        };
-        sqlx::query!(
-            r#"select set_config('tessera.tenant', $1, true) as "a", set_config('tessera.platform', $2, true) as "b", set_config('tessera.key_id', $3, true) as "c""#,
-            tenant,
-            platform,
-            key_id
-        )
-        .fetch_one(&mut *self.sql)
-        .await?;
+        self.sql.execute(AssertSqlSafe(view.statements())).await?;
         Ok(())
     }
 
@@ -150,24 +218,25 @@ impl Tx {
 
     /// Commits the transaction.
     pub async fn commit(self) -> Result<(), StoreError> {
-        Ok(self.sql.commit().await?)
+        Ok(self.sql.transaction.commit().await?)
     }
 
     /// Rolls the transaction back.
     pub async fn rollback(self) -> Result<(), StoreError> {
-        Ok(self.sql.rollback().await?)
+        Ok(self.sql.transaction.rollback().await?)
     }
 }
 
-/// After a failover the same address leads to the new primary, but older connections may still lead to the old
-/// one: those are closed.
-async fn leads_to_a_primary(connection: &mut PgConnection) -> Result<bool, sqlx::Error> {
-    let is_standby = sqlx::query_scalar!(r#"select pg_is_in_recovery() as "is_standby!""#)
-        .fetch_one(connection)
-        .await?;
-    Ok(!is_standby)
+/// After a failover the same address leads to the new primary, but older connections may still lead to the old one. And a
+/// caller that gave up during `begin` has left its transaction open. Such connections are closed.
+async fn is_reusable(connection: &mut PgConnection) -> Result<bool, sqlx::Error> {
+    let query =
+        "select not pg_is_in_recovery() and transaction_timestamp() = statement_timestamp()";
+    connection.fetch_one(query).await?.try_get(0)
 }
 
+/// They have no start-up parameter that PgBouncer refuses.
 pub(crate) fn connect_options(url: &str) -> Result<PgConnectOptions, StoreError> {
-    Ok(tls_files::options_of(url)?.application_name("tessera-control"))
+    let options = tls_files::options_of(url)?.extra_float_digits(None);
+    Ok(options.application_name("tessera-control"))
 }

@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 
 use crate::convert::{id_bytes, parsed, signed, unsigned};
 use crate::error::StoreError;
-use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
+use crate::store::{STEP_ROWS_MAX, Tx};
 
 /// How long a node's word is believed: it repeats itself sooner while it has the data.
 const BELIEVED_FOR_SECONDS: f64 = 3_600.0;
@@ -158,20 +158,15 @@ impl Tx {
         self.note_erasure(node, tenant, 0, false).await?;
         Ok(number)
     }
-}
 
-impl Store {
     /// Forgets some of what nodes said of unknown tenants and do not say any more. Returns how many rows.
-    pub async fn prune_unknown_tenants(&self) -> Result<u64, StoreError> {
-        let mut tx = self.begin(View::Platform).await?;
+    pub async fn prune_unknown_tenants(&mut self) -> Result<u64, StoreError> {
         let statement = sqlx::query!(
             r#"delete from unknown_tenants where ctid = any(array(
                 select ctid from unknown_tenants where reported_at < now() - make_interval(secs => $1) limit $2))"#,
             BELIEVED_FOR_SECONDS,
             i64::from(STEP_ROWS_MAX)
         );
-        let pruned = tx.run(statement).await?;
-        tx.commit().await?;
-        Ok(pruned)
+        self.run(statement).await
     }
 }

@@ -4,7 +4,7 @@
 //! - `check_in`: each one stands alone, and its response says whether the node may serve.
 //! - `push`: changes of the configuration arrive in order, and are made durable.
 //! - `reports`: a report is repeated until it is accepted, and counts once.
-//! - `requests`: neither a request nor its response is ever repeated.
+//! - `requests`: a request is never repeated, and its response only for a moment.
 //!
 //! They share [`ControlPlane`], which signs what they send, and `backoff`. `endpoint` says where the control plane is.
 

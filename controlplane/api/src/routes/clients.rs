@@ -30,8 +30,7 @@ pub(crate) fn resource() -> Resource {
 
 /// Lists a tenant's clients: those that are connected, and those with a stored session.
 ///
-/// The nodes are asked. 503 `nodes_unavailable`: none has answered. If several control planes share a database, ask the
-/// one that the nodes are connected to.
+/// The nodes are asked. 503 `nodes_unavailable`: none has answered.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"), ListParams),
     responses((status = 200, body = ClientPage, description = "A page")))]

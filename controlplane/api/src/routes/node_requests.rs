@@ -15,9 +15,11 @@ use tessera_tenancy::{RequestBatch, RequestPoll, ResponseEnvelope};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::read_body;
+use crate::forwarding::forward_response;
 use crate::json::read_json;
 use crate::permits::RequestPermits;
 use crate::routes::push::check_signature;
+use crate::time_limits::DATABASE_LIMIT;
 
 /// Longest poll, in bytes.
 const POLL_LEN_MAX: usize = 1_024;
@@ -65,6 +67,11 @@ async fn take_response(
     let bytes = read_body(request, ResponseEnvelope::BYTES_MAX).await?;
     check_signature(&app, &headers, &bytes)?;
     let envelope: ResponseEnvelope = read_json(&bytes, |_| Vec::new())?;
-    app.node_requests.take_response(envelope);
+    if let Some(foreign) = app.node_requests.take_response(envelope) {
+        let forwarding = tokio::time::timeout(DATABASE_LIMIT, forward_response(&app, &foreign));
+        forwarding
+            .await
+            .map_err(|_elapsed| ApiError::unavailable())??;
+    }
     Ok(StatusCode::NO_CONTENT)
 }

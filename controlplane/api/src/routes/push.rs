@@ -107,10 +107,6 @@ async fn take_report(
     let bytes = read_body(request, REPORT_LEN_MAX).await?;
     check_signature(&app, &headers, &bytes)?;
     let report: ConfigReport = read_json(&bytes, |_| Vec::new())?;
-    // Every version that reports its level also polls for requests.
-    if report.level_max.is_some() {
-        app.node_requests.expect_poll(report.node);
-    }
     app.hub.take_report(report);
     app.propagation.take_from(&app.hub);
     Ok(StatusCode::NO_CONTENT)

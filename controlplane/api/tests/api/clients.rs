@@ -25,11 +25,24 @@ impl AnsweringNode {
         node: u64,
         answer: impl Fn(&NodeRequest) -> NodeResponse + Send + Sync + 'static,
     ) -> Self {
-        be_live(rig, node, Some(ClusterLevel::LATEST)).await;
-        let (client, url) = (rig.client.clone(), rig.url.clone());
+        Self::start_between(rig, rig, node, answer).await
+    }
+
+    /// One that polls one control plane, and sends its responses to another.
+    pub(crate) async fn start_between(
+        polled: &Rig,
+        answered: &Rig,
+        node: u64,
+        answer: impl Fn(&NodeRequest) -> NodeResponse + Send + Sync + 'static,
+    ) -> Self {
+        be_live(polled, node, Some(ClusterLevel::LATEST)).await;
+        let (client, urls) = (
+            polled.client.clone(),
+            [polled.url.clone(), answered.url.clone()],
+        );
         Self(tokio::spawn(async move {
             loop {
-                respond(&client, &url, node, &answer).await;
+                respond(&client, [&urls[0], &urls[1]], node, &answer).await;
             }
         }))
     }
@@ -41,7 +54,7 @@ impl AnsweringNode {
 }
 
 /// The control plane hears of a node.
-async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel>) {
+pub(crate) async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel>) {
     let report = ConfigReport {
         node: NodeId(node),
         incarnation: Incarnation(1),
@@ -60,12 +73,12 @@ async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel>) {
 /// Polls once, and responds to the requests that come.
 async fn respond(
     client: &Client,
-    url: &str,
+    [polled, answered]: [&str; 2],
     node: u64,
     answer: impl Fn(&NodeRequest) -> NodeResponse,
 ) {
-    let answers = format!("{url}/internal/v1/answers");
-    for request in fetch(client, url, node).await {
+    let answers = format!("{answered}/internal/v1/answers");
+    for request in fetch(client, polled, node).await {
         let envelope = ResponseEnvelope {
             node: NodeId(node),
             request_id: request.id,
@@ -108,7 +121,7 @@ fn state(client_id: &str, presence: Presence) -> ClientState {
     }
 }
 
-fn connected(client_id: &str) -> ClientState {
+pub(crate) fn connected(client_id: &str) -> ClientState {
     let protocol = "5".to_owned();
     state(
         client_id,
@@ -129,7 +142,7 @@ fn offline(client_id: &str) -> ClientState {
 }
 
 /// Answers as a node does that has these clients, in the order of lists.
-fn answer_from(
+pub(crate) fn answer_from(
     clients: Vec<ClientState>,
 ) -> impl Fn(&NodeRequest) -> NodeResponse + Send + 'static {
     move |request| {
@@ -251,8 +264,20 @@ async fn a_node_that_has_just_started_is_waited_for() {
     be_live(&rig, 2, Some(ClusterLevel::LATEST)).await;
     // The second node polls for the first time after the first one has responded.
     let one_after_the_other = async {
-        respond(&rig.client, &rig.url, 1, answer_from(vec![offline("a")])).await;
-        respond(&rig.client, &rig.url, 2, answer_from(vec![connected("a")])).await;
+        respond(
+            &rig.client,
+            [&rig.url; 2].map(String::as_str),
+            1,
+            answer_from(vec![offline("a")]),
+        )
+        .await;
+        respond(
+            &rig.client,
+            [&rig.url; 2].map(String::as_str),
+            2,
+            answer_from(vec![connected("a")]),
+        )
+        .await;
     };
     let client = rig.get("/v1/tenants/acme/clients/a").expect(200);
     let (client, ()) = tokio::join!(client, one_after_the_other);

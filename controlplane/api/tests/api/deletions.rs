@@ -3,14 +3,14 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, PgConnection};
-use tessera_store::View;
 use tessera_store::store::STEP_ROWS_MAX;
+use tessera_store::{Tx, View};
 use tessera_tenancy::{
     ChangeBody, Incarnation, KeyId, NodeId, NumberedReport, OperationId, Policy, Report,
     ReportBatch, Revision, TenantId, UnknownTenant,
 };
 
-use crate::pruning::store;
+use crate::pruning::{committed, store};
 use crate::push::Node;
 use crate::rig::{Rig, TestResponse};
 
@@ -398,7 +398,7 @@ async fn a_purge_takes_bounded_steps_and_what_is_left_reaches_no_node() {
                 "from {before} to {now}"
             );
         }
-        if !store.purge_deleted_tenant().await.unwrap() {
+        if !committed(&store, Tx::purge_deleted_tenant).await {
             assert_eq!(now, [0; 4]);
             break;
         }

@@ -4,9 +4,10 @@ use std::fs::Permissions;
 use std::io::Read as _;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, Output, Stdio};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
@@ -16,7 +17,7 @@ static DATABASES: AtomicU32 = AtomicU32::new(0);
 
 /// Stops the server and removes its folder as soon as the pipe at its input closes: however this
 /// process ends.
-const WATCH: &str = r#"
+pub(crate) const WATCH: &str = r#"
 "$@" >"$FOLDER/log" 2>&1 &
 server=$!
 read -r _
@@ -66,6 +67,7 @@ impl TlsPort {
 }
 
 /// A database of the cluster, empty.
+#[derive(Clone)]
 pub(crate) struct Database {
     name: String,
 }
@@ -116,6 +118,21 @@ impl Database {
             .replace("//tessera@", &format!("//owner_of_{name}@"))
     }
 
+    /// Creates a role that may read every table and nothing else, and returns its address.
+    pub(crate) async fn add_reader(&self) -> String {
+        let role = format!("reader_of_{}", self.name);
+        let create = AssertSqlSafe(format!("create role {role} login in role pg_read_all_data"));
+        sqlx::query(create)
+            .execute(&mut self.owner().await)
+            .await
+            .unwrap();
+        self.url().replace("//tessera@", &format!("//{role}@"))
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
     /// As the owner, through the socket.
     pub(crate) fn url(&self) -> String {
         CLUSTER.url(&self.name)
@@ -129,26 +146,18 @@ impl Database {
     /// Writes all of it to a file, as an operator who makes a backup.
     pub(crate) async fn dump(&self, file: &Path) {
         let file = format!("--file={}", file.display());
-        self.run("pg_dump", &["--format=custom", &file, &self.name])
-            .await;
+        self.run("pg_dump", &["--format=custom", &file]).await;
     }
 
     /// Makes the database what a dump says, while others may be connected.
     pub(crate) async fn restore(&self, file: &Path) {
-        let (database, file) = (
-            format!("--dbname={}", self.name),
-            file.display().to_string(),
-        );
-        let once = ["--clean", "--if-exists", "--single-transaction"];
-        self.run("pg_restore", &[&once[..], &[&database, &file]].concat())
-            .await;
+        let file = file.display().to_string();
+        let arguments = ["--clean", "--if-exists", "--single-transaction", &file];
+        self.run("pg_restore", &arguments).await;
     }
 
     async fn run(&self, program: &str, arguments: &[&str]) {
-        let mut command = tokio::process::Command::new(programs().join(program));
-        command.arg("--username=tessera").arg("--host");
-        command.arg(&CLUSTER.folder).args(arguments);
-        let done = command.output().await.unwrap();
+        let done = client_program(program, &self.url(), arguments).await;
         let errors = String::from_utf8_lossy(&done.stderr);
         assert!(done.status.success(), "{program}: {errors}");
     }
@@ -227,7 +236,7 @@ impl Cluster {
         let mut ready = command(runner, &programs.join("pg_isready"), &self.folder);
         ready.arg("-q").arg("-h").arg(&self.folder);
         ready.arg("-p").arg(self.port.to_string());
-        let deadline = std::time::Instant::now() + std::time::Duration::from_secs(60);
+        let deadline = std::time::Instant::now() + Duration::from_secs(60);
         while !ready.status().unwrap().success() {
             let mut log = String::new();
             let file = std::fs::File::open(self.folder.join("log"));
@@ -246,6 +255,29 @@ impl Cluster {
             self.folder.display()
         )
     }
+}
+
+/// Runs a program such as `pg_dump` with the address of a database.
+pub(crate) async fn client_program(program: &str, url: &str, arguments: &[&str]) -> Output {
+    let mut command = tokio::process::Command::new(programs().join(program));
+    command.args(["--dbname", url]).args(arguments);
+    command.output().await.unwrap()
+}
+
+/// Asks until a query says `true`.
+pub(crate) async fn wait_until(connection: &mut PgConnection, query: &'static str) {
+    let mut turns = tokio::time::interval(Duration::from_millis(10));
+    let asking = async {
+        while !sqlx::query_scalar::<_, bool>(query)
+            .fetch_one(&mut *connection)
+            .await
+            .unwrap()
+        {
+            turns.tick().await;
+        }
+    };
+    let limit = Duration::from_secs(120);
+    tokio::time::timeout(limit, asking).await.expect(query);
 }
 
 /// The folder of PostgreSQL's programs: that of PATH, else of the newest version installed.
@@ -273,7 +305,7 @@ fn programs() -> PathBuf {
 }
 
 /// The server refuses root, so as root it runs as the user `postgres`, who then owns the folder.
-fn runner(folder: &Path) -> Vec<String> {
+pub(crate) fn runner(folder: &Path) -> Vec<String> {
     if std::fs::metadata("/proc/self").unwrap().uid() != 0 {
         return Vec::new();
     }

@@ -5,9 +5,10 @@ use std::time::Duration;
 use serde_json::json;
 use tessera_store::changes::CHANGES_KEPT;
 use tessera_store::store::STEP_ROWS_MAX;
-use tessera_store::{Store, StoreOptions};
+use tessera_store::{Store, StoreError, StoreOptions, Tx, View};
 use tessera_tenancy::Revision;
 
+use crate::postgres::wait_until;
 use crate::rig::Rig;
 
 pub(crate) async fn store(rig: &Rig) -> Store {
@@ -17,6 +18,17 @@ pub(crate) async fn store(rig: &Rig) -> Store {
         acquire_timeout: Duration::from_secs(5),
     };
     Store::open(options).await.unwrap()
+}
+
+/// Does one step of a job by hand.
+pub(crate) async fn committed<T>(
+    store: &Store,
+    step: impl AsyncFnOnce(&mut Tx) -> Result<T, StoreError>,
+) -> T {
+    let mut tx = store.begin(View::Platform).await.unwrap();
+    let result = step(&mut tx).await.unwrap();
+    tx.commit().await.unwrap();
+    result
 }
 
 #[tokio::test]
@@ -40,7 +52,7 @@ async fn answers_are_kept_for_a_day() {
         .unwrap();
         if slug == "young" {
             create().expect(201).await;
-            assert_eq!(store.prune_answers().await.unwrap(), 0);
+            assert_eq!(committed(&store, Tx::prune_answers).await, 0);
         } else {
             create().refused(409, "slug_taken").await;
         }
@@ -50,7 +62,7 @@ async fn answers_are_kept_for_a_day() {
         .execute(&mut owner)
         .await
         .unwrap();
-    assert_eq!(store.prune_answers().await.unwrap(), 2);
+    assert_eq!(committed(&store, Tx::prune_answers).await, 2);
 }
 
 #[tokio::test]
@@ -59,14 +71,14 @@ async fn changes_beyond_what_is_kept_are_forgotten() {
     let store = store(&rig).await;
     rig.tenant("acme").await;
     rig.tenant("beta").await;
-    assert_eq!(store.prune_changes().await.unwrap(), 0);
+    assert_eq!(committed(&store, Tx::prune_changes).await, 0);
     let mut owner = rig.database.owner().await;
     sqlx::query("update config_head set revision = $1")
         .bind(i64::try_from(CHANGES_KEPT).unwrap() + 1)
         .execute(&mut owner)
         .await
         .unwrap();
-    assert_eq!(store.prune_changes().await.unwrap(), 1);
+    assert_eq!(committed(&store, Tx::prune_changes).await, 1);
     let head = store.config_head().await.unwrap();
     assert_eq!(head.oldest_change, Some(Revision(2)));
 }
@@ -84,8 +96,13 @@ async fn pruning_goes_on_until_nothing_expired_is_left() {
     .execute(&mut owner)
     .await
     .unwrap();
-    let pruned = store(&rig).await.prune().await.unwrap();
-    assert_eq!(pruned, u64::from(6 * STEP_ROWS_MAX) + 1);
+    // The job is due once now, and then again in a minute.
+    let due = "update jobs set due_at = now() where name = 'prune'";
+    sqlx::query(due).execute(&mut owner).await.unwrap();
+    let is_done = "select due_at > now() + interval '30 seconds' from jobs where name = 'prune'";
+    wait_until(&mut owner, is_done).await;
+    let left = sqlx::query_scalar::<_, i64>("select count(*) from idempotent_answers");
+    assert_eq!(left.fetch_one(&mut owner).await.unwrap(), 0);
 }
 
 #[tokio::test]

@@ -84,6 +84,15 @@ impl Rig {
         }
     }
 
+    /// Another control plane with the same keys, which reaches the database through `database_url`.
+    pub(crate) async fn start_another(&self, database: &Database, database_url: String) -> Self {
+        let files = tempfile::tempdir().unwrap();
+        for name in ["server.key", "platform.key"] {
+            std::fs::copy(self.files.path().join(name), files.path().join(name)).unwrap();
+        }
+        Self::start_with(database.clone(), database_url, files).await
+    }
+
     /// Ends the process; [`restart`](Self::restart) starts another.
     pub(crate) async fn stop(&mut self) {
         self.process.stop().await;

@@ -12,11 +12,11 @@ use crate::rig::Rig;
 const OPEN: [&str; 3] = ["_sqlx_migrations", "config_head", "plans"];
 
 #[tokio::test]
-async fn every_table_has_forced_row_security_with_a_policy() {
+async fn every_table_has_row_security_with_a_policy() {
     let rig = Rig::start().await;
     let mut owner = rig.database.owner().await;
     let tables: Vec<(String, bool, i64)> = sqlx::query_as(
-        "select c.relname::text, c.relrowsecurity and c.relforcerowsecurity,
+        "select c.relname::text, c.relrowsecurity,
             (select count(*) from pg_policy p where p.polrelid = c.oid)
         from pg_class c where c.relkind in ('r', 'p') and c.relnamespace = 'public'::regnamespace
         order by 1",
@@ -33,7 +33,7 @@ async fn every_table_has_forced_row_security_with_a_policy() {
     assert!(
         tables
             .iter()
-            .all(|(_, forced, policies)| !forced || *policies > 0)
+            .all(|(_, secured, policies)| !secured || *policies > 0)
     );
     let with_tenant: Vec<String> = sqlx::query_scalar(
         "select table_name::text from information_schema.columns
@@ -165,7 +165,7 @@ async fn an_ordinary_owner_of_the_database_suffices() {
         .header("idempotency-key", "a")
         .expect(201)
         .await;
-    // What hangs on a tenant goes with it, though forced row security binds the tables' owner, too.
+    // What hangs on a tenant goes with it.
     let delete = rig
         .call(reqwest::Method::DELETE, "/v1/tenants/acme")
         .by(&rig.admin);
@@ -200,9 +200,12 @@ async fn a_key_id_shows_one_key() {
     assert_eq!(deleted.rows_affected(), 0, "it may be read only");
 }
 
-/// Two tenants with a row in every table.
 async fn filled() -> Rig {
-    let rig = Rig::start().await;
+    fill(Rig::start().await).await
+}
+
+/// Gives it two tenants, and a row in every table.
+pub(crate) async fn fill(rig: Rig) -> Rig {
     rig.post("/v1/organizations", &serde_json::json!({"slug": "corp"}))
         .expect(201)
         .await;
@@ -231,6 +234,8 @@ async fn filled() -> Rig {
         "insert into nodes (node_id, incarnation) values ('1', 1)",
         "insert into node_check_ins (node_id, incarnation, profile) values ('1', 1, '{}')",
         "insert into node_reports (node_id, incarnation, number) values ('1', 1, 1)",
+        "insert into node_requests values ('1', decode(repeat('04', 16), 'hex'), '', now() + interval '1 hour')",
+        "insert into node_responses values (decode(repeat('04', 16), 'hex'), '1', '', now() + interval '1 hour')",
         "insert into former_plan_versions values ('free', 0, '{}')",
         "insert into quota_usage select tenant_id, 'connections' from tenants",
         "insert into unknown_tenants values (decode(repeat('01', 16), 'hex'), '1', 0, 0, 0)",
@@ -272,7 +277,7 @@ async fn say(app: &mut PgConnection, setting: &str, value: &str) {
         .unwrap();
 }
 
-async fn secured(owner: &mut PgConnection) -> Vec<String> {
+pub(crate) async fn secured(owner: &mut PgConnection) -> Vec<String> {
     sqlx::query_scalar(
         "select relname::text from pg_class where relrowsecurity and relnamespace = 'public'::regnamespace",
     )
@@ -281,7 +286,7 @@ async fn secured(owner: &mut PgConnection) -> Vec<String> {
     .unwrap()
 }
 
-async fn count(connection: &mut PgConnection, table: &str) -> i64 {
+pub(crate) async fn count(connection: &mut PgConnection, table: &str) -> i64 {
     sqlx::query_scalar(AssertSqlSafe(format!("select count(*) from {table}")))
         .fetch_one(connection)
         .await

@@ -4,12 +4,13 @@
 //! POST /internal/v1/questions ─ waits for requests ─> RequestHandler ─> POST /internal/v1/answers, one for each
 //!       ^────────── at once again ────────┘
 //! ```
-//! A lost request or response is not repeated: the sender learns that this node is missing, and may send a new request.
+//! A lost request is not repeated: the sender learns that this node is missing, and may send a new request. A response is sent
+//! again for a moment, because a load balancer may have chosen a control plane that has just failed. It counts once.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use reqwest::StatusCode;
+use reqwest::{Response, StatusCode};
 use tessera_tenancy::{
     NodeId, NodeRequest, NodeResponse, RequestBatch, RequestPoll, ResponseEnvelope,
 };
@@ -27,6 +28,8 @@ const HANDLED_MAX: usize = RequestBatch::REQUESTS_MAX;
 const POLL_TIMEOUT: Duration = Duration::from_secs(30);
 /// Longest wait until a response is delivered. Nobody waits for it any longer.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often a response is sent at most.
+const RESPONSE_ATTEMPTS: usize = 3;
 /// Longest pause after a poll that failed. A control plane of an earlier version refuses every poll.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
@@ -135,11 +138,74 @@ impl<H: RequestHandler> RequestPoller<H> {
             request_id: request.id,
             response: self.handler.handle(request).await,
         };
-        let sent =
-            self.control_plane
-                .post_signed("/internal/v1/answers", &envelope, RESPONSE_TIMEOUT);
-        if let Err(error) = sent.await {
-            debug!(node = %self.node, %error, "a response is not delivered");
+        let mut backoff = Backoff::new(RETRY_MAX);
+        for attempt in 1..=RESPONSE_ATTEMPTS {
+            let sent =
+                self.control_plane
+                    .post_signed("/internal/v1/answers", &envelope, RESPONSE_TIMEOUT);
+            let Err(error) = sent.await.and_then(Response::error_for_status) else {
+                return;
+            };
+            debug!(node = %self.node, %error, attempt, "a response is not delivered");
+            if attempt < RESPONSE_ATTEMPTS {
+                backoff.wait().await;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use axum::Router;
+    use axum::routing::post;
+    use tessera_tenancy::{FrameKey, NodeRequestId, NodeRequestKind};
+
+    use super::*;
+    use crate::control_plane::Endpoint;
+
+    #[derive(Clone)]
+    struct CountingHandler(Arc<AtomicUsize>);
+
+    impl RequestHandler for CountingHandler {
+        async fn handle(&self, _: NodeRequest) -> NodeResponse {
+            self.0.fetch_add(1, Ordering::Relaxed);
+            NodeResponse::Done
+        }
+    }
+
+    #[tokio::test]
+    async fn a_response_that_is_not_taken_is_sent_again_and_its_request_is_carried_out_once() {
+        for (failures, expected_posts) in [(0, 1), (1, 2), (usize::MAX, RESPONSE_ATTEMPTS)] {
+            let [posts, handled] = [(); 2].map(|()| Arc::new(AtomicUsize::new(0)));
+            let counted = Arc::clone(&posts);
+            let balancer = post(async move |_body: String| {
+                let fails = counted.fetch_add(1, Ordering::Relaxed) < failures;
+                if fails {
+                    StatusCode::BAD_GATEWAY
+                } else {
+                    StatusCode::NO_CONTENT
+                }
+            });
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let url = format!("http://{}", listener.local_addr().unwrap());
+            let router = Router::new().route("/internal/v1/answers", balancer);
+            tokio::spawn(axum::serve(listener, router).into_future());
+            let endpoint = Endpoint::new(&url, None).unwrap();
+            let poller = RequestPoller {
+                control_plane: ControlPlane::new(endpoint, FrameKey::from_bytes([1; 32])).unwrap(),
+                node: NodeId(1),
+                handler: CountingHandler(Arc::clone(&handled)),
+            };
+            let request = NodeRequest {
+                id: NodeRequestId::from_bytes([1; 16]),
+                tenant: None,
+                kind: NodeRequestKind::Unknown,
+            };
+            poller.respond(request).await;
+            let counts = [&posts, &handled].map(|count| count.load(Ordering::Relaxed));
+            assert_eq!(counts, [expected_posts, 1]);
         }
     }
 }
