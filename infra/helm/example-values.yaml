@@ -1,5 +1,7 @@
 # MQTT over TLS with client certificates, and WebSocket over TLS on port 443.
 image: images.example.com/tessera:0.1.0
+secrets:
+  platformKey: tessera-platform-key
 control:
   options: ["--device-url=mqtts://{tenant}.mqtt.example.com:8883"]
 node:

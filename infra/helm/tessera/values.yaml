@@ -10,12 +10,19 @@ secrets:
   keys: tessera-keys
   # Has url, the address of PostgreSQL.
   database: tessera-database
+  # Has platform.key, the first API key, from `tessera api-key generate`. If it is empty, each control plane gets a
+  # volume, and creates a key of its own there.
+  platformKey: ""
   # Has tls.crt and tls.key for devices. Leave it empty if no listener uses TLS.
   tls: tessera-tls
   # Has token. Needed only while nodes join.
   join: tessera-join
 
 control:
+  # Each one serves every request, so one may fail.
+  replicas: 2
+  # If possible, no two run where this label has the same value.
+  topologyKey: kubernetes.io/hostname
   # Further options of `tessera control`, for example --log-format=json.
   options: []
   # Further volumes of the pod and their mounts, for example for the certificate authority of PostgreSQL.

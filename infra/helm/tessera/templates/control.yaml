@@ -1,16 +1,23 @@
 {{- $labels := include "tessera.labels" (list . "control") -}}
+{{- $platformKey := .Values.secrets.platformKey -}}
 apiVersion: apps/v1
-# Its volume keeps the first platform key. Without that file, each start would create another key.
-kind: StatefulSet
+# Without the Secret, a volume must keep the first platform key. Otherwise each start would create another one.
+kind: {{ if $platformKey }}Deployment{{ else }}StatefulSet{{ end }}
 metadata:
   name: {{ .Release.Name }}-control
   labels: {{- $labels | nindent 4 }}
 spec:
+  {{- /* `helm upgrade --reuse-values` has only the values of the former chart. */}}
+  replicas: {{ ternary .Values.control.replicas 1 (hasKey .Values.control "replicas") }}
+  {{- if $platformKey }}
+  # A further pod could find no free connection to the database.
+  strategy:
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
+  {{- else }}
   serviceName: {{ .Release.Name }}-control
-  # A control plane can list only the clients of nodes that are connected to it. Devices do not need it.
-  replicas: 1
   # Otherwise an update would not replace a pod that never becomes ready.
   podManagementPolicy: Parallel
+  {{- end }}
   selector:
     matchLabels: {{- $labels | nindent 6 }}
   template:
@@ -18,9 +25,20 @@ spec:
       labels: {{- $labels | nindent 8 }}
     spec:
       {{- include "tessera.pod" (list . .Values.control) | nindent 6 }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ .Values.control.topologyKey | default "kubernetes.io/hostname" | quote }}
+                labelSelector:
+                  matchLabels: {{- $labels | nindent 20 }}
       containers:
         - name: control
           {{- include "tessera.container" (list . .Values.control) | nindent 10 }}
+          # It serves on until the Service has taken it out.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
           args:
             - control
             - --listen=0.0.0.0:7880
@@ -42,11 +60,26 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
+        {{- with $platformKey }}
+        - { name: data, secret: { secretName: {{ quote . }}, items: [{ key: platform.key, path: platform.key }] } }
+        {{- end }}
         - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
         {{- with .Values.control.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+  {{- if not $platformKey }}
   {{- include "tessera.dataVolume" (list . "1Gi") | nindent 2 }}
+  {{- end }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-control
+  labels: {{- $labels | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
 ---
 apiVersion: v1
 kind: Service

@@ -1,4 +1,5 @@
-# Three nodes in the Kubernetes cluster that KUBE_CONFIG_PATH names. docs/kubernetes.md says which Secrets it needs.
+# Two control planes and three nodes in the Kubernetes cluster that KUBE_CONFIG_PATH names.
+# docs/kubernetes.md says which Secrets it needs.
 # The first time: terraform apply -var init_cluster=true
 
 terraform {
@@ -19,5 +20,8 @@ module "tessera" {
   image        = "images.example.com/tessera:0.1.0"
   nodes        = var.init_cluster ? 1 : 3
   init_cluster = var.init_cluster
-  values       = { node = { storage = "100Gi", options = { device-domain = "mqtt.example.com" } } }
+  values = {
+    secrets = { platformKey = "tessera-platform-key" }
+    node    = { storage = "100Gi", options = { device-domain = "mqtt.example.com" } }
+  }
 }

@@ -1,5 +1,5 @@
 variable "control_url" {
-  description = "The address of the control plane."
+  description = "The address of the control plane, or of the load balancer in front of several."
   type        = string
 }
 

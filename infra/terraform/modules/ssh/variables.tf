@@ -31,7 +31,7 @@ variable "init_cluster" {
 }
 
 variable "control_url" {
-  description = "The address of the control plane."
+  description = "The address of the control plane, or of the load balancer in front of several."
   type        = string
 }
 

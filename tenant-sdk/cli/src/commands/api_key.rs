@@ -1,11 +1,12 @@
 //! `tessera api-key`: API keys of a tenant or of the platform.
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow, ensure};
 use tessera_api_types::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 use tessera_sdk::rest::{Client, Error};
+use tessera_tenancy::{GeneratedSecret, SecretKind};
 
 use crate::access::ApiArgs;
-use crate::output::{Table, note, print};
+use crate::output::{Table, note, print, print_text};
 
 /// The most API keys that are listed.
 const API_KEYS_MAX: usize = 100_000;
@@ -38,6 +39,10 @@ enum Action {
         #[arg(long, value_enum)]
         role: Option<RoleName>,
     },
+    /// Prints a new key for `tessera control --bootstrap-platform-key-file`. It calls no API.
+    ///
+    /// The key opens nothing until a control plane is started with it.
+    Generate,
     /// Deletes a key. Requests with it are refused from then on.
     Delete {
         /// Its id.
@@ -62,22 +67,24 @@ struct Keys {
 impl ApiKeyArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let format = self.api.output;
-        let keys = Keys {
-            client: self.api.client()?,
-            tenant: self.tenant,
+        let keys = || {
+            anyhow::Ok(Keys {
+                client: self.api.client()?,
+                tenant: self.tenant.clone(),
+            })
         };
         match self.action {
             Action::List => {
-                let found = keys.list().await.context("listing API keys")?;
+                let found = keys()?.list().await.context("listing API keys")?;
                 print(format, &found, || table(&found))
             }
             Action::Get { key } => {
-                let found = keys.get(&key).await;
+                let found = keys()?.get(&key).await;
                 let found = found.with_context(|| format!("reading API key {key}"))?;
                 print(format, &found, || table(std::slice::from_ref(&found)))
             }
             Action::Create { name, role } => {
-                let made = keys.create(name, role.unwrap_or(RoleName::Admin)).await;
+                let made = keys()?.create(name, role.unwrap_or(RoleName::Admin)).await;
                 let made = made.context("creating an API key")?;
                 print(format, &made, || {
                     let mut table = Table::new(&["name", "key", "id"]);
@@ -88,8 +95,19 @@ impl ApiKeyArgs {
                 note("Store the key now: it cannot be shown again.");
                 Ok(())
             }
+            Action::Generate => {
+                ensure!(
+                    self.tenant.is_none(),
+                    "only the first key of the platform is generated: use `api-key create` for a tenant"
+                );
+                let mut random = [0; _];
+                getrandom::fill(&mut random)
+                    .map_err(|error| anyhow!("no random bytes: {error}"))?;
+                let key = GeneratedSecret::from_random(SecretKind::ApiKey, random);
+                print_text(&format!("{}\n", key.expose()))
+            }
             Action::Delete { key } => {
-                let deleted = keys.delete(&key).await;
+                let deleted = keys()?.delete(&key).await;
                 deleted.with_context(|| format!("deleting API key {key}"))?;
                 note("deleted");
                 Ok(())
