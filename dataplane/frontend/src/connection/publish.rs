@@ -387,7 +387,11 @@ impl Session {
             task_state.tenants.release(tenant);
         });
         let released = self.inbox.released(state, id);
-        let outcome = async move { outcome.await.unwrap_or(Err(Transient::Timeout.into())) };
+        let outcome = async move {
+            outcome
+                .await
+                .unwrap_or_else(|_| Err(Transient::Timeout.into()))
+        };
         let stored = stored_or_refused(outcome, state, on_refusal == OnRefusal::Tell);
         self.completions.push(async move {
             let outcome = match stored.await {

@@ -99,6 +99,8 @@ struct Session {
 }
 
 type Key = (Tenant, Client);
+/// A retained message, its QoS and when it expires.
+type Retained = (MessageId, Qos, Option<Micros>);
 
 #[derive(Debug)]
 pub(super) struct Model {
@@ -107,7 +109,7 @@ pub(super) struct Model {
     chances: u32,
     now: Micros,
     sessions: BTreeMap<Key, Session>,
-    retained: BTreeMap<(Tenant, Arc<str>), (MessageId, Qos, Option<Micros>)>,
+    retained: BTreeMap<(Tenant, Arc<str>), Retained>,
     last_connection: u32,
     last_message: u64,
     last_packet: u16,

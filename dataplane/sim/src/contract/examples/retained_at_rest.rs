@@ -31,7 +31,7 @@ fn subscribe_meanwhile(builder: &mut HistoryBuilder, writers: [Who; 2], all: &[G
     for gets in all {
         let (Retained(number) | Live(number)) = *gets;
         builder.deliver_with(subscriber, &value(number), |it| {
-            it.retain = matches!(gets, Retained(_))
+            it.retain = matches!(gets, Retained(_));
         });
     }
     subscriber
