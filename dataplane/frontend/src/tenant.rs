@@ -19,7 +19,7 @@ pub(crate) mod rng;
 pub(crate) mod store_batch;
 pub(crate) mod store_future;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
@@ -168,7 +168,8 @@ pub(crate) enum Spread {
 /// The memory of all tenants that have connections here.
 #[derive(Debug, Default)]
 pub(crate) struct Tenants {
-    known: Mutex<HashMap<TenantId, Weak<Tenant>>>,
+    /// Ordered, so that connections of several tenants end in the same order in every run of a simulation.
+    known: Mutex<BTreeMap<TenantId, Weak<Tenant>>>,
 }
 
 impl Tenants {
@@ -250,7 +251,7 @@ impl Tenants {
 /// Memory with other limits belongs to a deleted tenant that had the same id. Its connections are ending, and new
 /// ones must not share it.
 fn live_in(
-    known: &HashMap<TenantId, Weak<Tenant>>,
+    known: &BTreeMap<TenantId, Weak<Tenant>>,
     id: TenantId,
     limits: &Arc<TenantLimits>,
 ) -> Option<Arc<Tenant>> {

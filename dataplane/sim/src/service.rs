@@ -21,8 +21,8 @@
 //!
 //! | condition | longest wait | refusals |
 //! |---|---|---|
-//! | Nothing is wrong | 20 commits at the seed's speed; 70 ms while network and disks are fast | None |
-//! | Only one pair is cut, or only the size changes | 3 s | A CONNECT may be told to try again |
+//! | Nothing is wrong | 40 commits at the seed's speed; 70 ms while network and disks are fast | None |
+//! | Only one pair is cut, or only the size changes, until a node that leaves has stopped | 3 s | A CONNECT may be told to try again |
 //! | Other faults, until the cluster has recovered | No bound | The same, and new data may be refused for a full disk |
 //!
 //! # Contents

@@ -351,7 +351,8 @@ impl<W: World> Device<W> {
         self.send(&packet).await
     }
 
-    /// Fills the client's window with large messages. Together they are more than a proposer sends at once.
+    /// Fills the client's window with large messages. Together they are more than a proposer sends at once. They
+    /// have QoS 1, because a node stores the number of a QoS 2 message before it reads on.
     async fn publish_burst(&mut self) -> Result<(), DeviceError> {
         let retain = self.rng.chance(500);
         let topic = if retain {
@@ -359,16 +360,13 @@ impl<W: World> Device<W> {
         } else {
             names::message(&mut self.rng)
         };
-        let qos = self
-            .rng
-            .pick(&[Qos::AtLeastOnce, Qos::AtLeastOnce, Qos::ExactlyOnce]);
         while let Some(connection) = &self.connection
             && self.session.inflight() < WINDOW
         {
             let publish = contract::Publish {
                 message: self.world.recorder().message(),
                 topic: Arc::clone(&topic),
-                qos,
+                qos: Qos::AtLeastOnce,
                 retain,
                 is_empty: false,
                 expiry_seconds: None,

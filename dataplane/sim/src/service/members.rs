@@ -109,7 +109,7 @@ impl Members {
     /// A process of the node begins. It does not know yet which replicas it needs.
     pub(crate) fn start(&self, node: NodeId) {
         self.change(node, |own| {
-            (own.ready, own.in_use) = (Slots::NONE, Slots::ALL)
+            (own.ready, own.in_use) = (Slots::NONE, Slots::ALL);
         });
         if let Some(list) = self.0.lock().get_mut(&node) {
             list.is_running = true;

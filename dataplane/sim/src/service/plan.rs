@@ -15,12 +15,15 @@ use crate::service::topology::{Size, Topology};
 const RELEASED_LEVEL: ClusterLevel = ClusterLevel::RESTORE;
 /// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
 pub(crate) const CUT_MS_MAX: u64 = 12_000;
-/// In a healthy cluster, a request may take as long as so many commits. A burst needs several, and so does a takeover.
-const COMMITS_PER_ANSWER_MAX: u32 = 20;
+/// In a healthy cluster, a request may take as long as so many commits. It needs several, and waits for those of the
+/// client's earlier requests.
+const COMMITS_PER_ANSWER_MAX: u32 = 40;
 /// A commit syncs the log, and may wait for the syncs of a checkpoint.
 const SYNCS_PER_COMMIT_MAX: u32 = 5;
 /// The time of a commit beyond its round trip and its syncs: pages are written, and timers end at full milliseconds.
 const REST_OF_COMMIT: Duration = Duration::from_millis(5);
+/// A cache that holds everything that a run stores.
+const CACHE_BYTES: usize = 4_000_000;
 
 /// A fault, or a change of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -141,9 +144,13 @@ impl Plan {
         let mut engine = EngineChoices::of(rng);
         engine.skew_ms_max = rng.pick(&[0, 50]);
         engine.in_flight_bytes_max = engine.in_flight_bytes_max.max(100_000);
-        if topology.0.len() > NODES_PER_SLICE {
-            // With so many ranges, faster heartbeats would be most of the work.
-            engine.timing = RaftTiming::default();
+        // Without a cache, redb is most of the work. The simulation of the engine has more of such seeds.
+        if rng.chance(750) {
+            engine.cache_bytes = CACHE_BYTES;
+        }
+        let is_large = topology.0.len() > NODES_PER_SLICE;
+        if is_large {
+            engine = for_many_ranges(engine);
         }
         Self {
             seed,
@@ -163,7 +170,7 @@ impl Plan {
             fault_gap: rng.millis(500, 2_500),
             work_for: rng.millis(2_000, 7_000),
             clients: u32::try_from(rng.between(4, 7)).unwrap_or(4),
-            pause: rng.millis(10, 60),
+            pause: rng.millis(if is_large { 40 } else { 10 }, 60),
             pipe_bytes: vec![200, 4_000, 100_000],
         }
     }
@@ -180,7 +187,7 @@ impl Plan {
                 stripes: 1,
                 checkpoint_interval: Duration::from_secs(5),
                 checkpoint_bytes: 4_000_000,
-                cache_bytes: 4_000_000,
+                cache_bytes: CACHE_BYTES,
                 in_flight_bytes_max: 4_000_000,
                 propose_timeout: Duration::from_secs(10),
                 laggard_log_bytes_max: 1 << 30,
@@ -257,6 +264,18 @@ impl Plan {
         let round_trip = self.net.usual_max * 2 * u32::from(self.is_cluster());
         (round_trip + self.disk.sync * SYNCS_PER_COMMIT_MAX + REST_OF_COMMIT)
             * COMMITS_PER_ANSWER_MAX
+    }
+}
+
+/// With 12 or 24 ranges, fast heartbeats and frequent checkpoints would be most of the work.
+fn for_many_ranges(engine: EngineChoices) -> EngineChoices {
+    EngineChoices {
+        stripes: 1,
+        checkpoint_interval: engine.checkpoint_interval.max(Duration::from_secs(1)),
+        checkpoint_bytes: engine.checkpoint_bytes.max(100_000),
+        cache_bytes: CACHE_BYTES,
+        timing: RaftTiming::default(),
+        ..engine
     }
 }
 

@@ -315,3 +315,23 @@ impl Counts {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::journal::FaultKind;
+    use crate::service::topology::Size;
+
+    #[test]
+    fn a_node_is_replaced_under_load_without_a_loss_or_a_refusal() {
+        let plan = Plan {
+            clients: 4,
+            pause: Duration::from_millis(100),
+            ..Plan::of_size(0, Size::new(3, 1, 1))
+        };
+        let ran = run(plan.briefly().without_faults(), false).unwrap();
+        assert_eq!(ran.record.violation, None);
+        assert_eq!(ran.record.faults.get(&FaultKind::MembersChanged), Some(&2));
+        assert!(ran.counts.answers_timed > 100, "{:?}", ran.counts);
+    }
+}
