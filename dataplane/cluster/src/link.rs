@@ -154,13 +154,18 @@ impl Link {
 
     /// Answers the calls of other nodes that arrive at this port.
     pub fn listen(&self, listener: TcpListener) {
-        if let Ok(own) = listener.local_addr()
-            && !own.ip().is_unspecified()
-        {
-            // A second port changes nothing.
-            self.0.source.get_or_init(|| own.ip());
+        if let Ok(own) = listener.local_addr() {
+            self.connect_from(own.ip());
         }
         self.0.spawn(listen::accept(Arc::clone(&self.0), listener));
+    }
+
+    /// Opens connections from this address from now on, so that firewalls can tell members by it. Only the first specific
+    /// address counts. [`listen`](Self::listen) does this too.
+    pub fn connect_from(&self, source: IpAddr) {
+        if !source.is_unspecified() {
+            self.0.source.get_or_init(|| source);
+        }
     }
 
     /// Gives all calls for a service to `handler`, which runs on `runtime`. Until then they are

@@ -207,16 +207,17 @@ impl Relay {
     }
 
     fn ping(&self, to: NodeId, peer: Arc<Peer>, path: Path) {
+        let lane = peer.selector.lock().ping_lane(path);
         let call = Call {
             to,
-            lane: Lane::Urgent,
+            lane,
             service: Service::Relay,
             request: Request::Ping.encode(),
         };
         let response = self.send_on(path, call, None);
         tokio::spawn(async move {
             if let Ok(Ok(_pong)) = timeout(PING_MAX, response).await {
-                peer.selector.lock().handle_response(path);
+                peer.selector.lock().handle_response(path, lane);
             }
         });
     }
@@ -236,7 +237,10 @@ impl Relay {
         async move {
             tokio::select! {
                 biased;
-                response = response => response.inspect(|_| open.peer().selector.lock().handle_response(path)),
+                outcome = response => {
+                    open.end(path, call.lane, &outcome);
+                    outcome
+                }
                 () = switched => {
                     drop(open);
                     this.send(call, trail).await

@@ -223,6 +223,8 @@ impl ClusterMember {
         })?;
         // From the stored list, because a node that starts during a cut needs a relay at once.
         link.level().raise(info.level);
+        // The members are called before the port is open.
+        link.connect_from(options.listen.ip());
         let members = folder.members().to_owned();
         let membership = Membership::start(&link, members, &options.advertise, info.encode())?;
         let (layout, layouts) = watch::channel(Arc::default());

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use parking_lot::Mutex;
+use tessera_shard::{Lane, TransportError};
 use tessera_tenancy::NodeId;
 use tokio::sync::Notify;
 
@@ -97,6 +99,17 @@ impl Peer {
 impl OpenCall {
     pub(super) fn peer(&self) -> &Peer {
         &self.0
+    }
+
+    /// Ends the call, which went on this path and lane.
+    pub(super) fn end(self, path: Path, lane: Lane, outcome: &Result<Bytes, TransportError>) {
+        let mut selector = self.0.selector.lock();
+        match outcome {
+            Ok(_response) => selector.handle_response(path, lane),
+            Err(TransportError::Unreachable { .. }) => selector.handle_failure(path, lane),
+            // The peer may only be busy.
+            Err(TransportError::Timeout { .. }) => {}
+        }
     }
 }
 

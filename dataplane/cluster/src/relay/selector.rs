@@ -9,10 +9,13 @@
 //! ```
 //!
 //! A path is *silent* from a call until the next response. A busy peer may take long for a call, so a silent path is
-//! pinged, and the peer responds to that at once.
+//! pinged, and the peer responds to that at once. Pings use the urgent lane, where they wait behind no long request. But
+//! each lane has its own connection, and a firewall may stop only new ones. So after a failure on a lane, only that lane
+//! counts for the direct path.
 
 use std::time::Duration;
 
+use tessera_shard::Lane;
 use tessera_tenancy::NodeId;
 
 /// How often [`PathSelector::handle_tick`] is called. The other times of this module are numbers of ticks.
@@ -65,6 +68,8 @@ pub(super) struct PathSelector {
     /// A call began after the last response. It stays set when that call fails, or its caller gives up.
     awaits_response: bool,
     silence: Silence,
+    /// A direct call on this lane has failed, and none has succeeded since.
+    failed_lane: Option<Lane>,
     /// Counts the relays that were asked, so that all get a turn.
     relays_asked: usize,
 }
@@ -115,6 +120,12 @@ impl PathSelector {
         silence.switch.is_none() && silence.called_at.is_some_and(is_overdue)
     }
 
+    /// The lane for a ping on this path.
+    pub(super) fn ping_lane(&self, path: Path) -> Lane {
+        let failed = self.failed_lane.filter(|_| path == Path::Direct);
+        failed.unwrap_or(Lane::Urgent)
+    }
+
     pub(super) const fn handle_call_begun(&mut self) {
         self.open_calls += 1;
         self.awaits_response = true;
@@ -132,10 +143,24 @@ impl PathSelector {
         }
     }
 
-    /// The peer has responded to a call or a ping on this path.
-    pub(super) fn handle_response(&mut self, path: Path) {
-        if let (Path::Direct, Some(relayed)) = (path, &mut self.relayed) {
-            relayed.direct_silence = 0;
+    /// A call has not reached the peer's service.
+    pub(super) fn handle_failure(&mut self, path: Path, lane: Lane) {
+        if path == Path::Direct && self.relayed.is_none() {
+            self.failed_lane.get_or_insert(lane);
+            self.awaits_response = true;
+        }
+    }
+
+    /// The peer has responded to a call or a ping.
+    pub(super) fn handle_response(&mut self, path: Path, lane: Lane) {
+        if path == Path::Direct {
+            if self.failed_lane.is_some_and(|failed| failed != lane) {
+                return;
+            }
+            match &mut self.relayed {
+                Some(relayed) => relayed.direct_silence = 0,
+                None => self.failed_lane = None,
+            }
         }
         if path == self.path() {
             self.awaits_response = false;
@@ -254,7 +279,7 @@ mod tests {
                 let effects = self.selector.handle_tick(&neighbours);
                 let sent = effects.pings.iter().copied().chain([self.selector.path()]);
                 for path in sent.filter(|path| working.contains(path)) {
-                    self.selector.handle_response(path);
+                    self.selector.handle_response(path, Lane::Urgent);
                 }
                 self.selector.handle_call_ended();
                 self.pings.extend(effects.pings);
@@ -285,7 +310,7 @@ mod tests {
         let mut selector = PathSelector::default();
         selector.handle_call_begun();
         for _ in 0..10 {
-            selector.handle_response(Path::Direct);
+            selector.handle_response(Path::Direct, Lane::Urgent);
             assert_eq!(selector.handle_tick(&[NodeId(1)]).pings, []);
             assert_eq!(selector.handle_tick(&[NodeId(1)]).pings, [Path::Direct]);
         }
@@ -317,7 +342,7 @@ mod tests {
         for (away, later) in [(SEARCH_AFTER, 2), (100, 9)] {
             let mut busy = Busy::default();
             busy.run(away, &[]);
-            busy.selector.handle_response(through(1));
+            busy.selector.handle_response(through(1), Lane::Urgent);
             busy.run(later - 1, &[through(1)]);
             assert_eq!(busy.run(100, &[through(1), Path::Direct]), Path::Direct);
             assert_eq!(busy.repeats, 0);
@@ -357,7 +382,7 @@ mod tests {
             assert!(!busy.selector.is_one_way(), "it may just have started");
             busy.run(1, &[]);
             assert!(busy.selector.is_one_way());
-            busy.selector.handle_response(path);
+            busy.selector.handle_response(path, Lane::Urgent);
             assert!(!busy.selector.is_one_way());
         }
     }

@@ -16,6 +16,8 @@ struct Cluster {
     relays: Mutex<BTreeMap<NodeId, Relay>>,
     /// The first node cannot call the second one.
     blocked: Mutex<BTreeSet<(u64, u64)>>,
+    /// The first node cannot open a connection for this lane to the second one.
+    closed_lane: Mutex<Option<(u64, u64, Lane)>>,
     /// The lane of each direct call for [`Service::Relay`].
     relay_calls: Mutex<Vec<Lane>>,
 }
@@ -46,7 +48,8 @@ impl Network for Port {
                 std::future::pending::<()>().await;
             }
             let relay = cluster.relay(to.0);
-            if !relay.accepts(from, service) {
+            let is_closed = *cluster.closed_lane.lock() == Some((from.0, to.0, lane));
+            if is_closed || !relay.accepts(from, service) {
                 Err(TransportError::Unreachable { to })
             } else if service == Service::Relay {
                 Ok(relay.handle(from, request).await)
@@ -150,6 +153,23 @@ async fn a_cut_in_one_direction_is_relayed_in_that_direction() {
     for _ in 0..1_000 {
         cluster.assert_reaches(2, 1, 5).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lane_that_cannot_connect_is_relayed_although_the_others_work() {
+    let cluster = Cluster::of(3);
+    *cluster.closed_lane.lock() = Some((1, 2, Lane::Log));
+    assert_eq!(cluster.time_of_call(1, 2).await, None);
+    let begun = Instant::now();
+    while begun.elapsed() < Duration::from_secs(20) {
+        cluster.begin((1, 2), Lane::Urgent, b"").await.unwrap();
+        if begun.elapsed() > Duration::from_secs(1) {
+            cluster.assert_reaches(1, 2, 10).await;
+        }
+    }
+    *cluster.closed_lane.lock() = None;
+    sleep(Duration::from_secs(6)).await;
+    cluster.assert_reaches(1, 2, 5).await;
 }
 
 #[tokio::test(start_paused = true)]
