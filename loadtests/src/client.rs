@@ -3,8 +3,8 @@
 use anyhow::{Context as _, bail, ensure};
 use bytes::BytesMut;
 use tessera_mqtt::{
-    ClientId, Connect, DecodeLimits, Decoder, Disconnect, Message, MqttString, Packet, PacketId,
-    Password, ProtocolVersion, Publish, Qos, ReasonCode, Subscribe, SubscribeFilter,
+    Ack, ClientId, Connect, DecodeLimits, Decoder, Disconnect, Message, MqttString, Packet,
+    PacketId, Password, ProtocolVersion, Publish, Qos, ReasonCode, Subscribe, SubscribeFilter,
     SubscriptionOptions, TopicName, Unsubscribe, UnsubscribeFilter, encode,
 };
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -15,6 +15,9 @@ use crate::target::Target;
 
 /// The MQTT version of all load clients.
 pub(crate) const VERSION: ProtocolVersion = ProtocolVersion::V311;
+
+/// The client identifier of [`Client::leave_subscription`].
+pub(crate) const KEEPER: &str = "keeper";
 
 /// Packets from the broker.
 #[derive(Debug)]
@@ -195,7 +198,7 @@ impl Client {
 
     /// Leaves an offline session that has subscribed to this filter at QoS 1.
     pub(crate) async fn leave_subscription(target: &Target, filter: &str) -> anyhow::Result<()> {
-        let (mut keeper, _) = Self::resume(target, "keeper").await?;
+        let (mut keeper, _) = Self::resume(target, KEEPER).await?;
         keeper.subscribe(filter, Qos::AtLeastOnce).await?;
         keeper.disconnect().await
     }
@@ -229,6 +232,15 @@ impl Client {
                 return Ok(publish);
             }
         }
+    }
+
+    /// Waits for the next message, and acknowledges it if it has QoS 1.
+    pub(crate) async fn take_publish(&mut self) -> anyhow::Result<Publish> {
+        let publish = self.next_publish().await?;
+        if let Some(id) = publish.packet_id {
+            self.send(&Packet::PubAck(Ack::new(id))).await?;
+        }
+        Ok(publish)
     }
 
     async fn send(&mut self, packet: &Packet) -> anyhow::Result<()> {

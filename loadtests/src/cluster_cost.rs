@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use crate::client::Client;
 use crate::contract_rounds::tenants;
-use crate::machines::{self, Machines, mqtt_address};
+use crate::machines::{self, Machines, Version, mqtt_address};
 use crate::{cpu, memory, report};
 
 const TOPIC: &str = "stored";
@@ -80,7 +80,7 @@ pub(crate) async fn run(options: &ClusterCostOptions) -> anyhow::Result<()> {
     machines::enter_namespaces().await?;
     for nodes in &options.nodes {
         let folder = tempfile::tempdir()?;
-        let mut machines = Machines::new(folder.path()).await?;
+        let mut machines = Machines::new(folder.path(), Version::current()?).await?;
         let cost = measure(&mut machines, usize::from(*nodes), options).await;
         machines.end().await?;
         report::print_json(&cost?);
@@ -102,7 +102,12 @@ async fn measure(
             .map(|pid| memory::anonymous(*pid))
             .collect::<anyhow::Result<PerNode>>()
     };
-    let tenants = tenants::make(machines.ready_file(), "cost", options.tenants).await?;
+    let tenants = tenants::make(
+        &machines.control_plane.ready_file(),
+        "cost",
+        options.tenants,
+    )
+    .await?;
     let (idle, ()) = cpu_ms_during(&pids, sleep(IDLE)).await?;
     let idle_memory_bytes = memory()?;
     let mut publishers = Vec::new();

@@ -28,6 +28,8 @@ use crate::machines::{self, Machines, Version, mqtt_address};
 
 /// Tenants of the probes: enough that each range has one in most runs.
 const PROBED_TENANTS: usize = 6;
+/// The rounds of one history, which is kept in memory. Further rounds get new clients.
+const HISTORY_ROUNDS_MAX: usize = 100;
 /// A round that takes longer has failed.
 const ROUND_MAX: Duration = Duration::from_mins(5);
 /// The disk of a node, in memory. In a long run, each replica keeps 64 MiB of its log.
@@ -56,8 +58,8 @@ pub(crate) struct ClusterReport {
     faults: BTreeMap<Fault, FaultReport>,
     /// `None`: there was no upgrade.
     contract_during_upgrade: Option<ContractReport>,
-    /// `None`: there was only an upgrade.
-    contract: Option<ContractReport>,
+    /// One for each history of the other rounds.
+    contracts: Vec<ContractReport>,
     /// The logs and the history, if the run has failed.
     kept: Option<PathBuf>,
 }
@@ -65,7 +67,7 @@ pub(crate) struct ClusterReport {
 impl ClusterReport {
     /// Fails if a rule was broken, or a publisher has waited for longer than a fault allows.
     pub(crate) fn check(&self) -> anyhow::Result<()> {
-        let mut contracts = self.contract.iter().chain(&self.contract_during_upgrade);
+        let mut contracts = self.contracts.iter().chain(&self.contract_during_upgrade);
         ensure!(
             contracts.all(ContractReport::is_clean),
             "the contract does not hold"
@@ -171,10 +173,12 @@ async fn all_rounds(
     let proxies = Proxies::start(NODES_MAX).await?;
     machines.start_up_to(NODES).await?;
     let ready = machines.control_plane.ready_file();
+    let probed = tenants::make(&ready, "probe", PROBED_TENANTS).await?;
+    probes::subscribe(&probed).await?;
     let mut rounds = Rounds {
         machines,
         proxies,
-        probed: tenants::make(&ready, "probe", PROBED_TENANTS).await?,
+        probed,
         seed: options.seed,
         seen: BTreeMap::new(),
     };
@@ -187,8 +191,10 @@ async fn all_rounds(
         report.contract_during_upgrade = Some(contract);
     }
     let plan = options.plan();
-    if !plan.is_empty() {
-        report.contract = Some(rounds.check(&plan, &folder.join("history")).await?);
+    let histories = plan.len().div_ceil(HISTORY_ROUNDS_MAX).max(1);
+    for (number, part) in (1..).zip(plan.chunks(plan.len().div_ceil(histories).max(1))) {
+        let history = folder.join(format!("history-{number}"));
+        report.contracts.push(rounds.check(part, &history).await?);
     }
     let faults = rounds.seen.into_iter();
     let faults = faults.map(|(fault, seen)| (fault, FaultReport::of(seen)));
@@ -235,7 +241,8 @@ impl Rounds<'_> {
     ) -> anyhow::Result<()> {
         let begun = Instant::now();
         clients.work();
-        let probes = Probes::start(&self.probed, NODES).await?;
+        let number = self.seen.values().map(Vec::len).sum();
+        let probes = Probes::start(&self.probed, NODES, number).await?;
         sleep(after).await;
         let round = Round {
             machines: self.machines,

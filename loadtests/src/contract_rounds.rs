@@ -110,6 +110,15 @@ impl ContractReport {
     pub(crate) const fn is_clean(&self) -> bool {
         self.offences.is_empty() && self.judged_nothing.is_empty()
     }
+
+    /// Counts some offences as known weaknesses. `is_known` gets one offence, and all of them.
+    pub(crate) fn allow(&mut self, is_known: impl Fn(&str, &[String]) -> bool) {
+        let all = std::mem::take(&mut self.offences);
+        let (known, unknown): (Vec<_>, _) =
+            all.iter().cloned().partition(|one| is_known(one, &all));
+        self.known.extend(known);
+        self.offences = unknown;
+    }
 }
 
 /// Shared by all clients of the run.

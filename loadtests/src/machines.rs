@@ -1,23 +1,24 @@
-//! A cluster whose nodes this program starts and stops. `tessera dev` provides the control plane.
+//! A cluster whose nodes this program starts and stops. `control_plane` starts theirs.
 //!
-//! Everything runs in a network namespace and a mount namespace of its own, so that nothing else on the machine is
+//! Everything runs in `namespaces` of its own for network and mounts, so that nothing else on the machine is
 //! concerned. Node N has the address 127.0.1.N+1.
+
+mod control_plane;
+mod namespaces;
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
-use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use serde_json::Value;
 use tessera_sdk::rest::Client;
 use tessera_sdk::types::{Cluster, MemberState};
-use tokio::process::Command;
 use tokio::time::{Instant, sleep};
 
-use crate::compare::broker::Transport;
-use crate::compare::programs::{Child, Source, Tessera, wait_for_port};
+use self::control_plane::{API, ControlPlane};
+pub(crate) use self::namespaces::{enter_namespaces, run};
+use crate::compare::programs::{Child, wait_for_port};
 use crate::contract_rounds::tenants;
 use crate::target::kill;
 
@@ -25,39 +26,8 @@ const MQTT_PORT: u16 = 1883;
 const ADMIN_PORT: u16 = 7881;
 /// Where a node listens for the others.
 pub(crate) const CLUSTER_PORT: u16 = 7882;
-/// Set in the process that has the namespaces.
-const HAS_NAMESPACES: &str = "TESSERA_LOAD_HAS_NAMESPACES";
 const SETTLE_MAX: Duration = Duration::from_secs(180);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
-
-/// Starts this program again in new namespaces, unless that has happened. Needs root.
-pub(crate) async fn enter_namespaces() -> anyhow::Result<()> {
-    if std::env::var_os(HAS_NAMESPACES).is_some() {
-        return run("ip", &["link", "set", "lo", "up"]).await.map(drop);
-    }
-    ensure!(
-        rustix::process::geteuid().is_root(),
-        "this scenario makes namespaces and file systems: run it as root"
-    );
-    let mut again = std::process::Command::new("unshare");
-    again
-        .args(["--net", "--mount"])
-        .arg(std::env::current_exe()?)
-        .args(std::env::args_os().skip(1));
-    Err(again.env(HAS_NAMESPACES, "1").exec()).context("starting unshare")
-}
-
-/// Runs a program to its end, and returns what it has printed.
-pub(crate) async fn run(program: &str, arguments: &[&str]) -> anyhow::Result<Vec<u8>> {
-    let output = Command::new(program).args(arguments).output().await;
-    let output = output.with_context(|| format!("starting {program}: is it installed?"))?;
-    ensure!(
-        output.status.success(),
-        "{program} {arguments:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    Ok(output.stdout)
-}
 
 /// A port of a node.
 pub(crate) fn address(node: usize, port: u16) -> SocketAddrV4 {
@@ -72,41 +42,51 @@ pub(crate) fn mqtt_address(node: usize) -> String {
     address(node, MQTT_PORT).to_string()
 }
 
+/// A version of the program `tessera`.
+#[derive(Debug, Clone)]
+pub(crate) struct Version {
+    pub(crate) program: PathBuf,
+    /// Further options for its nodes.
+    pub(crate) options: &'static [&'static str],
+}
+
+impl Version {
+    /// The program beside this one.
+    pub(crate) fn current() -> anyhow::Result<Self> {
+        Ok(Self {
+            program: std::env::current_exe()?.with_file_name("tessera"),
+            options: &[],
+        })
+    }
+}
+
 /// The nodes of a cluster and their control plane, as child processes. Use it on the main thread only: see [`Child::start`].
 #[derive(Debug)]
 pub(crate) struct Machines {
-    program: PathBuf,
     folder: PathBuf,
-    dev: Tessera,
+    pub(crate) control_plane: ControlPlane,
     pub(crate) api: Client,
     /// The port at which nodes call each other: [`CLUSTER_PORT`], or that of a relay.
     pub(crate) advertised_port: u16,
-    /// Further options for the next starts.
-    pub(crate) options: &'static [&'static str],
+    /// For the next starts of nodes.
+    pub(crate) version: Version,
     running: BTreeMap<usize, Child>,
     starts: u32,
 }
 
 impl Machines {
-    /// Starts the control plane, with the program `tessera` beside this one.
-    pub(crate) async fn new(folder: &Path) -> anyhow::Result<Self> {
-        let program = std::env::current_exe()?.with_file_name("tessera");
-        let mut dev = Tessera::new(Source::Program(program.clone()), folder, 0);
-        dev.start(Transport::Tcp).await?;
+    /// Starts the control plane.
+    pub(crate) async fn new(folder: &Path, version: Version) -> anyhow::Result<Self> {
+        let control_plane = ControlPlane::start(&version.program, folder).await?;
         Ok(Self {
-            program,
             folder: folder.to_owned(),
-            api: tenants::api(dev.ready_file())?,
-            dev,
+            api: tenants::api(&control_plane.ready_file())?,
+            control_plane,
             advertised_port: CLUSTER_PORT,
-            options: &[],
+            version,
             running: BTreeMap::new(),
             starts: 0,
         })
-    }
-
-    pub(crate) fn ready_file(&self) -> &Path {
-        self.dev.ready_file()
     }
 
     /// The folder that has the data folder of a node.
@@ -140,19 +120,27 @@ impl Machines {
         self.settled().await
     }
 
+    /// Stops a node and starts it again, and runs `tessera cluster wait` on the machine of another one: the guide's step of a
+    /// rolling update. Nothing else is waited for.
+    pub(crate) async fn restart(&mut self, node: usize) -> anyhow::Result<()> {
+        self.take(node)?.stop().await?;
+        let other = self.running.keys().next().copied();
+        self.start(node).await?;
+        let limit = format!("--timeout={}", SETTLE_MAX.as_secs());
+        let wait = ["wait", limit.as_str()];
+        self.cluster_command(other.unwrap_or(node), &wait).await?;
+        Ok(())
+    }
+
     /// Without data, a node joins through one that runs, or begins the cluster.
     async fn start(&mut self, node: usize) -> anyhow::Result<()> {
-        let ready: Value = serde_json::from_slice(&std::fs::read(self.ready_file())?)?;
-        let control = ready["api_url"]
-            .as_str()
-            .context("the ready file has no API URL")?;
-        let keys = self.dev.data_folder().join("keys");
+        let key = |name| self.control_plane.key_file(name);
         let mut arguments = vec![
             "node".to_owned(),
             format!("--data-dir={}", self.data_folder(node).display()),
-            format!("--control-url={control}"),
-            format!("--push-key-file={}/push.key", keys.display()),
-            format!("--server-key-file={}/server.key", keys.display()),
+            format!("--control-url=http://{API}"),
+            format!("--push-key-file={}", key("push").display()),
+            format!("--server-key-file={}", key("server").display()),
             format!("--mqtt-listen={}", address(node, MQTT_PORT)),
             format!("--admin-listen={}", address(node, ADMIN_PORT)),
             format!("--cluster-listen={}", address(node, CLUSTER_PORT)),
@@ -167,13 +155,13 @@ impl Machines {
         let arguments: Vec<_> = arguments
             .iter()
             .map(String::as_str)
-            .chain(self.options.iter().copied())
+            .chain(self.version.options.iter().copied())
             .collect();
         self.starts += 1;
         let log = self
             .folder
             .join(format!("node-{node}-start-{}.log", self.starts));
-        let mut child = Child::start(&self.program, &arguments, log)?;
+        let mut child = Child::start(&self.version.program, &arguments, log)?;
         wait_for_port(address(node, CLUSTER_PORT), Some(&mut child)).await?;
         self.running.insert(node, child);
         Ok(())
@@ -199,7 +187,7 @@ impl Machines {
     ) -> anyhow::Result<Vec<u8>> {
         let folder = format!("--data-dir={}", self.data_folder(node).display());
         run(
-            &self.program.to_string_lossy(),
+            &self.version.program.to_string_lossy(),
             &[&["cluster", &folder], words].concat(),
         )
         .await
@@ -247,6 +235,6 @@ impl Machines {
                 self.running.remove(&node);
             }
         }
-        self.dev.end().await
+        self.control_plane.end().await
     }
 }

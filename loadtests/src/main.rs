@@ -86,7 +86,7 @@ enum Scenario {
     /// Kills the node of a running `tessera dev` while clients do everything that MQTT allows, and checks ten rules
     ContractRounds(contract_rounds::ContractOptions),
     /// Starts a cluster, kills its nodes and disturbs their network and disks. Checks ten rules, and measures for how long
-    /// publishers wait. Needs root, nftables and strace
+    /// publishers wait. Needs root, PostgreSQL, nftables and strace
     ClusterRounds(cluster_rounds::ClusterOptions),
     /// Measures CPU time, disk and memory of each node, in clusters of different sizes with the same work. Needs root
     ClusterCost(cluster_cost::ClusterCostOptions),
@@ -141,8 +141,7 @@ async fn main() -> anyhow::Result<()> {
         Scenario::ClusterRounds(options) => {
             let report = cluster_rounds::run(&options).await?;
             report::print_json(&report);
-            ensure!(report.contract.is_clean(), "the contract does not hold");
-            Ok(())
+            report.check()
         }
         Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
         Scenario::ContractRounds(options) => {

@@ -5,32 +5,37 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use anyhow::ensure;
 use rustix::process::Signal;
 use serde::Serialize;
 use tessera_sdk::types::MemberState;
+use tessera_tenancy::ClusterLevel;
 use tokio::time::sleep;
 
-use super::network::{self, Relays};
+use super::network::{self, Proxies};
 use super::probes::Probes;
 use crate::compare::programs::Child;
 use crate::contract_rounds::Clients;
-use crate::machines::Machines;
+use crate::machines::{Machines, Version};
 use crate::target::send_signal;
 
 pub(super) const NODES: usize = 3;
 /// The nodes of a cluster that has grown.
 pub(super) const NODES_MAX: usize = 5;
-/// With this option, a node does only what a version does that knows no higher level.
-pub(super) const OLD_VERSION: &[&str] = &["--cluster-level-max=1"];
 /// How long a fault lasts: longer than every lease and time-out of the cluster.
 const LASTS: Duration = Duration::from_secs(10);
+/// The longest wait of a publisher while all nodes can serve, or one was stopped as planned.
+const WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// What happens in a round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Fault {
-    /// Each node is restarted as a new version, as the old one, and as the new one again. Then the level is raised
+    /// The control plane is upgraded. Each node is restarted as the new version, as the old one, and as the new one again.
+    /// Then the level is raised
     Upgrade,
+    /// One node after the other is restarted, as soon as `tessera cluster wait` ends. No publisher may wait more than 3 s
+    RollingUpdate,
     /// A process is killed, and stays away until all publishers go on
     Kill,
     /// The same, but the other nodes get no reset from its machine
@@ -39,10 +44,12 @@ pub(super) enum Fault {
     Pause,
     /// A node is cut off from both others
     Isolate,
-    /// Two nodes are cut off from each other, and both reach the third
+    /// Two nodes are cut off from each other, and both reach the third. No publisher may wait more than 3 s
     CutPair,
     /// The packets of a node do not reach the others
     OneWay,
+    /// No node can call a node, although that one can call them
+    ClosedPort,
     /// Everything between nodes takes 50 ms longer in each direction
     Delay,
     /// 5 % of the packets between nodes are lost
@@ -63,10 +70,17 @@ pub(super) enum Fault {
     Grow,
 }
 
+impl Fault {
+    /// How long any publisher may wait. `None`: the wait is only measured.
+    pub(super) fn wait_max(self) -> Option<Duration> {
+        matches!(self, Self::RollingUpdate | Self::CutPair).then_some(WAIT_MAX)
+    }
+}
+
 /// One round.
 pub(super) struct Round<'a> {
     pub(super) machines: &'a mut Machines,
-    pub(super) relays: &'a Relays,
+    pub(super) proxies: &'a Proxies,
     pub(super) clients: &'a Clients,
     pub(super) probes: &'a Probes,
     /// The node that is concerned, if only one is.
@@ -79,6 +93,7 @@ impl Round<'_> {
         let isolated = [(node, next), (node, last), (next, node), (last, node)];
         match fault {
             Fault::Upgrade => self.upgrade().await?,
+            Fault::RollingUpdate => self.restart_all().await?,
             Fault::Kill => self.kill().await?,
             Fault::PowerOff => {
                 network::cut(&isolated).await?;
@@ -87,15 +102,13 @@ impl Round<'_> {
             }
             Fault::Pause => self.pause().await?,
             Fault::Isolate => self.disturb(network::cut(&isolated)).await?,
-            Fault::CutPair => {
-                self.disturb(network::cut(&[(node, next), (next, node)]))
-                    .await?;
-            }
+            Fault::CutPair => self.cut_pair(node, next).await?,
             Fault::OneWay => {
                 self.disturb(network::cut(&[(node, next), (node, last)]))
                     .await?;
             }
-            Fault::Delay => self.relays.delay(Duration::from_millis(50), LASTS).await,
+            Fault::ClosedPort => self.disturb(network::close_port(node)).await?,
+            Fault::Delay => self.proxies.delay(Duration::from_millis(50), LASTS).await,
             Fault::Loss => self.disturb(network::lose(5)).await?,
             Fault::SlowDisk => self.slow_disk().await?,
             Fault::FullDisk => self.fill_disk().await?,
@@ -112,15 +125,38 @@ impl Round<'_> {
     }
 
     async fn upgrade(&mut self) -> anyhow::Result<()> {
-        for version in [&[], OLD_VERSION, &[]] {
-            self.machines.options = version;
-            for node in 0..NODES {
-                self.clients.node_ends(node);
-                self.machines.take(node)?.stop().await?;
-                self.machines.start_up_to(NODES).await?;
-            }
+        let (old, new) = (self.machines.version.clone(), Version::current()?);
+        self.machines.control_plane.restart_as(&new.program).await?;
+        for version in [new.clone(), old, new] {
+            self.machines.version = version;
+            self.restart_all().await?;
         }
-        Ok(self.machines.api.raise_cluster_level(2).await?)
+        let level = ClusterLevel::LATEST.0.to_string();
+        let raise = ["raise-level", level.as_str(), "--yes"];
+        self.machines.cluster_command(self.node, &raise).await?;
+        Ok(())
+    }
+
+    async fn restart_all(&mut self) -> anyhow::Result<()> {
+        for node in (0..NODES).map(|step| (self.node + step) % NODES) {
+            self.clients.node_ends(node);
+            self.machines.restart(node).await?;
+        }
+        Ok(())
+    }
+
+    async fn cut_pair(&self, one: usize, other: usize) -> anyhow::Result<()> {
+        // Only until calls are relayed. After that, the cut excuses nothing.
+        self.clients.cut_off_for(Duration::ZERO);
+        network::cut(&[(one, other), (other, one)]).await?;
+        sleep(LASTS).await;
+        let members = self.machines.api.cluster().await?.members;
+        let relayed = members.iter().filter(|member| !member.relayed.is_empty());
+        ensure!(
+            relayed.count() >= 2,
+            "the status does not show both nodes as relayed: {members:?}"
+        );
+        network::heal().await
     }
 
     async fn kill(&mut self) -> anyhow::Result<()> {

@@ -1,4 +1,4 @@
-//! Faults of the network between nodes. nftables drops packets, and relays delay bytes. Clients are not concerned.
+//! Faults of the network between nodes. nftables drops packets, and proxies delay bytes. Clients are not concerned.
 
 use std::io;
 use std::time::Duration;
@@ -13,10 +13,10 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::machines::{CLUSTER_PORT, address, run};
 
-/// Where the relay of each node listens.
-pub(super) const RELAY_PORT: u16 = 7883;
+/// Where the proxy of each node listens.
+pub(super) const PROXY_PORT: u16 = 7883;
 const READ_BYTES: usize = 16 * 1024;
-/// Reads that a relay holds back, for each direction of a connection.
+/// Reads that a proxy holds back, for each direction of a connection.
 const READS_MAX: usize = 1_024;
 
 /// Drops all packets from the first node of each pair to the second one.
@@ -26,6 +26,12 @@ pub(super) async fn cut(pairs: &[(usize, usize)]) -> anyhow::Result<()> {
         .iter()
         .map(|(from, to)| format!("ip saddr {} ip daddr {} drop;", ip(from), ip(to)));
     filter(&rules.collect::<String>()).await
+}
+
+/// Drops all packets to the port at which a node is called. Its own calls still work.
+pub(super) async fn close_port(node: usize) -> anyhow::Result<()> {
+    let ip = *address(node, 0).ip();
+    filter(&format!("ip daddr {ip} tcp dport {PROXY_PORT} drop;")).await
 }
 
 /// Drops packets between all nodes at random.
@@ -48,24 +54,24 @@ async fn filter(rules: &str) -> anyhow::Result<()> {
     run("nft", &[&table]).await.map(drop)
 }
 
-/// A relay in front of each node. They end when this is dropped.
+/// A proxy in front of each node. They end when this is dropped.
 #[derive(Debug)]
-pub(super) struct Relays {
+pub(super) struct Proxies {
     delay: watch::Sender<Duration>,
     _tasks: JoinSet<()>,
 }
 
-impl Relays {
+impl Proxies {
     pub(super) async fn start(nodes: usize) -> io::Result<Self> {
         let (delay, mut tasks) = (watch::Sender::default(), JoinSet::new());
         for node in 0..nodes {
             let (listener, delay) = (
-                TcpListener::bind(address(node, RELAY_PORT)).await?,
+                TcpListener::bind(address(node, PROXY_PORT)).await?,
                 delay.subscribe(),
             );
             tasks.spawn(async move {
                 while let Ok((caller, _address)) = listener.accept().await {
-                    tokio::spawn(relay(caller, node, delay.clone()));
+                    tokio::spawn(proxy(caller, node, delay.clone()));
                 }
             });
         }
@@ -83,7 +89,7 @@ impl Relays {
     }
 }
 
-async fn relay(
+async fn proxy(
     mut caller: TcpStream,
     node: usize,
     delay: watch::Receiver<Duration>,

@@ -1,16 +1,18 @@
 //! Publishers that measure for how long they get no acknowledgement.
 //!
 //! Each sends a QoS 1 message to a stored session, waits for the PUBACK, and sends the next one. If its connection ends or
-//! is silent, it connects to the next node, with the same client identifier.
+//! is silent, it connects to the next node, with the same client identifier. At the end of a round, the stored session
+//! must have every message that was acknowledged.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::client::Client;
+use crate::client::{Client, KEEPER};
 use crate::contract_rounds::tenants::Access;
 use crate::machines::mqtt_address;
 
@@ -33,14 +35,18 @@ struct Progress {
     seen: Seen,
     /// When the last acknowledged message was sent.
     sent_at: Option<Instant>,
+    /// Its messages have the numbers from 0. Those below this one were acknowledged.
+    acknowledged: u64,
 }
 
 /// One publisher for each tenant and node.
 #[derive(Debug)]
 pub(super) struct Probes {
-    /// With the node that each began on.
+    round: usize,
+    tenants: Vec<Access>,
+    /// With the node that each began on, in the order of the tenants.
     progress: Vec<(usize, watch::Receiver<Progress>)>,
-    _tasks: JoinSet<()>,
+    tasks: JoinSet<()>,
 }
 
 /// Creates the stored sessions that get the messages.
@@ -52,18 +58,25 @@ pub(super) async fn subscribe(tenants: &[Access]) -> anyhow::Result<()> {
 }
 
 impl Probes {
-    pub(super) async fn start(tenants: &[Access], nodes: usize) -> anyhow::Result<Self> {
+    /// The number of the `round` tells its messages from those that earlier rounds have left in the sessions.
+    pub(super) async fn start(
+        tenants: &[Access],
+        nodes: usize,
+        round: usize,
+    ) -> anyhow::Result<Self> {
         let (mut progress, mut tasks) = (Vec::new(), JoinSet::new());
         for tenant in tenants {
             for node in 0..nodes {
                 let sender = watch::Sender::default();
                 progress.push((node, sender.subscribe()));
-                tasks.spawn(publish(tenant.clone(), node, nodes, sender));
+                tasks.spawn(publish(tenant.clone(), node, nodes, round, sender));
             }
         }
         let probes = Self {
+            round,
+            tenants: tenants.to_vec(),
             progress,
-            _tasks: tasks,
+            tasks,
         };
         probes.until_all_go_on().await.map(|()| probes)
     }
@@ -84,9 +97,11 @@ impl Probes {
         Ok(())
     }
 
-    /// What those have seen that began on other nodes, and those that began on this one.
-    pub(super) async fn end(self, node: usize) -> anyhow::Result<(Seen, Seen)> {
+    /// What those have seen that began on other nodes, and those that began on this one. Fails if a message is lost.
+    pub(super) async fn end(mut self, node: usize) -> anyhow::Result<(Seen, Seen)> {
         self.until_all_go_on().await?;
+        self.tasks.shutdown().await;
+        self.expect_all_messages().await?;
         let (mut on_others, mut on_it) = (Seen::default(), Seen::default());
         for (first, progress) in &self.progress {
             let (seen, worst) = (
@@ -102,9 +117,58 @@ impl Probes {
         }
         Ok((on_others, on_it))
     }
+
+    async fn expect_all_messages(&self) -> anyhow::Result<()> {
+        let of_tenants = self
+            .progress
+            .chunks(self.progress.len() / self.tenants.len());
+        for (tenant, publishers) in self.tenants.iter().zip(of_tenants) {
+            let acknowledged = publishers.iter().flat_map(|(first, progress)| {
+                let count = progress.borrow().acknowledged;
+                (0..count).map(|number| payload(self.round, *first, number))
+            });
+            let mut missing: BTreeSet<_> = acknowledged.collect();
+            let taken = persist(async || take_messages(tenant, &mut missing).await).await;
+            taken.with_context(|| format!("acknowledged messages are lost: {missing:?}"))?;
+        }
+        Ok(())
+    }
 }
 
-async fn publish(tenant: Access, first: usize, nodes: usize, progress: watch::Sender<Progress>) {
+/// Takes messages from the stored session until none is missing.
+async fn take_messages(tenant: &Access, missing: &mut BTreeSet<String>) -> anyhow::Result<()> {
+    let (mut keeper, _is_present) = Client::resume(&tenant.at(mqtt_address(0)), KEEPER).await?;
+    while !missing.is_empty() {
+        let publish = keeper.take_publish().await?;
+        missing.remove(&*String::from_utf8_lossy(&publish.payload));
+    }
+    Ok(())
+}
+
+/// Tries until it succeeds, as a device would: after a round, tenants may still move and end their connections.
+async fn persist(mut attempt: impl AsyncFnMut() -> anyhow::Result<()>) -> anyhow::Result<()> {
+    let mut failure = anyhow!("no success within {GO_ON_MAX:?}");
+    let attempts = async {
+        while let Err(error) = attempt().await {
+            failure = error;
+            sleep(PAUSE).await;
+        }
+    };
+    let ended = timeout(GO_ON_MAX, attempts).await;
+    ended.map_err(|_late| failure)
+}
+
+fn payload(round: usize, publisher: usize, number: u64) -> String {
+    format!("{round}-{publisher}-{number}")
+}
+
+async fn publish(
+    tenant: Access,
+    first: usize,
+    nodes: usize,
+    round: usize,
+    progress: watch::Sender<Progress>,
+) {
     let (client_id, mut waits_since) = (format!("probe-{first}"), Instant::now());
     for node in (0..nodes).cycle().skip(first) {
         let target = tenant.at(mqtt_address(node));
@@ -114,10 +178,14 @@ async fn publish(tenant: Access, first: usize, nodes: usize, progress: watch::Se
             continue;
         };
         let mut sent_at = Instant::now();
-        while let Ok(Ok(())) = timeout(SILENCE_MAX, client.publish_acknowledged(TOPIC, "x")).await {
+        let next = || payload(round, first, progress.borrow().acknowledged);
+        while let Ok(Ok(())) =
+            timeout(SILENCE_MAX, client.publish_acknowledged(TOPIC, &next())).await
+        {
             progress.send_modify(|progress| {
                 progress.seen.longest_wait = progress.seen.longest_wait.max(waits_since.elapsed());
                 progress.sent_at = Some(sent_at);
+                progress.acknowledged += 1;
             });
             sleep(PAUSE).await;
             sent_at = Instant::now();

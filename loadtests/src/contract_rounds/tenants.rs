@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Context as _;
 use serde::Deserialize;
@@ -9,6 +10,12 @@ use tessera_sdk::rest::{Client, Wait};
 use tessera_sdk::types::{CredentialCreate, TenantEnsure};
 
 use crate::target::Target;
+
+/// The owner of the tenants. `tessera dev` creates it.
+pub(crate) const ORGANIZATION: &str = "demo";
+
+/// Counts the tenants of this process, so that each has its own name.
+static CREATED: AtomicUsize = AtomicUsize::new(0);
 
 /// The credential that a tenant's clients connect with.
 #[derive(Debug, Clone)]
@@ -51,11 +58,12 @@ pub(crate) async fn make(ready: &Path, name: &str, count: usize) -> anyhow::Resu
     let client = api(ready)?;
     let run = std::process::id();
     let mut found = Vec::new();
-    for number in 1..=count {
+    for _ in 0..count {
+        let number = CREATED.fetch_add(1, Ordering::Relaxed) + 1;
         let slug = format!("{name}-{run}-{number}");
         let ensure = TenantEnsure {
             plan: "dev".to_owned(),
-            organization: Some("demo".to_owned()),
+            organization: Some(ORGANIZATION.to_owned()),
             labels: BTreeMap::new(),
         };
         client

@@ -1,0 +1,166 @@
+//! PostgreSQL and `tessera control`, as an operator runs them. Their ports are fixed, because the network is private.
+//!
+//! `tessera dev` would bring a node of its own, beside which the control plane accepts no other cluster.
+
+use std::fs::{self, File, Permissions};
+use std::io::Read as _;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use serde_json::json;
+use tessera_sdk::rest::Client;
+use tessera_sdk::types::OrganizationCreate;
+use tessera_tenancy::encode_hex;
+use tokio::time::{sleep, timeout};
+
+use super::namespaces::run;
+use crate::compare::programs::Child;
+use crate::contract_rounds::tenants;
+
+/// Where the REST API listens, and where nodes connect.
+pub(super) const API: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 7880);
+const DATABASE_URL: &str = "postgres://tessera@127.0.0.1/tessera";
+/// Makes the database, and an owner that is no superuser.
+const SET_UP: [&str; 3] = [
+    "--command=create role tessera_app nologin",
+    "--command=create role tessera login in role tessera_app",
+    "--command=create database tessera owner tessera",
+];
+/// PostgreSQL does not run as root. A change of user clears the signal for the end of the parent, so it is set again.
+const AS_POSTGRES: [&str; 4] = [
+    "--reuid=postgres",
+    "--regid=postgres",
+    "--clear-groups",
+    "--pdeathsig=INT",
+];
+const START_MAX: Duration = Duration::from_mins(1);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// The two processes. Use it on the main thread only: see [`Child::start`].
+#[derive(Debug)]
+pub(crate) struct ControlPlane {
+    folder: PathBuf,
+    database: Child,
+    /// `None` while it is replaced.
+    process: Option<Child>,
+    starts: u32,
+}
+
+impl ControlPlane {
+    /// Starts a new installation. `program` is a version of `tessera`.
+    pub(super) async fn start(program: &Path, folder: &Path) -> anyhow::Result<Self> {
+        let mut this = Self {
+            folder: folder.to_owned(),
+            database: start_database(folder).await?,
+            process: None,
+            starts: 0,
+        };
+        for name in ["push", "server"] {
+            let mut key = [0; 32];
+            File::open("/dev/urandom")?.read_exact(&mut key)?;
+            fs::write(this.key_file(name), encode_hex(&key))?;
+        }
+        this.restart_as(program).await?;
+        let key = fs::read_to_string(this.key_file("platform"))?;
+        let ready = json!({"api_url": format!("http://{API}"), "platform_api_key": key.trim()});
+        fs::write(this.ready_file(), ready.to_string())?;
+        let organization = OrganizationCreate {
+            slug: tenants::ORGANIZATION.to_owned(),
+            name: None,
+        };
+        let api = tenants::api(&this.ready_file())?;
+        api.create_organization(&organization).await?;
+        Ok(this)
+    }
+
+    /// Stops the control plane if it runs, and starts this version of `tessera` on the same database.
+    pub(crate) async fn restart_as(&mut self, program: &Path) -> anyhow::Result<()> {
+        if let Some(former) = self.process.take() {
+            former.stop().await?;
+        }
+        let platform_key = self.key_file("platform");
+        let arguments = [
+            "control",
+            &format!("--data-dir={}", self.folder.display()),
+            &format!("--database-url={DATABASE_URL}"),
+            &format!("--listen={API}"),
+            &format!("--bootstrap-platform-key-file={}", platform_key.display()),
+        ];
+        self.starts += 1;
+        let log = format!("control-start-{}.log", self.starts);
+        let process = Child::start(program, &arguments, self.folder.join(log))?;
+        let api = Client::builder(format!("http://{API}")).build()?;
+        let is_ready = async || api.is_ready().await.is_ok();
+        let ready = until_ready(self.process.insert(process), is_ready).await;
+        ready.context("starting the control plane")
+    }
+
+    /// Has the address of the API and a key for it, like the ready file of `tessera dev`.
+    pub(crate) fn ready_file(&self) -> PathBuf {
+        self.folder.join("ready.json")
+    }
+
+    pub(super) fn key_file(&self, name: &str) -> PathBuf {
+        self.folder.join(name).with_extension("key")
+    }
+
+    pub(super) async fn end(self) -> anyhow::Result<()> {
+        if let Some(process) = self.process {
+            process.stop().await?;
+        }
+        self.database.stop().await
+    }
+}
+
+async fn start_database(folder: &Path) -> anyhow::Result<Child> {
+    let [initdb, postgres, psql] = ["initdb", "postgres", "psql"].map(postgres_program);
+    let data = folder.join("postgres").display().to_string();
+    fs::set_permissions(folder, Permissions::from_mode(0o755))?;
+    run("install", &["--directory", "--owner=postgres", &data]).await?;
+    let create = [
+        &initdb,
+        "-D",
+        &data,
+        "-A",
+        "trust",
+        "-E",
+        "UTF8",
+        "--no-sync",
+    ];
+    run("setpriv", &[&AS_POSTGRES[..], &create].concat()).await?;
+    let serve = [&postgres, "-D", &data, "-h", "127.0.0.1", "-k", ""];
+    let (serve, log) = (
+        [&AS_POSTGRES[..], &serve].concat(),
+        folder.join("postgres.log"),
+    );
+    let mut database = Child::start(Path::new("setpriv"), &serve, log)?;
+    let connect = ["-X", "-d", "postgres://postgres@127.0.0.1/postgres"];
+    let ask = [&connect[..], &["--command=select 1"]].concat();
+    let ready = until_ready(&mut database, async || run(&psql, &ask).await.is_ok()).await;
+    ready.context("starting PostgreSQL")?;
+    run(&psql, &[connect, SET_UP].concat()).await?;
+    Ok(database)
+}
+
+/// Both servers open their ports before they can serve.
+async fn until_ready(server: &mut Child, is_ready: impl AsyncFn() -> bool) -> anyhow::Result<()> {
+    let waiting = async {
+        while !is_ready().await {
+            server.check()?;
+            sleep(LOOK_EVERY).await;
+        }
+        anyhow::Ok(())
+    };
+    timeout(START_MAX, waiting).await?
+}
+
+/// Debian keeps these programs in a folder for each version. Other systems have them in the search path.
+fn postgres_program(name: &str) -> String {
+    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
+    let folders = versions.flatten().map(|version| version.path().join("bin"));
+    let newest = folders.filter(|bin| bin.join("initdb").exists()).max();
+    newest.unwrap_or_default().join(name).display().to_string()
+}
