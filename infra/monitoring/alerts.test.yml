@@ -23,6 +23,15 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'tessera_cluster_members_relayed{instance="a"}', values: "1x30" }
+      - { series: 'tessera_cluster_members_relayed{instance="b"}', values: "1 0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="TesseraCallsRelayed", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'probe_success{instance="a", job="tessera-ready", component="control"}', values: "0x30" }
       - { series: 'probe_success{instance="b", job="tessera-ready", component="control"}', values: "0 1x30" }
     promql_expr_test:

@@ -18,6 +18,14 @@ groups:
           summary: The node {{ $labels.instance }} serves no devices.
           runbook: docs/alerts.md#tesseranodenotready
 
+      - alert: TesseraCallsRelayed
+        expr: tessera_cluster_members_relayed > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The node {{ $labels.instance }} reaches a member only through another one.
+          runbook: docs/alerts.md#tesseracallsrelayed
+
       - alert: TesseraControlPlaneNotReady
         expr: probe_success{job="tessera-ready", component="control"} == 0
         for: 5m
