@@ -130,7 +130,7 @@ async fn reader(cluster: &Cluster, node: u64, hello: Hello) -> Device {
 
 async fn payloads(reader: &mut Device, count: usize) -> Vec<bytes::Bytes> {
     let received = reader.receive_all(count).await.into_iter();
-    received.map(|publish| publish.payload.clone()).collect()
+    received.map(|publish| publish.payload).collect()
 }
 
 fn plain(payload: &str) -> Message {
