@@ -269,7 +269,7 @@ impl ClusterClock {
                 "this machine's clock differs from those of the other members; check the time service of each machine"
             ),
             (true, false) => {
-                warn!("this machine's clock agrees with those of the other members again")
+                warn!("this machine's clock agrees with those of the other members again");
             }
             (false, false) | (true, true) => {}
         }

@@ -236,7 +236,7 @@ impl Replica {
             awaited_clock: options
                 .transport
                 .as_ref()
-                .and(options.cluster_clock.clone()),
+                .and_then(|_| options.cluster_clock.clone()),
             answer_timeout: options.propose_timeout,
             forward_timeout: self.timing.disk_answer_max(),
             retry_delay: self.timing.heartbeat / 2,
