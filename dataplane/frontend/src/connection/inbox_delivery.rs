@@ -341,8 +341,8 @@ impl Connection {
         let (Some(session), Some(id)) = (&self.session, publish.packet_id) else {
             return Ok(None);
         };
+        let is_repeated = session.inbox.repeated_qos2(&self.state, publish).is_some();
         let (inbox, session) = (self.state.inbox.clone(), session.inbox.session.clone());
-        let is_repeated = publish.dup && inbox.qos2_has_begun(&session, id).unwrap_or(true);
         let numbered = inbox.qos2_publishing(&session, id);
         let numbered = self.write_during(numbered).await;
         self.now = self.state.clock.now();

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_inbox::{Attached, Inbox, SessionError, SessionKind, SessionRef};
-use tessera_mqtt::PacketId;
+use tessera_mqtt::{PacketId, Qos};
+use tessera_session::InboundPublish;
 
 use crate::state::FrontendState;
 
@@ -118,5 +119,18 @@ impl InboxSession {
     ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
         let (inbox, session) = (state.inbox.clone(), self.session.clone());
         async move { inbox.qos2_released(&session, id).await }
+    }
+
+    /// The packet identifier of a QoS 2 message that an earlier connection of this persistent session has begun to publish.
+    #[inline]
+    pub(crate) fn repeated_qos2(
+        &self,
+        state: &FrontendState,
+        publish: &InboundPublish,
+    ) -> Option<PacketId> {
+        let may_be = publish.dup && publish.message.qos == Qos::ExactlyOnce && self.is_persistent();
+        let id = publish.packet_id.filter(|_| may_be)?;
+        let has_begun = state.inbox.qos2_has_begun(&self.session, id);
+        has_begun.unwrap_or(true).then_some(id)
     }
 }

@@ -62,6 +62,9 @@ impl Connection {
         let Some(session) = &mut self.session else {
             return Ok(None);
         };
+        // Some receivers may have such a message. A refusal would end what keeps them from getting it twice.
+        let repeated = session.inbox.repeated_qos2(&self.state, publish);
+        let can_refuse = can_refuse && repeated.is_none();
         let (limits, now) = (&session.tenant.limits, (self.state.clock, self.now));
         let bytes = publish.message.body_bytes();
         match session
@@ -90,8 +93,13 @@ impl Connection {
         if !session.may_publish(&publish.message) {
             let text = "the credential's policy does not allow publishing to this topic";
             let reason = ReasonCode::NotAuthorized;
-            if let Some(ticket) = publish.ticket {
-                self.complete_publish(ticket, PublishOutcome::refused(reason, text))?;
+            let outcome = PublishOutcome::refused(reason, text);
+            match (publish.ticket, repeated) {
+                (Some(ticket), Some(id)) => {
+                    session.refuse_repeated(&self.state, (ticket, id), outcome, self.now);
+                }
+                (Some(ticket), None) => self.complete_publish(ticket, outcome)?,
+                (None, _) => {}
             }
             self.turn.note_useless();
             self.note_refused(reason);
@@ -284,7 +292,7 @@ impl Connection {
                     (false, true) => OnRefusal::Drop,
                     (false, false) => OnRefusal::Disconnect,
                 };
-                session.store_qos2(&self.state, ticket, qos2.id, pending_ack, on_refusal);
+                session.store_qos2(&self.state, ticket, &qos2, pending_ack, on_refusal);
             }
             (Some(ticket), None) if is_waiting => {
                 session.store(&self.state, ticket, pending_ack, is_v5);
@@ -357,13 +365,33 @@ impl Session {
         });
     }
 
+    /// Frees the packet identifier before the refusal leaves. Otherwise the client's next message with that identifier would
+    /// get the number of this one, and receivers would drop it.
+    fn refuse_repeated(
+        &mut self,
+        state: &Arc<FrontendState>,
+        (ticket, id): (Ticket, PacketId),
+        outcome: PublishOutcome,
+        since: Duration,
+    ) {
+        let released = self.inbox.released(state, id);
+        self.completions.push(async move {
+            Completion::Publish {
+                ticket,
+                outcome: released.await.map(|()| outcome).map_err(PublishError::from),
+                waiting_bytes: 0,
+                since,
+            }
+        });
+    }
+
     /// Before PUBREC leaves, the publisher's session must store that all receivers have the message. This goes on if
     /// the connection ends. If the client sends the message again, receivers that have it skip it.
     fn store_qos2(
         &mut self,
         state: &Arc<FrontendState>,
         ticket: Ticket,
-        id: PacketId,
+        qos2: &Qos2Publish,
         pending_ack: PendingAck,
         on_refusal: OnRefusal,
     ) {
@@ -372,7 +400,7 @@ impl Session {
             waiting_bytes,
             since,
         } = pending_ack;
-        let received = self.inbox.qos2_received(state, id);
+        let received = self.inbox.qos2_received(state, qos2.id);
         let (task_state, tenant) = (Arc::clone(state), Arc::clone(&self.tenant));
         let (sender, outcome) = oneshot::channel();
         state.detach(async move {
@@ -386,13 +414,15 @@ impl Session {
             sender.send(outcome).unwrap_or_default();
             task_state.tenants.release(tenant);
         });
-        let released = self.inbox.released(state, id);
+        let released = self.inbox.released(state, qos2.id);
         let outcome = async move {
             outcome
                 .await
                 .unwrap_or_else(|_| Err(Transient::Timeout.into()))
         };
-        let stored = stored_or_refused(outcome, state, on_refusal == OnRefusal::Tell);
+        // A repeated message may be in its queues already, so it waits for room on the disk.
+        let can_refuse = on_refusal == OnRefusal::Tell && !qos2.is_repeated;
+        let stored = stored_or_refused(outcome, state, can_refuse);
         self.completions.push(async move {
             let outcome = match stored.await {
                 Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
