@@ -350,8 +350,9 @@ impl Connection {
         match numbered {
             Ok(origin) => self.fan_out_qos2(received, origin, is_repeated),
             // After a refusal the client might send it again behind later messages. So the connection ends, and the
-            // client sends all of them again in order. MQTT 3 cannot be told of a refusal.
-            Err(error) if !(error.is_refusal() && self.is_v5()) => {
+            // client sends all of them again in order. MQTT 3 cannot be told of a refusal, and a repeated message would keep
+            // its number, which the next message with this packet identifier would get.
+            Err(error) if is_repeated || !(error.is_refusal() && self.is_v5()) => {
                 Err(End::unknown_outcome(&error))
             }
             Err(error) => {

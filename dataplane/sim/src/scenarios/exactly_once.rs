@@ -52,10 +52,12 @@ fn a_full_disk_does_not_cause_a_second_copy() {
         let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
         let mut sensor = store_without_pubrec(tenant).await?;
         let disk = &nodes.world.nodes[0].disk;
-        disk.fill(200_000);
+        disk.fill(0);
         sleep(2 * SLOW).await;
         sensor.send([sent_again("first")]).await?;
         sleep(SLOW).await;
+        let answer = sensor.next().now_or_never();
+        assert!(!matches!(answer, Some(Ok(Packet::PubRec(_)))), "{answer:?}");
         drop(sensor);
         disk.make_room();
         sleep(2 * SLOW).await;
