@@ -8,6 +8,7 @@ use std::process::{Child, Command, Output, Stdio};
 use tempfile::TempDir;
 use tessera_api_types::{CredentialCreate, TenantCreate};
 use tessera_sdk::rest::{Client, Wait};
+use tokio::net::TcpStream;
 
 use crate::clients::Login;
 use crate::dev::{Sandbox, TESSERA, free_port, until};
@@ -322,6 +323,9 @@ impl Installation {
             nodes.is_ok_and(|nodes| nodes.iter().any(|node| node.live))
         };
         until("the node is connected to the control plane", live).await;
+        // A member of a cluster opens its ports later, when it has caught up.
+        let is_open = || async { TcpStream::connect(("127.0.0.1", mqtt)).await.is_ok() };
+        until("the node's port is open", is_open).await;
     }
 
     fn command(&self, what: &str, data: &Path) -> Command {
