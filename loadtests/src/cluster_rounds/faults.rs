@@ -190,6 +190,8 @@ impl Round<'_> {
     }
 
     async fn break_disk(&mut self) -> anyhow::Result<()> {
+        // From its first failed sync until its process ends, the node can store nothing, as if it were cut off.
+        self.clients.cut_off_for(LASTS);
         let _strace = self.change_syncs("error=EIO")?;
         self.machines.take(self.node)?.ended().await?;
         self.clients.node_ends(self.node);

@@ -86,6 +86,12 @@ impl HistoryBuilder {
     }
 
     fn subscribe(&mut self, who: Who, filter: &str, qos: Qos) {
+        let (packet, granted) = (self.send_subscribe(who, filter, qos), vec![Some(qos)]);
+        self.act(who, Act::SubAck { packet, granted });
+    }
+
+    /// Returns the packet identifier.
+    fn send_subscribe(&mut self, who: Who, filter: &str, qos: Qos) -> u16 {
         self.packets += 1;
         let packet = self.packets;
         let filters = vec![Subscription {
@@ -95,8 +101,7 @@ impl HistoryBuilder {
             retain_as_published: false,
         }];
         self.act(who, Act::Subscribe { packet, filters });
-        let granted = vec![Some(qos)];
-        self.act(who, Act::SubAck { packet, granted });
+        packet
     }
 
     fn unsubscribe(&mut self, who: Who, filter: &str) {

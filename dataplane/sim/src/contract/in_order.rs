@@ -54,8 +54,8 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
     ruling.end()
 }
 
-/// Whether the message was first published before the receiver subscribed. Then it was delivered only because the
-/// publisher sent it again.
+/// Whether the message was first published before the receiver subscribed above QoS 0. Then the receiver may have it only
+/// because the publisher sent it again.
 fn is_older_than_subscription(
     analysis: &Analysis<'_>,
     message: &Message,
@@ -63,8 +63,8 @@ fn is_older_than_subscription(
 ) -> bool {
     let mut subs = analysis.subs_for(received.key, &message.topic);
     let existed = |sub: &Sub| {
-        let is_same = sub.session == received.session;
-        is_same && sub.surely_exists(message.begun(), message.begun())
+        let owes_delivery = sub.session == received.session && sub.granted > Qos::AtMostOnce;
+        owes_delivery && sub.surely_exists(message.begun(), message.begun())
     };
     message.sends.len() > 1 && !subs.any(existed)
 }

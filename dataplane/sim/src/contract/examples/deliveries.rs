@@ -287,6 +287,30 @@ fn c3_a_message_that_was_lost_at_qos_0_may_come_later_if_it_was_sent_again() {
 }
 
 #[test]
+fn c3_a_message_that_was_lost_at_qos_0_may_come_later_at_a_raised_qos() {
+    let build = |first_granted: Qos| {
+        move |builder: &mut HistoryBuilder| {
+            let (subscriber, publisher) = (builder.open(1, 1), builder.open(1, 2));
+            let [one, two, three] = [1, 2, 3].map(|number| message(number, "a/b", AtLeastOnce));
+            builder.subscribe(subscriber, "a/#", first_granted);
+            builder.send(publisher, one.clone());
+            builder.subscribe(subscriber, "a/+", AtLeastOnce);
+            for it in [two, three] {
+                builder.publish(publisher, it.clone());
+                builder.deliver(subscriber, &it);
+            }
+            builder.close(publisher, End::Abrupt);
+            let publisher = builder.connect((1, 2), persistent(NEVER), true);
+            builder.publish(publisher, resent(&one));
+            builder.deliver(subscriber, &one);
+            builder.quiet();
+        }
+    };
+    keeps(Clause::InOrder, build(AtMostOnce));
+    breaks(Clause::InOrder, build(AtLeastOnce));
+}
+
+#[test]
 fn c3_at_qos_0_the_order_holds_only_between_two_connections() {
     let build = |granted: Qos, moves: bool| {
         move |builder: &mut HistoryBuilder| {

@@ -313,6 +313,28 @@ fn c7_after_an_unsuback_only_earlier_messages_are_delivered() {
     breaks(Clause::SubscriptionsTakeEffect, build(true));
 }
 
+#[test]
+fn a_refusal_does_not_undo_an_earlier_subscribe_without_an_answer() {
+    for was_sent_before in [true, false] {
+        let report = judge(|builder| {
+            let mut subscriber = builder.open(1, 1);
+            if was_sent_before {
+                builder.send_subscribe(subscriber, "a", AtLeastOnce);
+                builder.close(subscriber, End::Abrupt);
+                subscriber = builder.connect((1, 1), persistent(NEVER), true);
+            }
+            let packet = builder.send_subscribe(subscriber, "a", AtLeastOnce);
+            let granted = vec![None];
+            builder.act(subscriber, Act::SubAck { packet, granted });
+            let (publisher, one) = (builder.transient(1, 2), message(1, "a", AtLeastOnce));
+            builder.publish(publisher, one.clone());
+            builder.deliver(subscriber, &one);
+            builder.quiet();
+        });
+        assert_eq!(report.offences().count() == 0, was_sent_before, "{report}");
+    }
+}
+
 /// A message for a group with two members. `receivers` are the members that receive it.
 fn group(qos: Qos, receivers: &'static [usize]) -> impl FnOnce(&mut HistoryBuilder) {
     move |builder| {

@@ -85,8 +85,10 @@ impl Replay<'_> {
             return self.mark_invalid(moment, "a SUBACK without a SUBSCRIBE");
         };
         let mut subscribes = self.analysis.subscribes.get_mut(&key).into_iter().flatten();
+        let mut sent = None;
         if let Some(subscribe) = subscribes.rfind(|subscribe| subscribe.packet == packet) {
             subscribe.acked = Some(moment);
+            sent = Some(subscribe.sent);
         }
         for (at, granted) in asked.into_iter().zip(granted) {
             let Some(sub) = self.analysis.subs.get_mut(at) else {
@@ -99,7 +101,8 @@ impl Replay<'_> {
                     let filter = Arc::clone(&sub.filter);
                     self.replace_former(moment, key, &filter, at);
                 }
-                None if sub.acked.is_none() => {
+                // An earlier SUBSCRIBE of the same filter may have taken effect, also if it got no answer.
+                None if sub.acked.is_none() && sent == Some(sub.invoked) => {
                     sub.maybe_ended.get_or_insert(moment);
                     sub.surely_ended = Some(moment);
                     self.client(key).subs.retain(|one| *one != at);
