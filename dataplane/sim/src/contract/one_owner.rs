@@ -15,14 +15,16 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
         }
     }
     judge_epochs(analysis, &mut ruling);
-    for (moment, connection, what) in activity(analysis) {
+    for (moment, connection, message, what) in activity(analysis) {
         let Some(record) = analysis.connections.get(&connection) else {
             continue;
         };
         let Some((_, taken_over)) = record.taken_over_by else {
             continue;
         };
-        if moment > taken_over && !is_concurrent(record) && !is_flush(analysis, moment, taken_over)
+        if moment > taken_over
+            && !is_concurrent(record)
+            && !is_flush(analysis, message, moment, taken_over)
         {
             let what = format!("{what} on a connection that had been taken over");
             ruling.add_offence(what, &[record.connect, taken_over, moment]);
@@ -38,25 +40,29 @@ fn is_concurrent(record: &ConnectionRecord) -> bool {
     next.is_some_and(|next| record.connected.is_none_or(|connected| next < connected))
 }
 
-/// Whether this is a delivery soon after the takeover, of a message that was published before it.
-fn is_flush(analysis: &Analysis<'_>, moment: Moment, taken_over: Moment) -> bool {
-    let at = analysis.received.partition_point(|one| one.moment < moment);
-    let delivery = analysis.received.get(at).filter(|one| one.moment == moment);
-    let Some(delivery) = delivery else {
-        return false;
-    };
-    let origin = delivery.message().and_then(|id| analysis.origin(id));
+/// Whether this packet came soon after the takeover, for a message that was published before it.
+fn is_flush(
+    analysis: &Analysis<'_>,
+    message: Option<MessageId>,
+    moment: Moment,
+    taken_over: Moment,
+) -> bool {
+    let origin = message.and_then(|id| analysis.origin(id));
     let is_old = origin.is_none_or(|origin| origin.begun < taken_over);
     let late = analysis.at(moment).minus(analysis.at(taken_over));
     is_old && late < analysis.rules.takeover_flush
 }
 
-/// All deliveries and acknowledgements, with their connections.
-fn activity(analysis: &Analysis<'_>) -> impl Iterator<Item = (Moment, Connection, &'static str)> {
+/// All deliveries and acknowledgements, with their connections and messages.
+fn activity(
+    analysis: &Analysis<'_>,
+) -> impl Iterator<Item = (Moment, Connection, Option<MessageId>, &'static str)> {
     let deliveries = analysis.received.iter();
-    let deliveries = deliveries.map(|one| (one.moment, one.connection, "a delivery"));
+    let deliveries =
+        deliveries.map(|one| (one.moment, one.connection, one.message(), "a delivery"));
     let acks = analysis.acks.iter();
-    let acks = acks.map(|(moment, connection, _)| (*moment, *connection, "an acknowledgement"));
+    let acks = acks
+        .map(|(moment, connection, id)| (*moment, *connection, Some(*id), "an acknowledgement"));
     deliveries.chain(acks)
 }
 

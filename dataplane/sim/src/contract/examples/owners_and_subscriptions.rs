@@ -198,6 +198,25 @@ fn c6_the_rules_may_allow_late_deliveries_of_messages_from_before_the_takeover()
     }
 }
 
+#[test]
+fn c6_the_same_time_is_allowed_for_reading_an_acknowledgement() {
+    for (waits, is_broken) in [(0, false), (2, true)] {
+        let mut builder = HistoryBuilder::default();
+        let old = builder.open(1, 1);
+        builder.send(old, message(1, "a/b", AtLeastOnce));
+        builder.connect((1, 1), persistent(NEVER), true);
+        builder.wait(waits);
+        builder.acked(old, 1);
+        builder.quiet();
+        let rules = Rules {
+            takeover_flush: Micros::from_seconds(1),
+            ..RULES
+        };
+        let report = check(&builder.history, &rules);
+        assert_eq!(report.offences().count() > 0, is_broken, "{report}");
+    }
+}
+
 /// The old session has ended by then. C2 still uses its subscriptions for a delivery on the old connection.
 #[test]
 fn c2_and_c6_a_late_delivery_belongs_to_the_session_that_was_taken_over() {
