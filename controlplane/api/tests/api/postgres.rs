@@ -10,9 +10,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use tokio::sync::OnceCell;
 
 /// Where the cluster's socket is: short, since a socket's path has at most 107 bytes.
 static CLUSTER: LazyLock<Cluster> = LazyLock::new(|| Cluster::start(None));
+static MIGRATED: OnceCell<Database> = OnceCell::const_new();
 static DATABASES: AtomicU32 = AtomicU32::new(0);
 
 /// Stops the server and removes its folder as soon as the pipe at its input closes: however this
@@ -66,7 +68,7 @@ impl TlsPort {
     }
 }
 
-/// A database of the cluster, empty.
+/// A database of the cluster.
 #[derive(Clone)]
 pub(crate) struct Database {
     name: String,
@@ -74,12 +76,30 @@ pub(crate) struct Database {
 
 impl Database {
     pub(crate) async fn create() -> Self {
+        Self::copy_of("template1").await
+    }
+
+    /// A database with all tables. It is copied, because migrating takes longer than most tests do.
+    pub(crate) async fn migrated() -> Self {
+        let migrate = async || {
+            let template = Self::create().await;
+            tessera_store::migrate(&template.url()).await.unwrap();
+            template
+        };
+        let database = Self::copy_of(&MIGRATED.get_or_init(migrate).await.name).await;
+        let own_timeline = "update config_head set timeline = uuid_send(gen_random_uuid())";
+        let mut owner = database.owner().await;
+        sqlx::query(own_timeline).execute(&mut owner).await.unwrap();
+        database
+    }
+
+    async fn copy_of(template: &str) -> Self {
         let cluster = tokio::task::spawn_blocking(|| &*CLUSTER).await.unwrap();
         let name = format!("test_{}", DATABASES.fetch_add(1, Ordering::Relaxed));
         let mut owner = PgConnection::connect(&cluster.url("postgres"))
             .await
             .unwrap();
-        let create = AssertSqlSafe(format!("create database {name}"));
+        let create = AssertSqlSafe(format!("create database {name} template {template}"));
         sqlx::query(create).execute(&mut owner).await.unwrap();
         Self { name }
     }

@@ -52,7 +52,7 @@ pub(crate) struct Call(RequestBuilder);
 
 impl Rig {
     pub(crate) async fn start() -> Self {
-        let database = Database::create().await;
+        let database = Database::migrated().await;
         let url = database.url();
         Self::start_at(database, url).await
     }
