@@ -43,11 +43,26 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
         headers["If-Match"] = "*"
     if "Idempotency-Key" in headers:
         headers["Idempotency-Key"] = str(uuid.uuid4())
+    if isinstance(case.body, dict):
+        make_grantable(case.operation.path, case.body)
     if isinstance(case.body, dict) and case.operation.path.startswith("/v1/tenants"):
         case.body.pop("organization", None)
         if "plan" in case.body:
             case.body["plan"] = "free"
         make_real(case.operation.path, case.body)
+
+
+def make_grantable(path: str, body: dict[str, Any]) -> None:
+    if path.endswith("/api-keys"):
+        # An expiry lies in the future, and a viewer has only scopes that read.
+        if body.get("expires_at"):
+            body["expires_at"] = "2999-01-01T00:00:00Z"
+        if body.get("scopes") and body["role"].endswith("-viewer"):
+            body["scopes"] = ["tenants:read"]
+    elif path.endswith("/limits") and body.get("plans"):
+        body["plans"] = ["free"]
+    elif path.endswith("/organization"):
+        body["organization"] = None
 
 
 def make_real(path: str, body: dict[str, Any]) -> None:

@@ -1,4 +1,4 @@
-//! The commands and programs of the README, the tutorial and the page for devices work, and print what the pages show.
+//! The commands and programs of the README, the tutorial and other pages work, and print what the pages show.
 //!
 //! One bash runs the code blocks of a page in order, in a folder that looks like a clone with a running `dev`:
 //! - `sh` is run, and must succeed.
@@ -19,6 +19,9 @@ use crate::every_client::installed;
 
 const README: &str = include_str!("../../README.md");
 const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
+const AUDIT: &str = include_str!("../../docs/audit.md");
+const USAGE: &str = include_str!("../../docs/usage.md");
+const ORGANIZATIONS: &str = include_str!("../../docs/organizations.md");
 const DEVICES: &str = include_str!("../../docs/devices.md");
 
 /// The line that the script prints after each step.
@@ -59,19 +62,12 @@ async fn the_commands_of_the_pages_print_what_the_pages_show() {
     let clients = installed().await;
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    for (link, original) in [
-        (".tessera/dev", sandbox.data()),
-        ("target/release/tessera", PathBuf::from(TESSERA)),
-        ("node_modules", clients.join("node_modules")),
-    ] {
-        let link = sandbox.path(link);
-        fs::create_dir_all(link.parent().unwrap()).unwrap();
-        symlink(original, link).unwrap();
-    }
+    make_clone(&sandbox);
+    symlink(clients.join("node_modules"), sandbox.path("node_modules")).unwrap();
     let devices = DEVICES
         .replace("=8883 ", &format!("={} ", dev.ready["mqtts_port"]))
         .replace(":8084/", &format!(":{}/", dev.ready["wss_port"]));
-    for page in [README, TUTORIAL, &devices] {
+    for page in [README, TUTORIAL, ORGANIZATIONS, &devices, AUDIT, USAGE] {
         follow(page, &sandbox.path("."), &clients).await;
     }
     dev.stop().await;
@@ -89,6 +85,24 @@ fn only_an_ellipsis_stands_for_what_a_page_leaves_out() {
         ("…\nc", "a\nb", false),
     ] {
         assert_eq!(is_shown(shown, printed), is_equal, "{shown:?}, {printed:?}");
+    }
+}
+
+/// Runs a page that needs no MQTT library against the `dev` of another test.
+pub(crate) async fn follow_in(sandbox: &Sandbox, page: &str) {
+    make_clone(sandbox);
+    follow(page, &sandbox.path("."), &sandbox.path("no-clients")).await;
+}
+
+/// Makes the folder look like a clone in which Tessera was built and `dev` runs.
+fn make_clone(sandbox: &Sandbox) {
+    for (link, original) in [
+        (".tessera/dev", sandbox.data()),
+        ("target/release/tessera", PathBuf::from(TESSERA)),
+    ] {
+        let link = sandbox.path(link);
+        fs::create_dir_all(link.parent().unwrap()).unwrap();
+        symlink(original, link).unwrap();
     }
 }
 

@@ -6,6 +6,7 @@
 //! - [`page`]: [`Page`], a list with its cursor, and [`Applied`], how many nodes have applied a write.
 //! - [`organizations`], [`plans`], [`tenants`], [`api_keys`], [`quotas`]: resources.
 //! - [`tenant_details`]: tenants with their protection against deletion.
+//! - [`organization_details`]: the address and limits of organizations. [`api_key_details`]: scopes and expiry of keys.
 //! - [`quota_details`]: usage of quotas, and versions of plans.
 //! - [`logins`]: credentials; [`credentials`]: the same as programs of the first release know them.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
@@ -34,6 +35,7 @@
 
 #![warn(missing_docs)]
 
+pub mod api_key_details;
 pub mod api_keys;
 pub mod clients;
 pub mod cluster;
@@ -49,6 +51,7 @@ pub mod logins;
 pub mod named;
 pub mod objects;
 pub mod operations;
+pub mod organization_details;
 pub mod organizations;
 pub mod page;
 pub mod plans;
@@ -63,6 +66,9 @@ pub mod tenant_details;
 pub mod tenants;
 pub mod whoami;
 
+pub use api_key_details::{
+    ApiKeyDetails, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
+};
 pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
@@ -85,6 +91,10 @@ pub use objects::{
     VerificationCode,
 };
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
+pub use organization_details::{
+    OrganizationDetails, OrganizationLimits, OrganizationLimitsPut, OrganizationPatch,
+    TenantOrganizationPut,
+};
 pub use organizations::{Organization, OrganizationCreate};
 pub use page::{Applied, Page, WriteAccepted};
 pub use plans::{Plan, PlanLimit};

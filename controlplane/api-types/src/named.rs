@@ -54,6 +54,10 @@ named! {
     TopicFilter;
     /// A new API key of the platform: `ApiKeyCreate` with other roles.
     PlatformKeyCreate;
+    /// A new API key of an organization: `ApiKeyCreate` with more scopes.
+    OrganizationKeyCreate;
+    /// A postal address.
+    PostalAddress;
     /// Labels, by name.
     Labels;
     /// Labels to set or to remove, by name.

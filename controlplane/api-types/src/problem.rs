@@ -34,7 +34,7 @@ pub struct Problem {
     /// With `stale_revision`: the `ETag` that is current.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current_etag: Option<String>,
-    /// With `forbidden`: the scope that the key lacks.
+    /// With `forbidden`: the scope that the caller lacks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_scope: Option<String>,
 }
@@ -98,13 +98,17 @@ error_codes! {
     InvalidCursor = "invalid_cursor", 400, "Invalid cursor",
         "Start the list again without a cursor: this one is altered, too old, or of another list.";
     Unauthenticated = "unauthenticated", 401, "Unauthenticated",
-        "Send `Authorization: Bearer tsk_…` with a key that exists.";
+        "Send `Authorization: Bearer tsk_…` with a key that exists and has not expired, or sign in.";
     Forbidden = "forbidden", 403, "Forbidden",
-        "The key's role lacks the scope that `missing_scope` names.";
+        "The caller lacks the scope that `missing_scope` names, or would give more than it has.";
+    CrossOrigin = "cross_origin", 403, "Cross origin",
+        "Send the header `Origin` with the public URL of the installation; the detail names it.";
+    SignUpClosed = "sign_up_closed", 403, "Sign-up closed",
+        "The operator has not opened sign-up, or not to this domain. Ask for an invitation.";
     QuotaExceeded = "quota_exceeded", 403, "Quota exceeded",
         "The limit is reached. Delete some, or ask for a higher limit.";
     NotFound = "not_found", 404, "Not found",
-        "Nothing that this key may see has that name.";
+        "Nothing that the caller may see has that name.";
     MethodNotAllowed = "method_not_allowed", 405, "Method not allowed",
         "The path exists, but not with this method; see the `Allow` header.";
     RequestTimeout = "request_timeout", 408, "Request timeout",
@@ -119,14 +123,28 @@ error_codes! {
         "Give the credentials that use it another policy first.";
     DeletionProtected = "deletion_protected", 409, "Deletion protected",
         "If this tenant is really to be deleted, set its `deletion_protection` to false first.";
+    OrganizationNotEmpty = "organization_not_empty", 409, "Organization not empty",
+        "Delete the organization's tenants first, or have them moved to another one.";
     LastPlatformKey = "last_platform_key", 409, "Last platform key",
         "Nobody could administer the platform without it: create another key with the role \
-         `platform-admin` first.";
+         `platform-admin` first, without scopes and expiry.";
+    LastOwner = "last_owner", 409, "Last owner",
+        "An organization keeps one owner: give another member the role `owner` first, or delete the organization.";
+    EmailTaken = "email_taken", 409, "Mail address taken",
+        "An account or a member has this mail address already; the detail says what to do.";
+    IdentityTaken = "identity_taken", 409, "Identity taken",
+        "An account at an identity provider belongs to one user, and a user has one there. Remove the other one first.";
+    MailOrProviderNeeded = "mail_or_provider_needed", 409, "Mail or provider needed",
+        "Nobody could prove a mail address. Start the control plane with `--smtp-url`, or add an identity provider.";
+    PublicUrlNeeded = "public_url_needed", 409, "Public URL needed",
+        "Nobody could use the link. The operator has to start the control plane with `--public-url`.";
     IdempotencyInProgress = "idempotency_in_progress", 409, "Still running",
         "The first request with this `Idempotency-Key` is still running: repeat it in a second.";
     HistoryLost = "history_lost", 409, "History lost",
         "A node has applied revisions that this database does not have: it was set back. Begin a new \
          timeline, knowing what is lost.";
+    CurrencyMismatch = "currency_mismatch", 409, "Currency mismatch",
+        "An installation has one currency, that of its first prices; the detail names it.";
     ClientOffline = "client_offline", 409, "Client offline",
         "Repeat it when the device is connected.";
     SubscriptionRefused = "subscription_refused", 409, "Subscription refused",
@@ -137,6 +155,8 @@ error_codes! {
         "The tenant is being restored from a backup. If `tessera restore` was interrupted, run it again.";
     UpgradeNeeded = "upgrade_needed", 409, "Upgrade needed",
         "A node runs a version that could not read this. Repeat it when the operator has upgraded all nodes.";
+    LinkExpired = "link_expired", 410, "Link expired",
+        "The link was used, was withdrawn or is too old. Ask for a new one.";
     StaleRevision = "stale_revision", 412, "Stale revision",
         "It changed since you read it. Read it again and repeat with the `ETag` that is current.";
     BodyTooLarge = "body_too_large", 413, "Body too large",
@@ -150,7 +170,8 @@ error_codes! {
     PreconditionRequired = "precondition_required", 428, "Precondition required",
         "Send `If-Match` with the `ETag` that you read, so that nobody's edit is lost.";
     RateLimited = "rate_limited", 429, "Rate limited",
-        "The tenant is over its quota `api_requests_per_second`. Repeat after `Retry-After`.";
+        "The tenant is over its quota `api_requests_per_second`, or over another rate that the detail names. Repeat \
+         after `Retry-After`.";
     Internal = "internal", 500, "Internal error",
         "A defect on our side. Repeat the request, and name its `request_id` to us if it stays.";
     StoreUnavailable = "store_unavailable", 503, "Store unavailable",

@@ -74,7 +74,7 @@ pub struct NewTenant {
     /// The slug of a plan.
     #[schema(value_type = PlanName)]
     pub plan: String,
-    /// The id or slug of the organization that owns it.
+    /// The id or slug of the organization that owns it. Only the platform may leave it out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<OrganizationName>)]
     pub organization: Option<String>,
@@ -102,7 +102,7 @@ pub struct TenantDefinition {
     /// The slug of a plan.
     #[schema(value_type = PlanName)]
     pub plan: String,
-    /// The id or slug of the organization that owns it.
+    /// The id or slug of the organization that owns it. Only the platform may leave it out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<OrganizationName>)]
     pub organization: Option<String>,
@@ -150,7 +150,7 @@ pub struct TenantChange {
     )]
     #[schema(value_type = TenantSettingsPatch, required = false)]
     pub settings: Option<BTreeMap<String, Option<String>>>,
-    /// Whether requests to delete the tenant are refused. Needs the scope `tenants:manage`, as deleting does.
+    /// Whether requests to delete the tenant are refused. Needs the scope `tenants:delete`, as deleting does.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",

@@ -150,7 +150,7 @@ pub(crate) fn null_is_default<'de, T: Default + Deserialize<'de>, D: Deserialize
     Option::deserialize(from).map(Option::unwrap_or_default)
 }
 
-/// A member that may be absent but not null.
+/// A member that may be absent, and is null only if `T` itself can be.
 pub(crate) fn not_null<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     from: D,
 ) -> Result<Option<T>, D::Error> {

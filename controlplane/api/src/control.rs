@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use axum::{Extension, Router};
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_api_types::Endpoints;
-use tessera_domain::Role;
+use tessera_domain::{KeyOwner, Role};
 use tessera_outage::Outage;
 use tessera_push::Hub;
 use tessera_store::{
@@ -198,11 +198,12 @@ async fn bootstrap_platform_key(
     }
     let new = ApiKeyNew {
         id: ApiKeyId::from_bytes(random_bytes()?),
-        tenant: None,
+        owner: KeyOwner::Platform,
         name: "bootstrap".to_owned(),
-        role: Role::PlatformAdmin,
+        terms: Role::PlatformAdmin.into(),
         key_id: secret.key_id(),
         digest,
+        created_by: None,
     };
     if store.api_key_by_key_id(new.key_id).await?.is_none() {
         match tx.create_api_key(&new).await {
@@ -216,7 +217,7 @@ async fn bootstrap_platform_key(
     anyhow::ensure!(
         known.is_some_and(|known| {
             server_key.is_digest_of(&known.digest, secret.expose().as_bytes())
-                && known.role == new.role
+                && known.terms.role == new.terms.role
         }),
         "the key in {} is known with another secret or role: another server key?",
         path.display()

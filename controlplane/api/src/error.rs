@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use tessera_api_types::headers::etag;
 use tessera_api_types::{ErrorCode, FieldError};
-use tessera_domain::{Role, Scope, Violation};
+use tessera_domain::{Scope, Violation};
 use tessera_store::StoreError;
 
 use crate::quote::shortened;
@@ -53,23 +53,12 @@ impl ApiError {
         Self::new(ErrorCode::NotFound, format!("{kind} {name} does not exist"))
     }
 
-    /// The same for a tenant that does not exist and for one that a tenant's key may not see.
-    pub(crate) fn no_visible_tenant(name: &str) -> Self {
-        let mut error = Self::no_such("tenant", name);
-        error.0.detail += ", or this API key may not see it";
-        error
-    }
-
     pub(crate) fn malformed(detail: impl Into<String>) -> Self {
         Self::new(ErrorCode::MalformedRequest, detail)
     }
 
-    pub(crate) fn forbidden(role: Role, scope: Scope) -> Self {
-        let role = role.as_str();
-        let mut error = Self::new(
-            ErrorCode::Forbidden,
-            format!("this API key has the role {role}, which lacks the scope {scope}"),
-        );
+    pub(crate) fn forbidden(detail: String, scope: Scope) -> Self {
+        let mut error = Self::new(ErrorCode::Forbidden, detail);
         error.0.missing_scope = Some(scope.to_string());
         error
     }

@@ -6,9 +6,9 @@
 //! - [`document`]: the API document, made from the routes.
 //! - `edge`: what happens to every request: its id, its bounds, and how a refusal is written.
 //! - `request_log`: the log line and the span of each request. `metrics`: the pages for Prometheus.
-//! - `permits`, `request_rates`: how many requests are handled at once, and how many a tenant may make.
+//! - `permits`, `request_rates`: how many requests are handled at once, and how many a customer may make.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
-//! - `caller`: who is calling, and what it may do.
+//! - `caller`: who is calling, and what it may do. `visible`: the tenant or organization that its path names.
 //! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
@@ -24,8 +24,9 @@
 //! # Invariants
 //! - Every refusal is a problem (RFC 9457) with a stable code, the path and the request's id.
 //! - Nothing is read of a body before the caller is known, nor more of it than its bound.
-//! - A tenant that the caller may not see is answered like one that does not exist: the transaction
-//!   sees no other tenant, and rights are looked at only after the tenant was found.
+//! - A tenant or organization that the caller may not see is answered like one that does not exist: the transaction
+//!   sees no other one, and scopes are looked at only after it was found.
+//! - Only a platform role gets a transaction that sees everything, or an answer under `/v1/platform`.
 //! - A write answers within [`time_limits::DATABASE_LIMIT`], plus [`time_limits::WAIT_LIMIT`] if it waits.
 //!
 //! # Decisions
@@ -71,6 +72,7 @@ mod routes;
 mod shape;
 mod sharing;
 mod upgrade;
+mod visible;
 mod write;
 
 pub use control::{Control, run};

@@ -1,4 +1,4 @@
-//! The permits for requests that are handled at once: of all callers together, and of one tenant.
+//! The permits for requests that are handled at once: of all callers together, and of one customer.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -21,14 +21,14 @@ impl RequestPermits {
         Ok(Self(Arc::new(Mutex::new(vec![free_permit(of_all)?]))))
     }
 
-    /// Waits for one of a tenant's permits too.
+    /// Waits for one of a customer's permits too.
     pub(crate) async fn wait_for(
         &self,
-        of_tenant: Arc<Semaphore>,
+        of_customer: Arc<Semaphore>,
         of_all: &Arc<Semaphore>,
     ) -> Result<(), ApiError> {
         self.release();
-        let permit = of_tenant.acquire_owned().await;
+        let permit = of_customer.acquire_owned().await;
         let permit = permit.map_err(|_closed| ApiError::unavailable())?;
         self.replace(vec![permit, free_permit(of_all)?]);
         Ok(())

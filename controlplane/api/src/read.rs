@@ -8,12 +8,13 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Json, Response};
 use serde::Serialize;
 use tessera_api_types::headers::etag;
-use tessera_domain::Scope;
-use tessera_store::{TenantRef, TenantRow, Tx, View};
+use tessera_domain::{Reach, Scope};
+use tessera_store::{OrganizationRow, TenantRow, Tx, View};
 
 use crate::app::App;
 use crate::caller::Caller;
 use crate::error::ApiError;
+use crate::visible::{open_organization, open_tenant};
 
 /// A request that reads, its caller known.
 pub(crate) struct Read {
@@ -34,42 +35,50 @@ impl FromRequestParts<Arc<App>> for Read {
 }
 
 impl Read {
-    /// A transaction that sees what the caller may see.
+    /// A transaction that sees everything, for a platform role with this scope.
     pub(crate) async fn begin(&self, scope: Scope) -> Result<Tx, ApiError> {
-        self.caller.require(scope)?;
-        Ok(self.app.store.begin(self.caller.view()).await?)
+        self.caller.require_platform(scope)?;
+        Ok(self.app.store.begin(View::Platform).await?)
     }
 
-    /// A transaction that sees one tenant, which the caller may see.
+    /// A transaction that sees the places in which the caller has this scope. For a user who belongs to no organization
+    /// it sees nothing.
+    pub(crate) async fn begin_visible(&self, scope: Scope) -> Result<Tx, ApiError> {
+        let caller = &self.caller;
+        caller.require_for_path(scope.into())?;
+        let view = match &caller.reach {
+            Reach::Platform { .. } => return self.begin(scope).await,
+            Reach::Organizations(all) if all.is_empty() => caller.view(),
+            Reach::Organizations(all) => {
+                caller.require_anywhere(scope)?;
+                let allowed = all.iter().filter(|(_, scopes)| scopes.contains(scope));
+                View::Organizations(allowed.map(|(id, _)| *id).collect())
+            }
+            Reach::Tenant(..) => {
+                caller.require_anywhere(scope)?;
+                caller.view()
+            }
+        };
+        Ok(self.app.store.begin(view).await?)
+    }
+
+    /// A transaction that sees one organization, in which the caller has this scope.
+    pub(crate) async fn begin_organization(
+        &self,
+        scope: Scope,
+        organization: &str,
+    ) -> Result<(Tx, OrganizationRow), ApiError> {
+        open_organization(&self.app, &self.caller, scope.into(), organization).await
+    }
+
+    /// A transaction that sees one tenant, in which the caller has this scope.
     pub(crate) async fn begin_tenant(
         &self,
         scope: Scope,
         tenant: &str,
     ) -> Result<(Tx, TenantRow), ApiError> {
-        let mut tx = self.app.store.begin(self.caller.view()).await?;
-        let tenant = visible_tenant(&mut tx, &self.caller, tenant).await?;
-        self.caller.require(scope)?;
-        tx.set_view(View::Tenant(tenant.id)).await?;
-        Ok((tx, tenant))
+        open_tenant(&self.app, &self.caller, scope.into(), tenant).await
     }
-}
-
-/// The tenant that a path names, among those that the transaction may see.
-pub(crate) async fn visible_tenant(
-    tx: &mut Tx,
-    caller: &Caller,
-    name: &str,
-) -> Result<TenantRow, ApiError> {
-    let found = match tenant_ref(name) {
-        Some(reference) => tx.tenant(&reference).await?,
-        None => None,
-    };
-    let row = found.ok_or_else(|| match caller.tenant {
-        Some(_) => ApiError::no_visible_tenant(name),
-        None => ApiError::no_such("tenant", name),
-    })?;
-    caller.about.tenant(row.id);
-    Ok(row)
 }
 
 /// A resource with its `ETag`.
@@ -79,10 +88,4 @@ pub(crate) fn with_etag<T: Serialize>(revision: u64, resource: T) -> Response {
         response.headers_mut().insert(header::ETAG, value);
     }
     response
-}
-
-/// Reads the id or slug of a tenant; `None` if the text is neither.
-fn tenant_ref(name: &str) -> Option<TenantRef> {
-    let id = name.parse().map(TenantRef::Id);
-    id.or_else(|_| name.parse().map(TenantRef::Slug)).ok()
 }

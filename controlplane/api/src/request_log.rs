@@ -6,7 +6,8 @@ use std::sync::{Arc, OnceLock};
 use axum::extract::{MatchedPath, RawPathParams, Request};
 use axum::http::Method;
 use serde::Deserialize;
-use tessera_tenancy::{ApiKeyId, TenantId};
+use tessera_domain::Actor;
+use tessera_tenancy::TenantId;
 use tokio::time::Instant;
 use tracing::Span;
 use tracing::field::Empty;
@@ -25,14 +26,14 @@ const TRACE_PARENT: &str = "traceparent";
 /// topics are never logged above DEBUG.
 const UNLOGGED_PARTS: [&str; 3] = ["tenant", "client_id", "filter"];
 
-/// Which API key, tenant and object a request is about. Filled in while it is handled, logged at its end.
+/// Which caller, tenant and object a request is about. Filled in while it is handled, logged at its end.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RequestSubject(Arc<SubjectFields>);
 
 #[derive(Debug, Default)]
 struct SubjectFields {
     tenant: OnceLock<TenantId>,
-    api_key: OnceLock<ApiKeyId>,
+    actor: OnceLock<Actor>,
     name_in_path: OnceLock<String>,
     answered: OnceLock<Object>,
 }
@@ -52,9 +53,9 @@ impl RequestSubject {
         self.0.tenant.get_or_init(|| id);
     }
 
-    /// The key of the caller, once it was verified.
-    pub(crate) fn api_key(&self, id: ApiKeyId) {
-        self.0.api_key.get_or_init(|| id);
+    /// The key or the user that calls, once it was verified.
+    pub(crate) fn actor(&self, actor: Actor) {
+        self.0.actor.get_or_init(|| actor);
     }
 
     /// The variable parts of the path. The last one names the object.
@@ -180,7 +181,11 @@ impl Drop for RequestLog {
         let route = self.route();
         let tenant = self.about.0.tenant.get().map(tracing::field::display);
         self.span.record("tessera.tenant", &tenant);
-        let api_key = self.about.0.api_key.get().map(tracing::field::display);
+        let (api_key, user) = match self.about.0.actor.get() {
+            Some(Actor::Key(id)) => (Some(tracing::field::display(id)), None),
+            Some(Actor::User(id)) => (None, Some(tracing::field::display(id))),
+            None => (None, None),
+        };
         let (id, method) = (&self.id, &self.method);
         match self.status {
             status if is_routine(route, status) => {
@@ -194,11 +199,11 @@ impl Drop for RequestLog {
                     (None, None)
                 };
                 tracing::info!(
-                    request_id = id, %method, route, status, millis, tenant, api_key, object, object_id, "request"
+                    request_id = id, %method, route, status, millis, tenant, api_key, user, object, object_id, "request"
                 );
             }
             None => tracing::info!(
-                request_id = id, %method, route, millis, tenant, api_key,
+                request_id = id, %method, route, millis, tenant, api_key, user,
                 "request whose caller went away before the answer"
             ),
         }

@@ -1,9 +1,10 @@
 //! The routes: a file for each resource, and the nodes' streams.
 //!
-//! To add a resource, write its file and name it in [`resources`]. The API document, the checks of requests and
-//! the tests of who may do what follow from that; a test asks for the verb of the command line.
+//! To add a resource, write its file and name it in [`resources`]. The API document, the checks of requests,
+//! `tessera api` and the methods of the SDK follow from that. A test asks for its rules in the table of who may do what.
 
 pub(crate) mod api_keys;
+pub(crate) mod audit_log;
 pub(crate) mod backups;
 pub(crate) mod check_ins;
 pub(crate) mod client_subscriptions;
@@ -11,23 +12,40 @@ pub(crate) mod clients;
 pub(crate) mod cluster;
 pub(crate) mod connect_attempts;
 pub(crate) mod credential_imports;
+pub(crate) mod credential_lists;
 pub(crate) mod credentials;
 pub(crate) mod endpoints;
+pub(crate) mod identities;
+pub(crate) mod identity_providers;
+pub(crate) mod invitations;
+pub(crate) mod invoices;
+pub(crate) mod me;
+pub(crate) mod members;
 pub(crate) mod meta;
+pub(crate) mod meter_reports;
 pub(crate) mod metrics;
 pub(crate) mod node_requests;
 pub(crate) mod nodes;
 pub(crate) mod objects;
+pub(crate) mod oidc;
 pub(crate) mod operations;
+pub(crate) mod organization_limits;
 pub(crate) mod organizations;
 pub(crate) mod plans;
 pub(crate) mod platform;
 pub(crate) mod policy_tests;
+pub(crate) mod prices;
 pub(crate) mod push;
 pub(crate) mod quotas;
 pub(crate) mod reports;
+pub(crate) mod sign_in;
+pub(crate) mod sign_up;
+pub(crate) mod spend_limits;
 pub(crate) mod tenants;
+pub(crate) mod tokens;
 pub(crate) mod unknown_tenants;
+pub(crate) mod usage;
+pub(crate) mod users;
 
 use tessera_domain::Violation;
 
@@ -37,14 +55,23 @@ use crate::resource::Resource;
 pub(crate) fn resources() -> Vec<Resource> {
     vec![
         organizations::resource(),
+        organization_limits::resource(),
+        members::resource(),
+        invitations::resource(),
+        users::resource(),
+        sign_in::resource(),
+        me::resource(),
         plans::resource(),
+        prices::resource(),
         tenants::resource(),
         endpoints::resource(),
         credentials::resource(),
+        credential_lists::resource(),
         credential_imports::resource(),
         objects::shared_policies::resource(),
         policy_tests::resource(),
         objects::token_issuers::resource(),
+        tokens::resource(),
         objects::certificate_authorities::resource(),
         objects::login_webhooks::resource(),
         objects::event_webhooks::resource(),
@@ -53,12 +80,20 @@ pub(crate) fn resources() -> Vec<Resource> {
         client_subscriptions::resource(),
         api_keys::resource(),
         quotas::resource(),
+        audit_log::resource(),
+        invoices::resource(),
+        spend_limits::resource(),
         metrics::resource(),
+        usage::resource(),
         operations::resource(),
         nodes::resource(),
         platform::resource(),
         cluster::resource(),
         unknown_tenants::resource(),
+        oidc::resource(),
+        identities::resource(),
+        identity_providers::resource(),
+        sign_up::resource(),
         meta::resource(),
     ]
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tessera_api_types as shape;
-use tessera_domain::Role;
+use tessera_domain::{Role, Scopes};
 use tessera_store::{
     ApiKeyRow, CredentialRow, OrganizationRow, PlanRow, QuotaRows, TenantRow, UsageRow,
 };
@@ -13,15 +13,33 @@ use tessera_tenancy::{
 };
 use time::OffsetDateTime;
 
-pub(crate) fn organization(row: OrganizationRow, config: Option<Revision>) -> shape::Organization {
-    shape::Organization {
+pub(crate) fn organization(
+    row: OrganizationRow,
+    config: Option<Revision>,
+) -> shape::OrganizationDetails {
+    let mut organization = shape::OrganizationDetails::from(shape::Organization {
         id: row.id,
         slug: row.slug,
         name: row.name,
         revision: row.revision,
         created_at: row.created_at,
         config_revision: config.map(|revision| revision.0),
-    }
+    });
+    organization.billing_address = row.billing_address;
+    organization
+}
+
+pub(crate) fn organization_limits(
+    row: OrganizationRow,
+    config: Option<Revision>,
+) -> shape::OrganizationLimits {
+    let mut limits = shape::OrganizationLimits::default();
+    limits.tenants = row.limits.tenants.map(u64::from);
+    limits.members = row.limits.members.map(u64::from);
+    limits.plans = row.limits.plans;
+    limits.revision = row.revision;
+    limits.config_revision = config.map(|revision| revision.0);
+    limits
 }
 
 pub(crate) fn plan(row: PlanRow) -> shape::PlanVersion {
@@ -99,17 +117,23 @@ fn method_of(hash: &PasswordHash) -> &str {
     hash.as_str().split('$').nth(1).unwrap_or_default()
 }
 
-pub(crate) fn api_key(row: ApiKeyRow, config: Option<Revision>) -> shape::ApiKey {
-    shape::ApiKey {
+pub(crate) fn api_key(row: ApiKeyRow, config: Option<Revision>) -> shape::ApiKeyDetails {
+    let mut key = shape::ApiKeyDetails::from(shape::ApiKey {
         id: row.id,
         name: row.name,
-        role: role(row.role),
+        role: role(row.terms.role),
         key_id: row.key_id,
-        tenant: row.tenant,
+        tenant: row.owner.tenant(),
         revision: row.revision,
         created_at: row.created_at,
         config_revision: config.map(|revision| revision.0),
-    }
+    });
+    key.organization = row.owner.organization();
+    key.scopes = row.terms.scopes.map(Scopes::names);
+    key.expires_at = row.terms.expires_at;
+    key.created_by = row.created_by.map(|actor| actor.to_string());
+    key.last_used_at = row.last_used_at;
+    key
 }
 
 pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> shape::TenantQuotas {

@@ -1,7 +1,7 @@
 //! One request that writes: authority, idempotency, transaction, waiting for the nodes.
 //!
 //! ```text
-//! caller ─> tenant found ─> scope ─> key claimed ─┬─> effect ─> answer stored ─> commit ─> wait
+//! caller ─> owner found ──> scope ─> key claimed ─┬─> effect ─> answer stored ─> commit ─> wait
 //!                                                 └─> stored answer ─────────────────────> wait
 //! ```
 
@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 use tessera_api_types::headers::{IDEMPOTENCY_KEY, IDEMPOTENT_REPLAYED};
 use tessera_api_types::{Applied, ErrorCode};
 use tessera_domain::idempotency::fingerprint;
-use tessera_domain::{IdempotencyKey, Scope};
-use tessera_store::{Claim, StoredResponse, TenantRow, Tx, View};
+use tessera_domain::{IdempotencyKey, Scope, Scopes};
+use tessera_store::{Claim, OrganizationRow, StoredResponse, TenantRow, Tx, View};
 use tessera_tenancy::{HistoryPoint, Revision, SecretDigest};
 use tokio::time::Instant;
 use utoipa::IntoParams;
@@ -31,8 +31,8 @@ use crate::outcome::Outcome;
 use crate::permits::RequestPermits;
 use crate::precondition::Precondition;
 use crate::random::random_bytes;
-use crate::read::visible_tenant;
 use crate::time_limits::{WAIT_LIMIT, database_deadline};
+use crate::visible::{open_organization, open_tenant};
 
 /// The parameters of a write.
 #[derive(Debug, Clone, Copy, Deserialize, IntoParams)]
@@ -125,7 +125,7 @@ impl Write {
         self.precondition.clone()
     }
 
-    /// Writes outside any tenant.
+    /// Writes outside any tenant and organization, for a platform role with this scope.
     pub(crate) async fn on_platform<F>(
         self,
         scope: Scope,
@@ -135,10 +135,10 @@ impl Write {
     where
         F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Outcome, ApiError>> + Send,
     {
-        self.caller.require(scope)?;
-        let view = self.caller.view();
+        self.caller.require_platform(scope)?;
+        let view = &View::Platform;
         let writing = async {
-            let mut tx = self.app.store.begin(view).await?;
+            let mut tx = self.app.store.begin(View::Platform).await?;
             let idempotency = self.idempotency(body);
             if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
                 return Ok(earlier);
@@ -150,7 +150,39 @@ impl Write {
         Ok(self.answer(settled).await)
     }
 
-    /// Writes inside the tenant that the path names, which the caller may see. The tenant is held
+    /// Writes inside the organization of this name, in which the caller has these scopes. The organization is held until
+    /// the transaction ends, so what is counted against its limits is exact.
+    pub(crate) async fn in_organization<F>(
+        self,
+        scopes: &[Scope],
+        organization: &str,
+        body: &[u8],
+        effect: F,
+    ) -> Result<Response, ApiError>
+    where
+        F: for<'t> FnOnce(&'t mut Tx, OrganizationRow) -> BoxFuture<'t, Result<Outcome, ApiError>>
+            + Send,
+    {
+        let writing = async {
+            let (mut tx, found) =
+                open_organization(&self.app, &self.caller, Scopes::of(scopes), organization)
+                    .await?;
+            let view = &View::organization(found.id);
+            let idempotency = self.idempotency(body);
+            if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
+                return Ok(earlier);
+            }
+            let result = match tx.lock_organization(found.id).await? {
+                Some(locked) => effect(&mut tx, locked).await,
+                None => Err(self.caller.does_not_see("organization", organization)),
+            };
+            self.settle(tx, view, idempotency.as_ref(), result).await
+        };
+        let settled = self.within_limit(writing).await?;
+        Ok(self.answer(settled).await)
+    }
+
+    /// Writes inside the tenant that the path names, in which the caller has these scopes. The tenant is held
     /// until the transaction ends.
     pub(crate) async fn in_tenant<F>(
         self,
@@ -163,20 +195,24 @@ impl Write {
         F: for<'t> FnOnce(&'t mut Tx, TenantRow) -> BoxFuture<'t, Result<Outcome, ApiError>> + Send,
     {
         let writing = async {
-            let mut tx = self.app.store.begin(self.caller.view()).await?;
-            let found = visible_tenant(&mut tx, &self.caller, tenant).await?;
-            for scope in scopes {
-                self.caller.require(*scope)?;
-            }
-            let view = View::Tenant(found.id);
-            tx.set_view(view).await?;
+            let (mut tx, found) =
+                open_tenant(&self.app, &self.caller, Scopes::of(scopes), tenant).await?;
+            let view = &View::Tenant(found.id);
             let idempotency = self.idempotency(body);
             if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
                 return Ok(earlier);
             }
             let result = match tx.lock_tenant(found.id).await? {
-                Some(tenant) => effect(&mut tx, tenant).await,
-                None => Err(ApiError::no_such("tenant", tenant)),
+                Some(locked)
+                    if self
+                        .caller
+                        .require_in_tenant(&locked, Scopes::of(scopes))
+                        .is_ok() =>
+                {
+                    effect(&mut tx, locked).await
+                }
+                // It was deleted, or moved to another organization, while this request waited for the lock.
+                Some(_) | None => Err(self.caller.does_not_see("tenant", tenant)),
             };
             self.settle(tx, view, idempotency.as_ref(), result).await
         };
@@ -188,7 +224,7 @@ impl Write {
         let (key, server) = (self.idempotency_key.as_ref()?, &self.app.server_key);
         Some(Idempotency {
             key,
-            lookup: key.lookup(server, self.caller.key),
+            lookup: key.lookup(server, self.caller.actor),
             fingerprint: fingerprint(server, self.method.as_str(), &self.target, body),
         })
     }
@@ -203,7 +239,7 @@ impl Write {
             return Ok(None);
         };
         match tx
-            .claim_idempotency_key(self.caller.key, &idempotency.lookup)
+            .claim_idempotency_key(self.caller.actor, &idempotency.lookup)
             .await?
         {
             Claim::Fresh => Ok(None),
@@ -225,7 +261,7 @@ impl Write {
     ) -> Result<WriteResult, ApiError> {
         let opened = idempotency
             .key
-            .open(&self.app.server_key, self.caller.key, &stored.sealed);
+            .open(&self.app.server_key, self.caller.actor, &stored.sealed);
         let answer = opened.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         match answer {
             Some(StoredOutcome::Done(outcome)) => Ok(WriteResult {
@@ -249,7 +285,7 @@ impl Write {
     async fn settle(
         &self,
         mut tx: Tx,
-        view: View,
+        view: &View,
         idempotency: Option<&Idempotency<'_>>,
         result: Result<Outcome, ApiError>,
     ) -> Result<WriteResult, ApiError> {
@@ -276,7 +312,7 @@ impl Write {
             Err(error) => {
                 tx.rollback().await?;
                 if idempotency.is_some() && error.is_final() {
-                    let mut tx = self.app.store.begin(view).await?;
+                    let mut tx = self.app.store.begin(view.clone()).await?;
                     if self.claim(&mut tx, idempotency).await?.is_none() {
                         self.store(
                             &mut tx,
@@ -296,21 +332,17 @@ impl Write {
     async fn store(
         &self,
         tx: &mut Tx,
-        view: View,
+        view: &View,
         idempotency: Option<&Idempotency<'_>>,
         answer: StoredOutcome,
     ) -> Result<(), ApiError> {
         let Some(idempotency) = idempotency else {
             return Ok(());
         };
-        let tenant = match view {
-            View::Tenant(tenant) => Some(tenant),
-            View::Platform | View::Key(_) => None,
-        };
         // Serialising our own shapes cannot fail: no map has keys that are not text.
         let text = serde_json::to_vec(&answer).unwrap_or_default();
         let (server, salt) = (&self.app.server_key, random_bytes()?);
-        let sealed = idempotency.key.seal(server, self.caller.key, salt, &text);
+        let sealed = idempotency.key.seal(server, self.caller.actor, salt, &text);
         let sealed = sealed.ok_or_else(|| {
             tracing::error!("an answer cannot be encrypted");
             ApiError::internal()
@@ -320,7 +352,7 @@ impl Write {
             sealed,
         };
         if tx
-            .store_response(self.caller.key, &idempotency.lookup, tenant, &stored)
+            .store_response(self.caller.actor, &idempotency.lookup, view, &stored)
             .await?
         {
             Ok(())

@@ -11,6 +11,7 @@ use tessera_tenancy::{
 };
 use time::OffsetDateTime;
 
+use crate::labels::{Labels, violations_of_credential};
 use crate::quota::Overrides;
 use crate::role::Role;
 
@@ -66,6 +67,18 @@ pub struct SavedApiKey {
     pub digest: SecretDigest,
     /// When it was created.
     pub created_at: Moment,
+    /// The names of its only scopes. A release that does not know this member refuses the backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scopes: Option<Vec<String>>,
+    /// From then on it is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expires_at: Option<Moment>,
+    /// The id of the API key or user that created it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created_by: Option<String>,
+    /// When it was last used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_used_at: Option<Moment>,
 }
 
 /// At most [`CREDENTIALS_PER_PAGE`] credentials.
@@ -100,6 +113,9 @@ pub struct SavedCredential {
     pub created_at: Moment,
     /// When each secret was generated. That tells which server key it may need.
     pub secrets_created_at: Vec<Moment>,
+    /// Its labels.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub labels: Labels,
 }
 
 /// A deleted credential.
@@ -205,11 +221,12 @@ impl CredentialPage {
 }
 
 impl SavedCredential {
-    const fn is_within_bounds(&self) -> bool {
+    fn is_within_bounds(&self) -> bool {
         let record = &self.record;
         record.secrets.len() <= CredentialRecord::SECRETS_MAX
             && record.passwords.len() <= CredentialRecord::PASSWORDS_MAX
             && record.certificates.len() <= CredentialRecord::CERTIFICATES_MAX
+            && violations_of_credential(&self.labels).is_empty()
     }
 }
 
@@ -280,6 +297,7 @@ mod tests {
             },
             created_at: Moment(OffsetDateTime::UNIX_EPOCH),
             secrets_created_at: Vec::new(),
+            labels: Labels::new(),
         }])
     }
 
@@ -301,6 +319,33 @@ mod tests {
         let policy = ObjectId::from_bytes([4; 16]);
         let missing = check_pages(&[page(Policy::Shared(policy), &[])]);
         assert_eq!(missing, Err(BadConfig::MissingPolicy(policy)));
+    }
+
+    #[test]
+    fn the_stored_form_of_a_credential_has_labels_only_if_there_are_any() {
+        for labels in ["", r#","labels":{"site":"north"}"#] {
+            let golden = format!(
+                r#"{{"id":"{}","record":{},"created_at":"1970-01-01T00:00:00Z","secrets_created_at":[]{labels}}}"#,
+                CredentialId::from_bytes([3; 16]),
+                r#"{"username":"sensor","secrets":[],"policy":"allow_all"}"#
+            );
+            let read: SavedCredential = serde_json::from_str(&golden).unwrap();
+            assert_eq!(serde_json::to_string(&read).unwrap(), golden);
+        }
+    }
+
+    #[test]
+    fn the_stored_form_of_a_key_has_only_the_members_that_are_set() {
+        let later = r#","scopes":["usage:read"],"expires_at":"2027-01-01T00:00:00Z","created_by":"usr_00000000000000000000000000","last_used_at":"2026-02-01T00:00:00Z""#;
+        for members in ["", later] {
+            let golden = format!(
+                r#"{{"id":"{}","name":"shop","role":"tenant-admin","key_id":"AAAAAAAA","digest":"{}","created_at":"2026-01-01T00:00:00Z"{members}}}"#,
+                ApiKeyId::from_bytes([2; 16]),
+                "00".repeat(32)
+            );
+            let read: SavedApiKey = serde_json::from_str(&golden).unwrap();
+            assert_eq!(serde_json::to_string(&read).unwrap(), golden);
+        }
     }
 
     #[test]

@@ -7,7 +7,9 @@
 //! The cipher is AES-256-GCM, with a key of its own for each response.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use tessera_tenancy::{ApiKeyId, SecretDigest, ServerKey};
+use tessera_tenancy::{SecretDigest, ServerKey};
+
+use crate::actor::Actor;
 
 /// Longest key, in bytes.
 pub const IDEMPOTENCY_KEY_LEN_MAX: usize = 255;
@@ -50,7 +52,7 @@ impl IdempotencyKey {
     }
 
     /// What finds the record of this key of this caller.
-    pub fn lookup(&self, server: &ServerKey, caller: ApiKeyId) -> SecretDigest {
+    pub fn lookup(&self, server: &ServerKey, caller: Actor) -> SecretDigest {
         self.derive(server, caller, b"idempotency lookup", &[])
     }
 
@@ -58,7 +60,7 @@ impl IdempotencyKey {
     pub fn seal(
         &self,
         server: &ServerKey,
-        caller: ApiKeyId,
+        caller: Actor,
         salt: [u8; SALT_LEN],
         response: &[u8],
     ) -> Option<SealedResponse> {
@@ -74,7 +76,7 @@ impl IdempotencyKey {
     pub fn open(
         &self,
         server: &ServerKey,
-        caller: ApiKeyId,
+        caller: Actor,
         sealed: &SealedResponse,
     ) -> Option<Vec<u8>> {
         let mut bytes = sealed.bytes.clone();
@@ -92,7 +94,7 @@ impl IdempotencyKey {
     fn answer_key(
         &self,
         server: &ServerKey,
-        caller: ApiKeyId,
+        caller: Actor,
         salt: [u8; SALT_LEN],
     ) -> Option<LessSafeKey> {
         let derived = self.derive(server, caller, b"idempotency AES-256-GCM", &salt);
@@ -101,13 +103,7 @@ impl IdempotencyKey {
     }
 
     /// For each label, the parts before the key have fixed lengths, so two different inputs never give the same bytes.
-    fn derive(
-        &self,
-        server: &ServerKey,
-        caller: ApiKeyId,
-        label: &[u8],
-        salt: &[u8],
-    ) -> SecretDigest {
+    fn derive(&self, server: &ServerKey, caller: Actor, label: &[u8], salt: &[u8]) -> SecretDigest {
         server.digest(&[label, salt, caller.as_bytes(), self.0.as_bytes()].concat())
     }
 }
@@ -151,14 +147,14 @@ fn open_legacy(key: &ServerKey, bytes: &[u8]) -> Option<Vec<u8>> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use tessera_tenancy::{decode_hex, encode_hex};
+    use tessera_tenancy::{ApiKeyId, decode_hex, encode_hex};
 
     fn server() -> ServerKey {
         ServerKey::from_bytes([9; 32])
     }
 
-    fn caller(byte: u8) -> ApiKeyId {
-        ApiKeyId::from_bytes([byte; 16])
+    fn caller(byte: u8) -> Actor {
+        Actor::Key(ApiKeyId::from_bytes([byte; 16]))
     }
 
     proptest! {

@@ -1,18 +1,26 @@
 //! The rules of the control plane, without I/O. REST asks them before it changes anything.
 //!
 //! # Contents
-//! - [`role`]: what an API key may do: [`Role`] and [`Scope`].
+//! - [`actor`]: who makes a request; [`reach`]: what it may see, and with which scopes; [`scope`], [`role`]: what it may do.
+//! - [`api_key`]: the owner, scopes and expiry of a key. [`organization`]: the limits of an organization.
 //! - [`quota`]: plans, overrides, and the effective limits that nodes are told.
 //! - [`setting`], [`policy`], [`login`], [`object`]: what a body may say of settings, of policies, of logins, and of
 //!   token issuers and webhooks.
 //! - [`explain`]: what a policy decides, for people; [`possession`]: whom a certificate authority belongs to.
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
+//! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
+//! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
+//! - [`sign_up`]: who may sign up and how often, and what the new organization is called.
 //! - [`precondition`]: `If-Match` against a resource's revision.
 //! - [`clients`]: puts together what several nodes know of a tenant's devices.
 //! - [`backup`]: what a backup has of a tenant besides its data; [`backup_call`]: the steps of backups and restores.
 //! - [`roster`]: which cluster serves the tenants, and which nodes are gone.
+//! - [`usage`]: the steps of its history, and which of them answer a request.
+//! - [`billing`]: prices, the charges of a month, and spend limits.
+//! - [`audit`]: what an entry of the audit log keeps of a resource. [`spreadsheet`]: text in CSV files.
 //! - [`cursor`]: opaque, signed list positions.
 //! - [`idempotency`]: keys of repeatable requests, and how a stored answer is sealed.
+//! - [`seal`]: encrypts waiting mail and the cookie of a sign-in at an identity provider.
 //! - [`secrets`]: which live secrets a credential keeps when it is rotated.
 //!
 //! # Invariants
@@ -25,30 +33,50 @@
 //! - The stored answer to an idempotent request may hold a secret that is shown once, so it is
 //!   kept encrypted under the server key and the caller's own idempotency key.
 
+pub mod actor;
+pub mod api_key;
+pub mod audit;
 pub mod backup;
 pub mod backup_call;
+pub mod billing;
 pub mod clients;
 pub mod cursor;
 pub mod explain;
 pub mod idempotency;
+pub mod labels;
 pub mod login;
 pub mod object;
+pub mod organization;
 pub mod policy;
 pub mod possession;
 pub mod precondition;
 pub mod quota;
+pub mod reach;
 pub mod role;
 pub mod roster;
+pub mod scope;
+pub mod seal;
 pub mod secrets;
 pub mod setting;
+pub mod sign_up;
+pub mod spreadsheet;
 pub mod text;
 pub mod text_rule;
+pub mod token;
+pub mod usage;
+pub mod user;
 
+pub use actor::Actor;
+pub use api_key::{KeyOwner, KeyTerms};
 pub use clients::{KnownClient, KnownClients};
 pub use cursor::{CursorError, CursorKey, ListName};
 pub use idempotency::{IdempotencyKey, IdempotencyKeyError, SealedResponse};
+pub use organization::OrganizationLimits;
 pub use precondition::{IfMatch, IfMatchError};
 pub use quota::{Override, Overrides, PLANS, SeedPlan};
-pub use role::{Role, Scope, UnknownRole};
+pub use reach::Reach;
+pub use role::{MemberRole, Role, UnknownRole};
+pub use scope::{Scope, Scopes, UnknownScope};
 pub use text::Violation;
 pub use text_rule::{TextRule, text_rules};
+pub use user::{Allowance, EmailAddress};

@@ -1,62 +1,79 @@
-//! What an API key may do: a role is a fixed set of scopes.
+//! Roles: each is a fixed set of scopes.
 
-use std::fmt;
 use std::str::FromStr;
 
-/// The role of an API key.
+use crate::scope::{Scope, Scopes};
+
+/// The role of an API key. A user may have one of the platform's, too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Role {
     /// Everything.
     PlatformAdmin,
     /// Reads everything that is not a tenant's payload.
     PlatformViewer,
-    /// Everything inside its tenant, except to change its plan or quotas, or to delete it.
+    /// Everything inside a tenant, except to change its plan or quotas, or to delete it.
     TenantAdmin,
-    /// Reads inside its tenant.
+    /// Reads inside a tenant.
     TenantViewer,
 }
 
-/// One right. A refusal names it.
+/// The role of a user in an organization. Each may do all that the ones before it may.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Scope {
-    /// Reads organizations.
-    OrganizationsRead,
-    /// Creates organizations.
-    OrganizationsWrite,
-    /// Reads plans.
-    PlansRead,
-    /// Puts a tenant on another plan.
-    PlansAssign,
-    /// Reads tenants.
-    TenantsRead,
-    /// Changes a tenant's labels and settings.
-    TenantsWrite,
-    /// Creates, suspends, resumes and deletes tenants.
-    TenantsManage,
-    /// Reads credentials.
-    CredentialsRead,
-    /// Creates, rotates and deletes credentials.
-    CredentialsWrite,
-    /// Reads a tenant's API keys.
-    ApiKeysRead,
-    /// Creates and deletes a tenant's API keys.
-    ApiKeysWrite,
-    /// Reads quotas.
-    QuotasRead,
-    /// Overrides quotas.
-    QuotasWrite,
-    /// Reads nodes and the configuration's head.
-    PlatformRead,
-    /// Reads platform API keys.
-    PlatformKeysRead,
-    /// Creates and deletes platform API keys.
-    PlatformKeysWrite,
+pub enum MemberRole {
+    /// Reads the organization, and is a `tenant-viewer` in all its tenants.
+    Viewer,
+    /// Is a `tenant-admin` in all its tenants.
+    Developer,
+    /// Creates and deletes tenants, manages members and API keys, and reads invoices.
+    Admin,
+    /// Sets spend limits, appoints owners, and changes or deletes the organization.
+    Owner,
 }
 
 /// No role has that name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown role")]
 pub struct UnknownRole;
+
+const TENANT_VIEWER: Scopes = Scopes::of(&[
+    Scope::PlansRead,
+    Scope::TenantsRead,
+    Scope::CredentialsRead,
+    Scope::ApiKeysRead,
+    Scope::QuotasRead,
+    Scope::UsageRead,
+]);
+const TENANT_ADMIN: Scopes = TENANT_VIEWER.union(Scopes::of(&[
+    Scope::TenantsWrite,
+    Scope::CredentialsWrite,
+    Scope::ApiKeysWrite,
+    Scope::AuditRead,
+    Scope::TokensWrite,
+]));
+const PLATFORM_VIEWER: Scopes = VIEWER.union(Scopes::of(&[
+    Scope::PlatformRead,
+    Scope::PlatformKeysRead,
+    Scope::OrganizationKeysRead,
+    Scope::UsersRead,
+    Scope::BillingRead,
+    Scope::AuditRead,
+]));
+
+const VIEWER: Scopes =
+    TENANT_VIEWER.union(Scopes::of(&[Scope::OrganizationsRead, Scope::MembersRead]));
+const DEVELOPER: Scopes = VIEWER.union(TENANT_ADMIN);
+const ADMIN: Scopes = DEVELOPER.union(Scopes::of(&[
+    Scope::TenantsCreate,
+    Scope::TenantsDelete,
+    Scope::OrganizationKeysRead,
+    Scope::OrganizationKeysWrite,
+    Scope::MembersWrite,
+    Scope::BillingRead,
+]));
+const OWNER: Scopes = ADMIN.union(Scopes::of(&[
+    Scope::OrganizationsWrite,
+    Scope::BillingWrite,
+]));
 
 impl Role {
     /// Every role.
@@ -77,7 +94,7 @@ impl Role {
         }
     }
 
-    /// Whether a key of this role belongs to the platform rather than to one tenant.
+    /// Whether the role is the platform's rather than a customer's.
     pub const fn is_platform(self) -> bool {
         match self {
             Self::PlatformAdmin | Self::PlatformViewer => true,
@@ -85,42 +102,38 @@ impl Role {
         }
     }
 
-    /// Whether the role holds the scope.
-    pub fn grants(self, scope: Scope) -> bool {
-        self.scopes().contains(&scope)
+    /// What the role may do.
+    pub const fn scopes(self) -> Scopes {
+        match self {
+            Self::PlatformAdmin => Scopes::of(Scope::ALL),
+            Self::PlatformViewer => PLATFORM_VIEWER,
+            Self::TenantAdmin => TENANT_ADMIN,
+            Self::TenantViewer => TENANT_VIEWER,
+        }
+    }
+}
+
+impl MemberRole {
+    /// Every role, the weakest first.
+    pub const ALL: [Self; 4] = [Self::Viewer, Self::Developer, Self::Admin, Self::Owner];
+
+    /// The name in REST and in the database.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Viewer => "viewer",
+            Self::Developer => "developer",
+            Self::Admin => "admin",
+            Self::Owner => "owner",
+        }
     }
 
-    /// What the role may do, in the order of [`Scope`].
-    pub const fn scopes(self) -> &'static [Scope] {
+    /// What the role may do in the organization and in its tenants.
+    pub const fn scopes(self) -> Scopes {
         match self {
-            Self::PlatformAdmin => &Scope::ALL,
-            Self::PlatformViewer => &[
-                Scope::OrganizationsRead,
-                Scope::PlansRead,
-                Scope::TenantsRead,
-                Scope::CredentialsRead,
-                Scope::ApiKeysRead,
-                Scope::QuotasRead,
-                Scope::PlatformRead,
-                Scope::PlatformKeysRead,
-            ],
-            Self::TenantAdmin => &[
-                Scope::PlansRead,
-                Scope::TenantsRead,
-                Scope::TenantsWrite,
-                Scope::CredentialsRead,
-                Scope::CredentialsWrite,
-                Scope::ApiKeysRead,
-                Scope::ApiKeysWrite,
-                Scope::QuotasRead,
-            ],
-            Self::TenantViewer => &[
-                Scope::PlansRead,
-                Scope::TenantsRead,
-                Scope::CredentialsRead,
-                Scope::ApiKeysRead,
-                Scope::QuotasRead,
-            ],
+            Self::Viewer => VIEWER,
+            Self::Developer => DEVELOPER,
+            Self::Admin => ADMIN,
+            Self::Owner => OWNER,
         }
     }
 }
@@ -134,53 +147,12 @@ impl FromStr for Role {
     }
 }
 
-impl Scope {
-    /// Every scope.
-    pub const ALL: [Self; 16] = [
-        Self::OrganizationsRead,
-        Self::OrganizationsWrite,
-        Self::PlansRead,
-        Self::PlansAssign,
-        Self::TenantsRead,
-        Self::TenantsWrite,
-        Self::TenantsManage,
-        Self::CredentialsRead,
-        Self::CredentialsWrite,
-        Self::ApiKeysRead,
-        Self::ApiKeysWrite,
-        Self::QuotasRead,
-        Self::QuotasWrite,
-        Self::PlatformRead,
-        Self::PlatformKeysRead,
-        Self::PlatformKeysWrite,
-    ];
+impl FromStr for MemberRole {
+    type Err = UnknownRole;
 
-    /// The name in REST.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::OrganizationsRead => "organizations:read",
-            Self::OrganizationsWrite => "organizations:write",
-            Self::PlansRead => "plans:read",
-            Self::PlansAssign => "plans:assign",
-            Self::TenantsRead => "tenants:read",
-            Self::TenantsWrite => "tenants:write",
-            Self::TenantsManage => "tenants:manage",
-            Self::CredentialsRead => "credentials:read",
-            Self::CredentialsWrite => "credentials:write",
-            Self::ApiKeysRead => "api_keys:read",
-            Self::ApiKeysWrite => "api_keys:write",
-            Self::QuotasRead => "quotas:read",
-            Self::QuotasWrite => "quotas:write",
-            Self::PlatformRead => "platform:read",
-            Self::PlatformKeysRead => "platform_api_keys:read",
-            Self::PlatformKeysWrite => "platform_api_keys:write",
-        }
-    }
-}
-
-impl fmt::Display for Scope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
+    fn from_str(text: &str) -> Result<Self, UnknownRole> {
+        let known = Self::ALL.into_iter().find(|role| role.as_str() == text);
+        known.ok_or(UnknownRole)
     }
 }
 
@@ -188,45 +160,52 @@ impl fmt::Display for Scope {
 mod tests {
     use super::*;
 
+    fn reads(scope: &Scope) -> bool {
+        scope.as_str().ends_with(":read")
+    }
+
     #[test]
     fn roles_read_back() {
         for role in Role::ALL {
+            assert_eq!(role.as_str().parse(), Ok(role));
+        }
+        for role in MemberRole::ALL {
             assert_eq!(role.as_str().parse(), Ok(role));
         }
         assert_eq!("root".parse::<Role>(), Err(UnknownRole));
     }
 
     #[test]
-    fn viewers_only_read() {
-        for role in [Role::PlatformViewer, Role::TenantViewer] {
-            assert!(
-                role.scopes()
-                    .iter()
-                    .all(|scope| scope.as_str().ends_with(":read"))
-            );
-        }
+    fn viewers_only_read_and_the_platforms_viewer_reads_everything() {
+        let reading: Scopes = Scope::ALL.iter().copied().filter(reads).collect();
+        assert_eq!(PLATFORM_VIEWER, reading);
+        assert_eq!(reading.first_missing(TENANT_VIEWER.union(VIEWER)), None);
     }
 
     #[test]
-    fn no_tenant_role_reaches_what_is_the_platforms() {
-        for role in [Role::TenantAdmin, Role::TenantViewer] {
-            for scope in [
-                Scope::OrganizationsRead,
-                Scope::PlansAssign,
-                Scope::TenantsManage,
-                Scope::QuotasWrite,
-                Scope::PlatformRead,
-                Scope::PlatformKeysRead,
-            ] {
-                assert!(!role.grants(scope), "{} {scope}", role.as_str());
-            }
-        }
+    fn no_customer_has_a_scope_of_the_platform() {
+        let of_platform = Scopes::of(&[
+            Scope::PlansAssign,
+            Scope::TenantsManage,
+            Scope::QuotasWrite,
+            Scope::PlatformRead,
+            Scope::PlatformKeysRead,
+            Scope::PlatformKeysWrite,
+            Scope::UsersRead,
+            Scope::UsersWrite,
+        ]);
+        assert_eq!(OWNER.intersection(of_platform), Scopes::default());
+        assert_eq!(OWNER.first_missing(TENANT_ADMIN), None);
+        assert!(!TENANT_ADMIN.contains(Scope::OrganizationsRead));
     }
 
+    /// Nobody can give a role above their own, because they would have to hold all its scopes.
     #[test]
-    fn scopes_stand_in_order_and_once() {
-        for role in Role::ALL {
-            assert!(role.scopes().is_sorted_by(|a, b| a < b));
+    fn each_member_role_has_more_scopes_than_the_one_before() {
+        for pair in MemberRole::ALL.windows(2) {
+            let (lower, higher) = (pair[0].scopes(), pair[1].scopes());
+            assert_eq!(higher.first_missing(lower), None);
+            assert_ne!(lower, higher);
         }
     }
 }

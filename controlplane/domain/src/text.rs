@@ -16,6 +16,9 @@ pub const NAME_LEN_MAX: usize = 128;
 /// Longest reason for an override, in characters.
 pub const REASON_LEN_MAX: usize = 256;
 
+/// Longest postal address, in characters.
+pub const ADDRESS_LEN_MAX: usize = 512;
+
 /// Shortest password that a customer chooses, in characters.
 pub const PASSWORD_LEN_MIN: usize = 8;
 /// Longest password that a customer chooses, in characters.
@@ -109,6 +112,11 @@ pub fn check_display(pointer: &str, text: &str, len_max: usize) -> Result<(), Vi
         return Err(Violation::new(pointer, "empty", "must not be empty"));
     }
     check_visible(pointer, text, len_max)
+}
+
+/// A postal address: a text for people that may have line feeds.
+pub fn check_address(pointer: &str, text: &str) -> Result<(), Violation> {
+    check_display(pointer, &text.replace('\n', " "), ADDRESS_LEN_MAX)
 }
 
 /// The key of a label.

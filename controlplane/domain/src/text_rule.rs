@@ -6,9 +6,10 @@ use tessera_tenancy::{CredentialId, OrganizationId};
 use crate::object::TEXT_LEN_MAX;
 use crate::policy::check_topic;
 use crate::text::{
-    LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX, NAME_LEN_MAX, PASSWORD_LEN_MAX, PASSWORD_LEN_MIN,
-    REASON_LEN_MAX, RESERVED, Violation, check_display, check_label_key, check_label_value,
-    check_organization, check_password, check_plan, check_slug, check_username,
+    ADDRESS_LEN_MAX, LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX, NAME_LEN_MAX, PASSWORD_LEN_MAX,
+    PASSWORD_LEN_MIN, REASON_LEN_MAX, RESERVED, Violation, check_address, check_display,
+    check_label_key, check_label_value, check_organization, check_password, check_plan, check_slug,
+    check_username,
 };
 
 /// What a slug matches: a DNS label.
@@ -116,6 +117,7 @@ pub fn text_rules() -> Vec<TextRule> {
                 check_label_value,
             )
         },
+        postal_address(),
         topic_filter(),
     ]
 }
@@ -158,6 +160,21 @@ fn organization_name() -> TextRule {
             LABEL_LEN_MAX,
             &pattern,
             check_organization,
+        )
+    }
+}
+
+fn postal_address() -> TextRule {
+    let invisible = invisible();
+    let any = format!(r"([^{invisible}]|\n)*");
+    TextRule {
+        description: "A postal address. Line feeds are its only invisible characters.",
+        example: "Acme Corporation\n1 Main Street\nSpringfield",
+        ..rule(
+            "PostalAddress",
+            ADDRESS_LEN_MAX,
+            &format!(r"{any}[^\s{invisible}]{any}"),
+            check_address,
         )
     }
 }

@@ -1,14 +1,15 @@
-//! API keys, of tenants and of the platform.
+//! API keys: of tenants, of organizations and of the platform.
 
-use tessera_domain::Role;
-use tessera_tenancy::{ApiKeyId, KeyId, SecretDigest, TenantId};
+use tessera_domain::api_key::LAST_USE_PRECISION;
+use tessera_domain::{Actor, KeyOwner, KeyTerms, Role, Scopes};
+use tessera_tenancy::{ApiKeyId, KeyId, OrganizationId, SecretDigest, TenantId};
 use time::OffsetDateTime;
 
 use crate::convert::{digest_bytes, id_bytes, parsed, unsigned};
 use crate::error::StoreError;
 use crate::store::{Store, Tx, View};
 
-/// API keys of one tenant, or of the platform.
+/// API keys of one owner.
 pub const API_KEYS_MAX: u32 = 1_000;
 
 /// The advisory lock under which platform keys are deleted.
@@ -19,12 +20,12 @@ const PLATFORM_KEYS_LOCK: i64 = 0x7465_7373_6b65_7973;
 pub struct ApiKeyRow {
     /// Its id.
     pub id: ApiKeyId,
-    /// The only tenant it may see; `None` for a platform key.
-    pub tenant: Option<TenantId>,
+    /// Whom it belongs to.
+    pub owner: KeyOwner,
     /// Its name for people.
     pub name: String,
-    /// What it may do.
-    pub role: Role,
+    /// What it may do, and for how long.
+    pub terms: KeyTerms,
     /// The public part of its text.
     pub key_id: KeyId,
     /// The digest of the secret.
@@ -33,6 +34,10 @@ pub struct ApiKeyRow {
     pub revision: u64,
     /// When it was created.
     pub created_at: OffsetDateTime,
+    /// Who created it, if that is known.
+    pub created_by: Option<Actor>,
+    /// When it was last used, to [`LAST_USE_PRECISION`].
+    pub last_used_at: Option<OffsetDateTime>,
 }
 
 /// A new API key.
@@ -40,16 +45,18 @@ pub struct ApiKeyRow {
 pub struct ApiKeyNew {
     /// Random.
     pub id: ApiKeyId,
-    /// The only tenant it may see; `None` exactly if the role is the platform's.
-    pub tenant: Option<TenantId>,
+    /// Whom it belongs to: the platform exactly if the role is the platform's.
+    pub owner: KeyOwner,
     /// Its name for people.
     pub name: String,
-    /// What it may do.
-    pub role: Role,
+    /// What it may do, and for how long.
+    pub terms: KeyTerms,
     /// The public part of its text.
     pub key_id: KeyId,
     /// The digest of the secret.
     pub digest: SecretDigest,
+    /// Who creates it; `None` for the first key of the platform.
+    pub created_by: Option<Actor>,
 }
 
 /// Why an API key was not created.
@@ -63,11 +70,11 @@ pub enum CreateApiKeyError {
     Store(#[from] StoreError),
 }
 
-/// Why a platform key was not deleted.
+/// Why an API key was not deleted.
 #[derive(Debug, thiserror::Error)]
-pub enum DeletePlatformKeyError {
+pub enum DeleteApiKeyError {
     /// Without it nobody could administer the platform.
-    #[error("it is the last key with the role platform-admin")]
+    #[error("it is the last key with all rights and no expiry")]
     LastAdmin,
     /// The database failed.
     #[error(transparent)]
@@ -77,12 +84,17 @@ pub enum DeletePlatformKeyError {
 struct Row {
     api_key_id: Vec<u8>,
     tenant_id: Option<Vec<u8>>,
+    organization_id: Option<Vec<u8>>,
     name: String,
     role: String,
+    scopes: Option<Vec<String>>,
+    expires_at: Option<OffsetDateTime>,
     key_id: String,
     digest: Vec<u8>,
     revision: i64,
     created_at: OffsetDateTime,
+    created_by: Option<String>,
+    last_used_at: Option<OffsetDateTime>,
 }
 
 impl Store {
@@ -91,7 +103,8 @@ impl Store {
         let mut tx = self.begin(View::Key(key_id)).await?;
         let row = sqlx::query_as!(
             Row,
-            r#"select api_key_id, tenant_id, name, role, key_id, digest, revision, created_at
+            r#"select api_key_id, tenant_id, organization_id, name, role, scopes, expires_at, key_id, digest, revision,
+                created_at, created_by, last_used_at
             from api_keys where key_id = $1"#,
             key_id.as_str()
         )
@@ -99,6 +112,30 @@ impl Store {
         .await?;
         tx.commit().await?;
         row.map(ApiKeyRow::try_from).transpose()
+    }
+
+    /// Stores that a key is used now, unless that was stored lately. It waits neither for a lock nor for the disk.
+    pub async fn note_api_key_use(
+        &self,
+        key: &ApiKeyRow,
+        now: OffsetDateTime,
+    ) -> Result<(), StoreError> {
+        let lately = now - LAST_USE_PRECISION;
+        if key.last_used_at.is_some_and(|last| last > lately) {
+            return Ok(());
+        }
+        let mut tx = self.begin(View::Key(key.key_id)).await?;
+        tx.run(sqlx::query!(
+            r#"update api_keys set last_used_at = $2
+            where api_key_id = (select api_key_id from api_keys
+                    where key_id = $1 and (last_used_at is null or last_used_at <= $3) for no key update skip locked)
+                and set_config('synchronous_commit', 'off', true) is not null"#,
+            key.key_id.as_str(),
+            now,
+            lately
+        ))
+        .await?;
+        tx.commit().await
     }
 }
 
@@ -108,18 +145,27 @@ impl Tx {
         &mut self,
         new: &ApiKeyNew,
     ) -> Result<ApiKeyRow, CreateApiKeyError> {
+        let (tenant, organization) = (new.owner.tenant(), new.owner.organization());
+        let scopes = new.terms.scopes.map(Scopes::names);
         let row = sqlx::query_as!(
             Row,
-            r#"insert into api_keys (api_key_id, tenant_id, name, role, key_id, digest)
-            select $1, $2, $3, $4, $5, $6
-            where (select count(*) from api_keys where tenant_id is not distinct from $2) < $7
-            returning api_key_id, tenant_id, name, role, key_id, digest, revision, created_at"#,
+            r#"insert into api_keys
+                (api_key_id, tenant_id, organization_id, name, role, scopes, expires_at, key_id, digest, created_by)
+            select $1, $2, $3, $4, $5, $6, $7, $8, $9, $10
+            where (select count(*) from api_keys where owner_id = $11) < $12
+            returning api_key_id, tenant_id, organization_id, name, role, scopes, expires_at, key_id, digest, revision,
+                created_at, created_by, last_used_at"#,
             new.id.as_bytes(),
-            tenant_bytes(new.tenant.as_ref()),
+            tenant.as_ref().map(|id| id.as_bytes().as_slice()),
+            organization.as_ref().map(|id| id.as_bytes().as_slice()),
             new.name,
-            new.role.as_str(),
+            new.terms.role.as_str(),
+            scopes.as_deref(),
+            new.terms.expires_at,
             new.key_id.as_str(),
             new.digest.as_bytes(),
+            new.created_by.map(|actor| actor.to_string()),
+            owner_id(&new.owner),
             i64::from(API_KEYS_MAX)
         )
         .fetch_optional(&mut *self.sql)
@@ -129,17 +175,18 @@ impl Tx {
         Ok(row.try_into()?)
     }
 
-    /// One key of a tenant, or of the platform.
+    /// One key of this owner.
     pub async fn api_key(
         &mut self,
-        tenant: Option<TenantId>,
+        owner: KeyOwner,
         id: ApiKeyId,
     ) -> Result<Option<ApiKeyRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select api_key_id, tenant_id, name, role, key_id, digest, revision, created_at
-            from api_keys where tenant_id is not distinct from $1 and api_key_id = $2"#,
-            tenant_bytes(tenant.as_ref()),
+            r#"select api_key_id, tenant_id, organization_id, name, role, scopes, expires_at, key_id, digest, revision,
+                created_at, created_by, last_used_at
+            from api_keys where owner_id = $1 and api_key_id = $2"#,
+            owner_id(&owner),
             id.as_bytes()
         )
         .fetch_optional(&mut *self.sql)
@@ -147,20 +194,20 @@ impl Tx {
         row.map(ApiKeyRow::try_from).transpose()
     }
 
-    /// At most `limit` keys of a tenant, or of the platform, whose id comes after `after`, by id.
+    /// At most `limit` keys of this owner whose id comes after `after`, by id.
     pub async fn api_keys(
         &mut self,
-        tenant: Option<TenantId>,
+        owner: KeyOwner,
         after: Option<ApiKeyId>,
         limit: u32,
     ) -> Result<Vec<ApiKeyRow>, StoreError> {
         let after = after.map_or_else(Vec::new, |id| id.as_bytes().to_vec());
         let rows = sqlx::query_as!(
             Row,
-            r#"select api_key_id, tenant_id, name, role, key_id, digest, revision, created_at
-            from api_keys where tenant_id is not distinct from $1 and api_key_id > $2
-            order by api_key_id limit $3"#,
-            tenant_bytes(tenant.as_ref()),
+            r#"select api_key_id, tenant_id, organization_id, name, role, scopes, expires_at, key_id, digest, revision,
+                created_at, created_by, last_used_at
+            from api_keys where owner_id = $1 and api_key_id > $2 order by api_key_id limit $3"#,
+            owner_id(&owner),
             after,
             i64::from(limit)
         )
@@ -169,26 +216,38 @@ impl Tx {
         rows.into_iter().map(ApiKeyRow::try_from).collect()
     }
 
-    /// Deletes a key of the platform for good: see [`Tx::is_ended_platform_key`].
-    pub async fn delete_platform_key(
-        &mut self,
-        key: &ApiKeyRow,
-    ) -> Result<(), DeletePlatformKeyError> {
+    /// Deletes an API key.
+    pub async fn delete_api_key(&mut self, key: &ApiKeyRow) -> Result<(), DeleteApiKeyError> {
+        if key.owner == KeyOwner::Platform {
+            self.end_platform_key(key).await?;
+        }
+        self.run(sqlx::query!(
+            "delete from api_keys where owner_id = $1 and api_key_id = $2",
+            owner_id(&key.owner),
+            key.id.as_bytes()
+        ))
+        .await?;
+        Ok(())
+    }
+
+    /// Records that a key of the platform is deleted for good: see [`Tx::is_ended_platform_key`].
+    async fn end_platform_key(&mut self, key: &ApiKeyRow) -> Result<(), DeleteApiKeyError> {
         // One at a time: of two administrators that delete each other's key, one stays.
         self.run(sqlx::query!(
             "select pg_advisory_xact_lock($1)",
             PLATFORM_KEYS_LOCK
         ))
         .await?;
-        if key.role == Role::PlatformAdmin && !self.has_other_admin(key.id).await? {
-            return Err(DeletePlatformKeyError::LastAdmin);
+        if key.terms == KeyTerms::from(Role::PlatformAdmin) && !self.has_other_admin(key.id).await?
+        {
+            return Err(DeleteApiKeyError::LastAdmin);
         }
         self.run(sqlx::query!(
             "insert into ended_platform_keys (key_id) values ($1) on conflict do nothing",
             key.key_id.as_str()
         ))
         .await?;
-        Ok(self.delete_api_key(None, key.id).await?)
+        Ok(())
     }
 
     /// Whether there was a platform key with this key id, and it was deleted.
@@ -202,10 +261,11 @@ impl Tx {
         Ok(ended)
     }
 
+    /// A key with scopes or an expiry does not count: it cannot create one without.
     async fn has_other_admin(&mut self, than: ApiKeyId) -> Result<bool, StoreError> {
         let other = sqlx::query_scalar!(
             r#"select exists (select from api_keys
-                where tenant_id is null and role = $1 and api_key_id <> $2) as "other!""#,
+                where owner_id = '' and role = $1 and scopes is null and expires_at is null and api_key_id <> $2) as "other!""#,
             Role::PlatformAdmin.as_str(),
             than.as_bytes()
         )
@@ -213,49 +273,45 @@ impl Tx {
         .await?;
         Ok(other)
     }
-
-    /// Deletes a key of a tenant.
-    pub async fn delete_tenant_key(
-        &mut self,
-        tenant: TenantId,
-        id: ApiKeyId,
-    ) -> Result<(), StoreError> {
-        self.delete_api_key(Some(tenant), id).await
-    }
-
-    async fn delete_api_key(
-        &mut self,
-        tenant: Option<TenantId>,
-        id: ApiKeyId,
-    ) -> Result<(), StoreError> {
-        self.run(sqlx::query!(
-            "delete from api_keys where tenant_id is not distinct from $1 and api_key_id = $2",
-            tenant_bytes(tenant.as_ref()),
-            id.as_bytes()
-        ))
-        .await?;
-        Ok(())
-    }
 }
 
-fn tenant_bytes(tenant: Option<&TenantId>) -> Option<&[u8]> {
-    tenant.map(|id| id.as_bytes().as_slice())
+/// The value of the column `owner_id`.
+const fn owner_id(owner: &KeyOwner) -> &[u8] {
+    match owner {
+        KeyOwner::Platform => &[],
+        KeyOwner::Organization(id) => id.as_bytes(),
+        KeyOwner::Tenant(id) => id.as_bytes(),
+    }
 }
 
 impl TryFrom<Row> for ApiKeyRow {
     type Error = StoreError;
 
     fn try_from(row: Row) -> Result<Self, StoreError> {
-        let tenant = row.tenant_id.map(|id| id_bytes(&id)).transpose()?;
+        let role: Role = parsed(&row.role, "role")?;
+        let owner = match (row.tenant_id, row.organization_id, role.is_platform()) {
+            (None, None, true) => KeyOwner::Platform,
+            (None, Some(id), false) => {
+                KeyOwner::Organization(OrganizationId::from_bytes(id_bytes(&id)?))
+            }
+            (Some(id), None, false) => KeyOwner::Tenant(TenantId::from_bytes(id_bytes(&id)?)),
+            _ => return Err(StoreError::Corrupt("owner of an API key")),
+        };
         Ok(Self {
             id: ApiKeyId::from_bytes(id_bytes(&row.api_key_id)?),
-            tenant: tenant.map(TenantId::from_bytes),
+            owner,
             name: row.name,
-            role: parsed(&row.role, "role")?,
+            terms: KeyTerms {
+                role,
+                scopes: row.scopes.as_deref().map(Scopes::from_names),
+                expires_at: row.expires_at,
+            },
             key_id: parsed(&row.key_id, "key id")?,
             digest: SecretDigest::from_bytes(digest_bytes(&row.digest)?),
             revision: unsigned(row.revision)?,
             created_at: row.created_at,
+            created_by: row.created_by.and_then(|actor| actor.parse().ok()),
+            last_used_at: row.last_used_at,
         })
     }
 }

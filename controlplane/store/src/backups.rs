@@ -6,6 +6,7 @@ use tessera_domain::backup::{
     CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
     SavedCredential, SavedTenant,
 };
+use tessera_domain::{KeyOwner, Scopes};
 use tessera_tenancy::{
     ChangeBody, CredentialId, CredentialRecord, ObjectType, Policy, TenantId, TenantObject,
 };
@@ -35,7 +36,9 @@ impl Store {
             return Ok(None);
         };
         let (quotas, objects) = (tx.quotas(id).await?, tx.all_objects(id).await?);
-        let api_keys = tx.api_keys(Some(id), None, API_KEYS_MAX).await?;
+        let api_keys = tx
+            .api_keys(KeyOwner::Tenant(id), None, API_KEYS_MAX)
+            .await?;
         tx.commit().await?;
         Ok(Some(SavedTenant {
             id,
@@ -309,11 +312,13 @@ impl Tx {
     ) -> Result<(), StoreError> {
         let ids: Vec<Vec<u8>> = keys.iter().map(|key| key.id.as_bytes().to_vec()).collect();
         self.run(sqlx::query!(
-            r#"insert into api_keys (api_key_id, tenant_id, name, role, key_id, digest, created_at)
-            select id, $1, saved.name, saved.role, saved.key_id, decode(saved.digest, 'hex'), saved.created_at
+            r#"insert into api_keys
+                (api_key_id, tenant_id, name, role, key_id, digest, created_at, scopes, expires_at, created_by, last_used_at)
+            select id, $1, name, role, key_id, decode(digest, 'hex'), created_at, scopes, expires_at, created_by, last_used_at
             from rows from (unnest($2::bytea[]), jsonb_to_recordset($3)
-                as (name text, role text, key_id text, digest text, created_at timestamptz))
-                as saved (id, name, role, key_id, digest, created_at)"#,
+                as (name text, role text, key_id text, digest text, created_at timestamptz,
+                    scopes text[], expires_at timestamptz, created_by text, last_used_at timestamptz))
+                as saved (id, name, role, key_id, digest, created_at, scopes, expires_at, created_by, last_used_at)"#,
             tenant.as_bytes(),
             &ids,
             to_json(&keys)?
@@ -358,10 +363,14 @@ fn saved_api_key(row: ApiKeyRow) -> SavedApiKey {
     SavedApiKey {
         id: row.id,
         name: row.name,
-        role: row.role.as_str().to_owned(),
+        role: row.terms.role.as_str().to_owned(),
         key_id: row.key_id,
         digest: row.digest,
         created_at: Moment(row.created_at),
+        scopes: row.terms.scopes.map(Scopes::names),
+        expires_at: row.terms.expires_at.map(Moment),
+        created_by: row.created_by.map(|actor| actor.to_string()),
+        last_used_at: row.last_used_at.map(Moment),
     }
 }
 

@@ -45,15 +45,16 @@ impl Tx {
         operation: OperationId,
         nodes: &[NodeId],
     ) -> Result<Revision, StoreError> {
-        self.run(sqlx::query!(
-            "delete from tenants where tenant_id = $1",
+        let organization = sqlx::query_scalar!(
+            "delete from tenants where tenant_id = $1 returning organization_id",
             tenant.as_bytes()
-        ))
-        .await?;
-        self.record_deletion(tenant, operation, nodes).await
+        );
+        let organization = organization.fetch_one(&mut *self.sql).await?;
+        self.record_deletion(tenant, organization, operation, nodes)
+            .await
     }
 
-    /// The deletion that an operation is.
+    /// The deletion that an operation is. The view of an organization sees those of its former tenants, without their nodes.
     pub async fn deletion(
         &mut self,
         operation: OperationId,
@@ -80,6 +81,7 @@ impl Tx {
     pub(crate) async fn record_deletion(
         &mut self,
         tenant: TenantId,
+        organization: Option<Vec<u8>>,
         operation: OperationId,
         nodes: &[NodeId],
     ) -> Result<Revision, StoreError> {
@@ -87,12 +89,13 @@ impl Tx {
         let is_purged = self.purge_step(tenant).await?;
         let number = self.record(tenant, &ChangeBody::TenantRemoved).await?;
         self.run(sqlx::query!(
-            r#"insert into deleted_tenants (tenant_id, operation_id, config_revision, purged_at)
-            values ($1, $2, $3, case when $4 then now() end)"#,
+            r#"insert into deleted_tenants (tenant_id, operation_id, config_revision, purged_at, organization_id)
+            values ($1, $2, $3, case when $4 then now() end, $5)"#,
             tenant.as_bytes(),
             operation.as_bytes(),
             signed(number.0)?,
-            is_purged
+            is_purged,
+            organization
         ))
         .await?;
         let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();

@@ -1,13 +1,13 @@
 //! Stored answers to requests with an `Idempotency-Key`. A response is stored in the same transaction as what the
 //! request changed, so that a crash leaves both or none.
 
-use tessera_domain::SealedResponse;
 use tessera_domain::idempotency::IDEMPOTENCY_SECONDS;
-use tessera_tenancy::{ApiKeyId, SecretDigest, TenantId};
+use tessera_domain::{Actor, SealedResponse};
+use tessera_tenancy::SecretDigest;
 
 use crate::convert::{digest_bytes, id_bytes};
 use crate::error::StoreError;
-use crate::store::{STEP_ROWS_MAX, Tx};
+use crate::store::{STEP_ROWS_MAX, Tx, View};
 
 /// What a key finds.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ impl Tx {
     /// Looks a key up, and holds it until the transaction ends.
     pub async fn claim_idempotency_key(
         &mut self,
-        caller: ApiKeyId,
+        caller: Actor,
         lookup: &SecretDigest,
     ) -> Result<Claim, StoreError> {
         let held = sqlx::query_scalar!(
@@ -66,15 +66,20 @@ impl Tx {
         }))
     }
 
-    /// Stores the response. `false` if the key was used for a request of another tenant, whose answer
-    /// this transaction cannot see.
+    /// Stores the response for transactions with this view. `false` if the key was used for a request of another tenant or
+    /// organization, whose answer this transaction cannot see.
     pub async fn store_response(
         &mut self,
-        caller: ApiKeyId,
+        caller: Actor,
         lookup: &SecretDigest,
-        tenant: Option<TenantId>,
+        view: &View,
         response: &StoredResponse,
     ) -> Result<bool, StoreError> {
+        let (tenant, organization) = match view {
+            View::Tenant(id) => (Some(id), None),
+            View::Organizations(ids) => (None, ids.first()),
+            View::Platform | View::Key(_) => (None, None),
+        };
         // An expired answer may still be there.
         self.run(sqlx::query!(
             r#"delete from idempotent_answers
@@ -85,14 +90,15 @@ impl Tx {
         ))
         .await?;
         let statement = sqlx::query!(
-            r#"insert into idempotent_answers (api_key_id, lookup, tenant_id, fingerprint, salt, sealed)
-            values ($1, $2, $3, $4, $5, $6) on conflict (api_key_id, lookup) do nothing"#,
+            r#"insert into idempotent_answers (api_key_id, lookup, tenant_id, fingerprint, salt, sealed, organization_id)
+            values ($1, $2, $3, $4, $5, $6, $7) on conflict (api_key_id, lookup) do nothing"#,
             caller.as_bytes(),
             lookup.as_bytes(),
-            tenant.as_ref().map(|id| id.as_bytes().as_slice()),
+            tenant.map(|id| id.as_bytes().as_slice()),
             response.fingerprint.as_bytes(),
             &response.sealed.salt,
-            response.sealed.bytes
+            response.sealed.bytes,
+            organization.map(|id| id.as_bytes().as_slice())
         );
         let inserted = self.run(statement).await?;
         Ok(inserted == 1)

@@ -5,7 +5,9 @@
 //!   see.
 //! - [`migrate()`]: brings a database up to date, as its owner. `pooler`: what PgBouncer needs.
 //! - [`tenants`], [`credentials`], [`objects`], [`quotas`], [`organizations`], [`plans`], [`api_keys`]: the resources.
-//!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved.
+//!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved, `credential_uses` when they were
+//!   last used. [`credential_imports`] creates many at once, and [`credential_search`] finds them by a filter.
+//! - People: [`users`], [`user_sessions`], [`members`], [`links`]. [`attempts`] counts what may happen only so often.
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
 //!   configuration at one revision.
 //! - [`deletions`]: deleted tenants, until every node has removed their data; [`unknown_tenants`]: data that
@@ -14,18 +16,23 @@
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`older_secrets`]: how many may need a former server key.
+//! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
+//! - [`billing`]: prices, invoices and spend limits.
+//! - [`audit`]: adds entries to the audit log; [`audit_pages`] reads it.
 //! - [`idempotency`]: stored answers.
 //! - For several control planes: [`listen`] tells each what the others wrote, [`forwarded`] has requests to nodes and their
 //!   responses, and [`jobs`] lets one of them do each step of a job.
 //! - [`nodes`]: what nodes have applied; [`reports`]: what else they report, each report counted once;
 //!   [`refused_connections`]: devices that could not connect; [`usage`]: what tenants use of their limits.
+//! - `metering` adds what tenants have used to its history, and [`usage_history`] reads that.
 //!
 //! # Invariants
 //! - Every transaction first declares which rows it may see; without that it sees none. Row security holds for
 //!   every statement: the store does not start with a role that can bypass it.
 //! - Nothing is kept in a session of PostgreSQL but LISTEN, and cached statements where no pooler is in between. Each
 //!   transaction sets its role and its time-outs.
-//! - A change that nodes need takes the next revision in the same transaction, after all other locks. Locks are taken in the order tenant, credential, counter.
+//! - A change that nodes need takes the next revision in the same transaction, after all other locks. Locks are taken in the order
+//!   organization, tenant, credential, counter.
 //! - No statement grows with a tenant: lists are paged, counts are capped, deletions take steps, and no cascade leads
 //!   to an unbounded number of rows.
 //! - Of a secret only the digest is stored, of a password only the hash. The secrets of webhooks are stored whole:
@@ -39,19 +46,31 @@
 //!   still has the tenant's data, and nothing but a deletion may erase it.
 
 pub mod api_keys;
+pub mod attempts;
+pub mod audit;
+pub mod audit_pages;
 mod backups;
+pub mod billing;
 pub mod changes;
 pub mod check_ins;
 mod connect_error;
+pub mod credential_imports;
 mod credential_proofs;
+pub mod credential_search;
+mod credential_uses;
 pub mod credential_writes;
 pub mod credentials;
 pub mod deletions;
 pub mod error;
 pub mod forwarded;
 pub mod idempotency;
+pub mod identity_providers;
 pub mod jobs;
+pub mod links;
 pub mod listen;
+pub mod mail;
+pub mod members;
+mod metering;
 pub mod migrate;
 pub mod nodes;
 pub mod objects;
@@ -64,19 +83,28 @@ pub mod quotas;
 pub mod refused_connections;
 pub mod reports;
 pub mod restores;
+pub mod sign_up;
 pub mod snapshot;
 pub mod store;
 pub mod tenants;
 pub mod unknown_tenants;
 pub mod usage;
+pub mod usage_history;
+pub mod user_sessions;
+pub mod users;
 
 mod convert;
 mod pooler;
 mod tls_files;
 
-pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeletePlatformKeyError};
+pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError};
+pub use attempts::Attempt;
+pub use audit::{AuditLogs, AuditOrigin, AuditRecord};
+pub use audit_pages::{ActorFilter, AuditId, AuditLog, AuditPage, AuditQuery, AuditRow};
 pub use changes::{CommittedChange, ConfigHeadRow};
 pub use check_ins::{CheckInRow, CheckedIn};
+pub use credential_imports::CredentialToImport;
+pub use credential_search::{CredentialFilter, FoundCredentials};
 pub use credential_writes::{
     CredentialNew, CredentialUpdate, PasswordUpdate, SecretNew, StoredMessages,
     WriteCredentialError,
@@ -86,8 +114,12 @@ pub use deletions::{DeletionRow, ErasureRow};
 pub use error::StoreError;
 pub use forwarded::ForwardedRequest;
 pub use idempotency::{Claim, StoredResponse};
+pub use identity_providers::{IdentityRow, ProviderRow, ProviderSettings};
 pub use jobs::ClaimedJob;
+pub use links::{InvitedRole, LinkCreator, LinkPurpose, LinkRequest, LinkRow};
 pub use listen::{News, NewsListener};
+pub use mail::{ClaimedMail, MailId};
+pub use members::{MemberRow, MembershipRow};
 pub use migrate::{MigrateError, migrate};
 pub use nodes::NodeRow;
 pub use objects::{CreateObjectError, ObjectRow, PolicyUsers};
@@ -95,11 +127,15 @@ pub use organizations::{
     CreateOrganizationError, OrganizationNew, OrganizationRef, OrganizationRow,
 };
 pub use plans::PlanRow;
-pub use quotas::QuotaRows;
+pub use quotas::{EndedOverrides, QuotaRows};
 pub use refused_connections::RefusedConnectionRow;
 pub use restores::{RestoreRow, RestoreStage};
+pub use sign_up::SignUpRow;
 pub use snapshot::SnapshotReader;
 pub use store::{Store, StoreOptions, Tx, View};
-pub use tenants::{CreateTenantError, TenantNew, TenantRef, TenantRow, TenantUpdate};
+pub use tenants::{CreateTenantError, TenantFilter, TenantNew, TenantRef, TenantRow, TenantUpdate};
 pub use unknown_tenants::UnknownTenantRow;
 pub use usage::{NearLimitRow, UsageRow};
+pub use usage_history::{TenantUsageRow, UsageOf};
+pub use user_sessions::{UserSessionNew, UserSessionRow};
+pub use users::{UserNew, UserRow};

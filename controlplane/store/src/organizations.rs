@@ -1,9 +1,10 @@
 //! Organizations.
 
+use tessera_domain::OrganizationLimits;
 use tessera_tenancy::{OrganizationId, TenantSlug};
 use time::OffsetDateTime;
 
-use crate::convert::{id_bytes, unsigned};
+use crate::convert::{id_bytes, parsed, unsigned};
 use crate::error::StoreError;
 use crate::store::Tx;
 
@@ -16,6 +17,10 @@ pub struct OrganizationRow {
     pub slug: String,
     /// Its name for people.
     pub name: String,
+    /// Its postal address for bills.
+    pub billing_address: Option<String>,
+    /// What the platform allows it.
+    pub limits: OrganizationLimits,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// When it was created.
@@ -31,6 +36,8 @@ pub struct OrganizationNew {
     pub slug: TenantSlug,
     /// Its name for people.
     pub name: String,
+    /// What the platform allows it. Its plans exist.
+    pub limits: OrganizationLimits,
 }
 
 /// How a caller names an organization.
@@ -57,6 +64,10 @@ struct Row {
     organization_id: Vec<u8>,
     slug: String,
     name: String,
+    billing_address: Option<String>,
+    tenants_max: Option<i32>,
+    members_max: Option<i32>,
+    plans: Vec<String>,
     revision: i64,
     created_at: OffsetDateTime,
 }
@@ -69,12 +80,15 @@ impl Tx {
     ) -> Result<OrganizationRow, CreateOrganizationError> {
         let row = sqlx::query_as!(
             Row,
-            r#"insert into organizations (organization_id, slug, name) values ($1, $2, $3)
-            on conflict (slug) do nothing
-            returning organization_id, slug, name, revision, created_at"#,
+            r#"insert into organizations (organization_id, slug, name, tenants_max, members_max, plans)
+            values ($1, $2, $3, $4::bigint, $5::bigint, $6) on conflict (slug) do nothing
+            returning organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at"#,
             new.id.as_bytes(),
             new.slug.as_str(),
-            new.name
+            new.name,
+            new.limits.tenants.map(i64::from),
+            new.limits.members.map(i64::from),
+            &plan_names(&new.limits)
         )
         .fetch_optional(&mut *self.sql)
         .await
@@ -83,7 +97,7 @@ impl Tx {
         Ok(row.try_into()?)
     }
 
-    /// The organization that `reference` names.
+    /// The organization that `reference` names, among those that this transaction may see.
     pub async fn organization(
         &mut self,
         reference: &OrganizationRef,
@@ -94,8 +108,8 @@ impl Tx {
         };
         let row = sqlx::query_as!(
             Row,
-            r#"select organization_id, slug, name, revision, created_at from organizations
-            where organization_id = $1 or slug = $2"#,
+            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
+            from organizations where organization_id = $1 or slug = $2"#,
             id,
             slug
         )
@@ -104,33 +118,119 @@ impl Tx {
         row.map(OrganizationRow::try_from).transpose()
     }
 
-    /// At most `limit` organizations whose slug comes after `after`, by slug.
+    /// The organization, held until the transaction ends. Rows that refer to it can still be inserted meanwhile.
+    pub async fn lock_organization(
+        &mut self,
+        id: OrganizationId,
+    ) -> Result<Option<OrganizationRow>, StoreError> {
+        let row = sqlx::query_as!(
+            Row,
+            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
+            from organizations where organization_id = $1 for no key update"#,
+            id.as_bytes()
+        )
+        .fetch_optional(&mut *self.sql)
+        .await?;
+        row.map(OrganizationRow::try_from).transpose()
+    }
+
+    /// At most `limit` organizations whose slug comes after `after`, by slug; only those of `among`, if it is given.
     pub async fn organizations(
         &mut self,
         after: &str,
         limit: u32,
+        among: Option<&[OrganizationId]>,
     ) -> Result<Vec<OrganizationRow>, StoreError> {
+        self.plan_for_given_values().await?;
+        let among = among.map(id_list);
         let rows = sqlx::query_as!(
             Row,
-            r#"select organization_id, slug, name, revision, created_at from organizations
-            where slug > $1 order by slug limit $2"#,
+            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
+            from organizations where slug > $1 and ($3::bytea[] is null or organization_id = any($3))
+            order by slug limit $2"#,
             after,
-            i64::from(limit)
+            i64::from(limit),
+            among.as_deref()
         )
         .fetch_all(&mut *self.sql)
         .await?;
         rows.into_iter().map(OrganizationRow::try_from).collect()
     }
+
+    /// Gives an organization that this transaction has locked the name, address and limits of `new`. An update that
+    /// changes nothing writes nothing.
+    pub async fn update_organization(
+        &mut self,
+        old: &OrganizationRow,
+        new: OrganizationRow,
+    ) -> Result<OrganizationRow, StoreError> {
+        if new == *old {
+            return Ok(new);
+        }
+        let revision = sqlx::query_scalar!(
+            r#"update organizations set name = $2, billing_address = $3, tenants_max = $4::bigint, members_max = $5::bigint,
+                plans = $6, revision = nextval('resource_revisions')
+            where organization_id = $1 returning revision"#,
+            old.id.as_bytes(),
+            new.name,
+            new.billing_address,
+            new.limits.tenants.map(i64::from),
+            new.limits.members.map(i64::from),
+            &plan_names(&new.limits)
+        );
+        let revision = unsigned(revision.fetch_one(&mut *self.sql).await?)?;
+        Ok(OrganizationRow { revision, ..new })
+    }
+
+    /// Whether the organization has `count` tenants or more.
+    pub async fn has_tenants(
+        &mut self,
+        id: OrganizationId,
+        count: u32,
+    ) -> Result<bool, StoreError> {
+        let has = sqlx::query_scalar!(
+            r#"select count(*) = $2 as "has!" from (select from tenants where organization_id = $1 limit $2) counted"#,
+            id.as_bytes(),
+            i64::from(count)
+        );
+        Ok(has.fetch_one(&mut *self.sql).await?)
+    }
+
+    /// Deletes an organization that has no tenants, with its API keys and all else that belongs to it.
+    pub async fn delete_organization(&mut self, id: OrganizationId) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            "delete from organizations where organization_id = $1",
+            id.as_bytes()
+        ))
+        .await?;
+        Ok(())
+    }
+}
+
+/// A parameter of the type `bytea[]`.
+pub(crate) fn id_list(ids: &[OrganizationId]) -> Vec<Vec<u8>> {
+    ids.iter().map(|id| id.as_bytes().to_vec()).collect()
+}
+
+fn plan_names(limits: &OrganizationLimits) -> Vec<String> {
+    limits.plans.iter().map(ToString::to_string).collect()
 }
 
 impl TryFrom<Row> for OrganizationRow {
     type Error = StoreError;
 
     fn try_from(row: Row) -> Result<Self, StoreError> {
+        let plans = row.plans.iter().map(|plan| parsed(plan, "plan"));
         Ok(Self {
             id: OrganizationId::from_bytes(id_bytes(&row.organization_id)?),
             slug: row.slug,
             name: row.name,
+            billing_address: row.billing_address,
+            limits: OrganizationLimits {
+                tenants: row.tenants_max.map(i32::unsigned_abs),
+                members: row.members_max.map(i32::unsigned_abs),
+                plans: plans.collect::<Result<_, _>>()?,
+            },
             revision: unsigned(row.revision)?,
             created_at: row.created_at,
         })

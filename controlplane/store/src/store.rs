@@ -10,7 +10,7 @@ use sqlx::{
     AssertSqlSafe, ConnectOptions as _, Connection as _, Executor as _, PgConnection, PgPool,
     Postgres, Row as _,
 };
-use tessera_tenancy::{HistoryPoint, KeyId, TenantId, encode_hex};
+use tessera_tenancy::{HistoryPoint, KeyId, OrganizationId, TenantId, encode_hex};
 
 use crate::error::StoreError;
 use crate::pooler::{Statements, is_behind_pooler};
@@ -54,10 +54,12 @@ pub struct Store {
 }
 
 /// What a transaction may see.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum View {
     /// The rows of one tenant.
     Tenant(TenantId),
+    /// The rows of these organizations, and which tenants they have. It sees nothing that is inside a tenant.
+    Organizations(Vec<OrganizationId>),
     /// Every row: for requests that concern the whole installation.
     Platform,
     /// The one API key with this key id: to find out who is calling.
@@ -146,7 +148,8 @@ impl Store {
         let statements = format!(
             "{begin}; set local role {ROLE}; set local statement_timeout = {STATEMENT_TIMEOUT_MS}; \
              set local lock_timeout = {lock_timeout_ms}; \
-             set local idle_in_transaction_session_timeout = {IDLE_TIMEOUT_MS}; {}",
+             set local idle_in_transaction_session_timeout = {IDLE_TIMEOUT_MS}; \
+             set local tessera.key_terms = 'on'; {}",
             view.statements()
         );
         let sql = Statements {
@@ -181,16 +184,27 @@ impl Store {
 }
 
 impl View {
+    /// The view of one organization.
+    pub fn organization(id: OrganizationId) -> Self {
+        Self::Organizations(vec![id])
+    }
+
     /// The statements that give a transaction this view. Ids have only letters and digits, so nothing needs escaping.
-    fn statements(self) -> String {
-        let (tenant, platform, key_id) = match self {
-            Self::Tenant(id) => (encode_hex(id.as_bytes()), "", String::new()),
-            Self::Platform => (String::new(), "on", String::new()),
-            Self::Key(id) => (String::new(), "", id.to_string()),
-        };
+    fn statements(&self) -> String {
+        let [mut tenant, mut organizations, mut platform, mut key_id] =
+            [const { String::new() }; 4];
+        match self {
+            Self::Tenant(id) => tenant = encode_hex(id.as_bytes()),
+            Self::Organizations(ids) => {
+                let ids: Vec<_> = ids.iter().map(|id| encode_hex(id.as_bytes())).collect();
+                organizations = ids.join(",");
+            }
+            Self::Platform => platform.push_str("on"),
+            Self::Key(id) => key_id = id.to_string(),
+        }
         format!(
-            "set local tessera.tenant = '{tenant}'; set local tessera.platform = '{platform}'; \
-             set local tessera.key_id = '{key_id}'"
+            "set local tessera.tenant = '{tenant}'; set local tessera.organizations = '{organizations}'; \
+             set local tessera.platform = '{platform}'; set local tessera.key_id = '{key_id}'"
         )
     }
 }
@@ -199,6 +213,14 @@ impl Tx {
     /// From here on sees the rows that `view` says, and no others.
     pub async fn set_view(&mut self, view: View) -> Result<(), StoreError> {
         self.sql.execute(AssertSqlSafe(view.statements())).await?;
+        Ok(())
+    }
+
+    /// From here on, each statement is planned for its own parameters. One plan for all would not know which optional
+    /// filters are given, and would read the rows of all customers.
+    pub(crate) async fn plan_for_given_values(&mut self) -> Result<(), StoreError> {
+        let statement = "set local plan_cache_mode = force_custom_plan";
+        self.sql.execute(statement).await?;
         Ok(())
     }
 

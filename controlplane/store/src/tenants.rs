@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tessera_domain::labels::LabelFilter;
 use tessera_tenancy::{
     ChangeBody, OrganizationId, PlanSlug, Revision, SettingValues, TenantId, TenantRecord,
     TenantSlug, TenantStatus,
@@ -10,6 +11,7 @@ use time::OffsetDateTime;
 
 use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
 use crate::error::StoreError;
+use crate::organizations::id_list;
 use crate::store::Tx;
 
 /// The policy that every tenant starts with, and that its credentials have.
@@ -68,6 +70,21 @@ pub enum TenantRef {
     Id(TenantId),
     /// By slug.
     Slug(TenantSlug),
+}
+
+/// Which tenants a list has: those that meet every condition that is given.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TenantFilter {
+    /// It has this id.
+    pub id: Option<TenantId>,
+    /// It belongs to one of these.
+    pub organizations: Option<Vec<OrganizationId>>,
+    /// It has this status.
+    pub status: Option<TenantStatus>,
+    /// Its slug contains this text.
+    pub slug_part: Option<String>,
+    /// It has this label.
+    pub label: Option<LabelFilter>,
 }
 
 /// The new state of a tenant.
@@ -158,22 +175,32 @@ impl Tx {
         row.map(TenantRow::try_from).transpose()
     }
 
-    /// At most `limit` tenants whose slug comes after `after`, by slug; with one status if asked.
+    /// At most `limit` tenants whose slug comes after `after`, by slug, of those that pass the filter.
     pub async fn tenants(
         &mut self,
         after: &str,
         limit: u32,
-        status: Option<TenantStatus>,
+        filter: &TenantFilter,
     ) -> Result<Vec<TenantRow>, StoreError> {
+        self.plan_for_given_values().await?;
+        let organizations = filter.organizations.as_deref().map(id_list);
         let rows = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
                 deletion_protection, config_revision, created_at, updated_at
             from tenants where slug > $1 and ($3::text is null or status = $3)
+                and ($4::bytea is null or tenant_id = $4) and ($5::bytea[] is null or organization_id = any($5))
+                and ($6::text is null or strpos(slug, $6) > 0)
+                and ($7::text is null or labels ? $7) and ($8::text is null or labels ->> $7 = $8)
             order by slug limit $2"#,
             after,
             i64::from(limit),
-            status.map(status_text)
+            filter.status.map(status_text),
+            filter.id.as_ref().map(|id| id.as_bytes().as_slice()),
+            organizations.as_deref(),
+            filter.slug_part,
+            filter.label.as_ref().map(|label| label.name.as_str()),
+            filter.label.as_ref().and_then(|label| label.value.as_deref())
         )
         .fetch_all(&mut *self.sql)
         .await?;
@@ -230,6 +257,22 @@ impl Tx {
         } else if (old.status, &old.settings) != (update.status, &update.settings) {
             self.announce_tenant(old.id).await?;
         }
+        self.known_tenant(old.id).await
+    }
+
+    /// Gives a tenant that this transaction has locked to an organization, or to none. Nodes do not know organizations.
+    pub async fn move_tenant(
+        &mut self,
+        old: &TenantRow,
+        organization: Option<OrganizationId>,
+    ) -> Result<TenantRow, StoreError> {
+        self.run(sqlx::query!(
+            r#"update tenants set organization_id = $2, revision = nextval('resource_revisions'), updated_at = now()
+            where tenant_id = $1 and organization_id is distinct from $2"#,
+            old.id.as_bytes(),
+            organization.as_ref().map(|id| id.as_bytes().as_slice())
+        ))
+        .await?;
         self.known_tenant(old.id).await
     }
 

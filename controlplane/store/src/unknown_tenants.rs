@@ -93,7 +93,7 @@ impl Tx {
         .await?;
         let nodes = nodes.iter().map(|node| parsed(node, "node id").map(NodeId));
         let nodes: Vec<NodeId> = nodes.collect::<Result<_, _>>()?;
-        self.record_deletion(tenant, operation, &nodes).await
+        self.record_deletion(tenant, None, operation, &nodes).await
     }
 
     /// Takes a node's word on tenants that its configuration does not know. Returns those that were

@@ -96,6 +96,18 @@ typed_id! {
     ApiKeyId, "key_"
 }
 typed_id! {
+    /// The time from a user's sign-in to its end.
+    UserSessionId, "ses_"
+}
+typed_id! {
+    /// A link that can be used once, such as an invitation.
+    LinkId, "lnk_"
+}
+typed_id! {
+    /// A user: a person who signs in to the REST API.
+    UserId, "usr_"
+}
+typed_id! {
     /// Work that continues after its request was answered.
     OperationId, "op_"
 }
@@ -118,6 +130,10 @@ typed_id! {
 typed_id! {
     /// A cluster, made once by its initialisation.
     ClusterId, "clu_"
+}
+typed_id! {
+    /// A process of a node, as the source of metered usage. It is random, so a copy of a data folder gets another one.
+    MeterSourceId, "src_"
 }
 
 impl From<CredentialId> for PrincipalId {

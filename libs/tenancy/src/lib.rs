@@ -13,6 +13,7 @@
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
+//! - [`metering`]: what tenants have used.
 //! - [`CheckIn`]: how a node asks whether it belongs to the installation.
 //!
 //! # Invariants
@@ -27,6 +28,7 @@ pub mod history;
 pub mod ids;
 pub mod limits;
 pub mod login;
+pub mod metering;
 pub mod names;
 pub mod node_request;
 pub mod object;
@@ -53,15 +55,17 @@ pub use cluster_request::ClusterRequest;
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{
-    ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, NodeId,
-    NodeRequestId, ObjectId, OperationId, OrganizationId, PrincipalId, TenantId,
+    ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, LinkId,
+    MeterSourceId, NodeId, NodeRequestId, ObjectId, OperationId, OrganizationId, PrincipalId,
+    TenantId, UserId, UserSessionId,
 };
 pub use key_file::{KeyFileError, KeyFingerprint};
 pub use limits::LimitValues;
 pub use login::{CertificateFingerprint, PasswordHash, PasswordHashError, ScramKeys};
+pub use metering::{MeterReport, MeteredTenant, Meters};
 pub use names::{DeviceUsername, NameError, ObjectName, PlanSlug, TenantSlug};
 pub use node_request::{
-    CLIENT_ID_LEN_MAX, ClientPage, ClientRequest, ClientState, LISTED_FILTER_LEN_MAX,
+    CLIENT_ID_LEN_MAX, ClientFilter, ClientPage, ClientRequest, ClientState, LISTED_FILTER_LEN_MAX,
     ListedSubscription, NodeRequest, NodeRequestKind, NodeResponse, Presence, RequestBatch,
     RequestPoll, ResponseEnvelope, SubscriptionPage, client_order,
 };
@@ -73,7 +77,8 @@ pub use registry::{
     TenantSettings,
 };
 pub use report::{
-    LimitUsage, NumberedReport, Report, ReportBatch, ReportedRefusal, TenantUsage, UnknownTenant,
+    CredentialUse, LimitUsage, NumberedReport, Report, ReportBatch, ReportedRefusal, TenantUsage,
+    UnknownTenant,
 };
 pub use secret::{GeneratedSecret, KeyId, SecretDigest, SecretError, SecretKind, ServerKey};
 pub use settings::{SettingValues, UnknownValue};

@@ -6,11 +6,13 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use tessera_api_types::headers::PAGE_LIMIT_MAX;
+use tessera_domain::api_key::organization_key_scopes;
 use tessera_domain::login::IMPORT_MAX;
 use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
+use tessera_domain::organization::{LIMIT_MAX, PLANS_MAX};
 use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
 use tessera_domain::text::LABELS_MAX;
-use tessera_domain::{Role, TextRule, text_rules};
+use tessera_domain::{Role, Scopes, TextRule, text_rules};
 use tessera_login_methods::certificate::PEM_BYTES_MAX;
 use tessera_tenancy::object::{CertificateField, EVENT_TYPES, TokenAlgorithm};
 use tessera_tenancy::{CredentialRecord, LIMITS, SETTINGS, SettingRow, Statements};
@@ -85,7 +87,7 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
     }
     add_bounds(schemas);
     name_items_of_pages(schemas);
-    roles_of_keys(schemas);
+    owners_of_keys(schemas);
 }
 
 /// Generated clients drop what a schema does not allow, so this and [`key`] say that there may be more members.
@@ -153,6 +155,20 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     bound(schemas, "EventWebhookPut", "events", &events);
     let cache_seconds = json!({"maximum": CACHE_SECONDS_MAX});
     bound(schemas, "LoginWebhookPut", "cache_seconds", &cache_seconds);
+    for limit in ["tenants", "members"] {
+        bound(
+            schemas,
+            "OrganizationLimitsPut",
+            limit,
+            &json!({"maximum": LIMIT_MAX}),
+        );
+    }
+    bound(
+        schemas,
+        "OrganizationLimitsPut",
+        "plans",
+        &json!({"maxItems": PLANS_MAX}),
+    );
     let pem = json!({"maxLength": PEM_BYTES_MAX, "pattern": PEM});
     for certificate in ["certificate", "verification"] {
         bound(schemas, "CertificateAuthorityPut", certificate, &pem);
@@ -282,16 +298,31 @@ fn bound(schemas: &mut Map<String, Value>, schema: &str, member: &str, bounds: &
     }
 }
 
-/// A key of a tenant and one of the platform are created alike, but for their roles.
-fn roles_of_keys(schemas: &mut Map<String, Value>) {
-    let of_platform = schemas["ApiKeyCreate"].clone();
-    schemas.insert("PlatformKeyCreate".to_owned(), of_platform);
-    for (schema, is_platform) in [("ApiKeyCreate", false), ("PlatformKeyCreate", true)] {
-        let roles = Role::ALL.into_iter();
-        let roles = roles.filter(|role| role.is_platform() == is_platform);
-        let roles: Vec<_> = roles.map(Role::as_str).collect();
-        schemas[schema]["examples"][0]["role"] = roles[0].into();
-        bound(schemas, schema, "role", &json!({"enum": roles}));
+/// Keys of tenants, of organizations and of the platform are created alike, but for their roles and scopes.
+fn owners_of_keys(schemas: &mut Map<String, Value>) {
+    let of_tenants = [Role::TenantAdmin, Role::TenantViewer];
+    let of_platform = [Role::PlatformAdmin, Role::PlatformViewer];
+    let common = schemas["ApiKeyCreate"].clone();
+    let kinds: [(&str, [Role; 2], Scopes); 3] = [
+        ("ApiKeyCreate", of_tenants, Role::TenantAdmin.scopes()),
+        (
+            "OrganizationKeyCreate",
+            of_tenants,
+            organization_key_scopes(Role::TenantAdmin),
+        ),
+        (
+            "PlatformKeyCreate",
+            of_platform,
+            Role::PlatformAdmin.scopes(),
+        ),
+    ];
+    for (name, roles, scopes) in kinds {
+        let roles = roles.map(Role::as_str);
+        schemas.insert(name.to_owned(), common.clone());
+        schemas[name]["examples"][0]["role"] = roles[0].into();
+        bound(schemas, name, "role", &json!({"enum": roles}));
+        let scopes = json!({"minItems": 1, "items": {"type": "string", "enum": scopes.names()}});
+        bound(schemas, name, "scopes", &scopes);
     }
 }
 

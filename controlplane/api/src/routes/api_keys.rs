@@ -1,27 +1,26 @@
-//! `/v1/tenants/{tenant}/api-keys` and `/v1/platform/api-keys`
+//! `…/api-keys`: of a tenant, of an organization and of the platform.
 
-use std::sync::Arc;
-
-use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::named::PlatformKeyCreate;
-use tessera_api_types::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, ErrorCode, Page, Secret};
-use tessera_domain::text::{NAME_LEN_MAX, check_display};
-use tessera_domain::{Scope, Violation};
-use tessera_store::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeletePlatformKeyError, Tx};
-use tessera_tenancy::{ApiKeyId, GeneratedSecret, SecretKind, ServerKey, TenantId};
+use tessera_api_types::named::{OrganizationKeyCreate, PlatformKeyCreate};
+use tessera_api_types::{ApiKeyDetails, CreatedApiKey, ErrorCode, NewApiKey, Page, Secret};
+use tessera_domain::{KeyOwner, KeyTerms, Scope, Scopes};
+use tessera_store::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError, Tx};
+use tessera_tenancy::{ApiKeyId, SecretKind, ServerKey};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
+use crate::precondition::Precondition;
 use crate::random::{random_bytes, random_secret};
 use crate::read::{Read, with_etag};
 use crate::resource::{Resource, id_schema};
-use crate::routes::collect;
 use crate::shape::{self, role_of};
 use crate::write::{Write, WriteParams};
 
@@ -29,6 +28,14 @@ pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(create_api_key, list_api_keys))
         .routes(routes!(get_api_key, delete_api_key))
+        .routes(routes!(
+            create_organization_api_key,
+            list_organization_api_keys
+        ))
+        .routes(routes!(
+            get_organization_api_key,
+            delete_organization_api_key
+        ))
         .routes(routes!(create_platform_api_key, list_platform_api_keys))
         .routes(routes!(get_platform_api_key, delete_platform_api_key));
     let id = ApiKeyId::from_bytes([1; 16]).to_string();
@@ -38,21 +45,56 @@ pub(crate) fn resource() -> Resource {
 /// Creates an API key of a tenant. Its secret is shown here only.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/api-keys", tag = "api keys",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams),
-    request_body = ApiKeyCreate,
-    responses((status = 201, body = ApiKeyWithSecret, description = "Created")))]
+    request_body = NewApiKey,
+    responses((status = 201, body = CreatedApiKey, description = "Created")))]
 async fn create_api_key(
     write: Write,
     At(tenant): At<String>,
-    body: Body<ApiKeyCreate>,
+    body: Body<NewApiKey>,
 ) -> Result<Response, ApiError> {
-    let wanted = CheckedApiKey::checked(&body.value, Owner::Tenant)?;
-    let key = write.app.server_key.clone();
+    let request = KeyRequest::new(&write, body.value);
     write
         .in_tenant(
             &[Scope::ApiKeysWrite],
             &tenant,
             &body.bytes,
-            |tx, tenant| Box::pin(async move { create(tx, wanted, &key, Some(tenant.id)).await }),
+            |tx, tenant| {
+                Box::pin(async move {
+                    let require =
+                        |creator: &Caller, scopes| creator.require_in_tenant(&tenant, scopes);
+                    request
+                        .create(tx, KeyOwner::Tenant(tenant.id), require)
+                        .await
+                })
+            },
+        )
+        .await
+}
+
+/// Creates an API key of an organization. Its secret is shown here only.
+///
+/// The key has its role in all tenants of the organization. It creates and deletes tenants only if its `scopes` say so.
+#[utoipa::path(post, path = "/v1/organizations/{organization}/api-keys", tag = "api keys",
+    params(("organization" = String, Path, description = "Its id or slug"), WriteParams),
+    request_body = OrganizationKeyCreate,
+    responses((status = 201, body = CreatedApiKey, description = "Created")))]
+async fn create_organization_api_key(
+    write: Write,
+    At(name): At<String>,
+    body: Body<NewApiKey>,
+) -> Result<Response, ApiError> {
+    let request = KeyRequest::new(&write, body.value);
+    write
+        .in_organization(
+            &[Scope::OrganizationKeysWrite],
+            &name,
+            &body.bytes,
+            |tx, organization| {
+                let id = organization.id;
+                let require =
+                    move |creator: &Caller, scopes| creator.require_in_organization(id, scopes);
+                Box::pin(request.create(tx, KeyOwner::Organization(id), require))
+            },
         )
         .await
 }
@@ -60,16 +102,15 @@ async fn create_api_key(
 /// Creates an API key of the platform. Its secret is shown here only.
 #[utoipa::path(post, path = "/v1/platform/api-keys", tag = "api keys", params(WriteParams),
     request_body = PlatformKeyCreate,
-    responses((status = 201, body = ApiKeyWithSecret, description = "Created")))]
+    responses((status = 201, body = CreatedApiKey, description = "Created")))]
 async fn create_platform_api_key(
     write: Write,
-    body: Body<ApiKeyCreate>,
+    body: Body<NewApiKey>,
 ) -> Result<Response, ApiError> {
-    let wanted = CheckedApiKey::checked(&body.value, Owner::Platform)?;
-    let key = write.app.server_key.clone();
+    let request = KeyRequest::new(&write, body.value);
     write
         .on_platform(Scope::PlatformKeysWrite, &body.bytes, |tx| {
-            Box::pin(async move { create(tx, wanted, &key, None).await })
+            Box::pin(request.create(tx, KeyOwner::Platform, Caller::require_platform_scopes))
         })
         .await
 }
@@ -77,49 +118,83 @@ async fn create_platform_api_key(
 /// Lists the API keys of a tenant, by id.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/api-keys", tag = "api keys",
     params(("tenant" = String, Path, description = "Its id or slug"), ListParams),
-    responses((status = 200, body = Page<ApiKey>, description = "A page")))]
+    responses((status = 200, body = Page<ApiKeyDetails>, description = "A page")))]
 async fn list_api_keys(
-    State(app): State<Arc<App>>,
     read: Read,
     At(tenant): At<String>,
     Params(params): Params<ListParams>,
 ) -> Result<Response, ApiError> {
     let (tx, tenant) = read.begin_tenant(Scope::ApiKeysRead, &tenant).await?;
-    list(&app, tx, Some(tenant.id), params).await
+    list(&read.app, tx, KeyOwner::Tenant(tenant.id), params).await
+}
+
+/// Lists the API keys of an organization, by id.
+#[utoipa::path(get, path = "/v1/organizations/{organization}/api-keys", tag = "api keys",
+    params(("organization" = String, Path, description = "Its id or slug"), ListParams),
+    responses((status = 200, body = Page<ApiKeyDetails>, description = "A page")))]
+async fn list_organization_api_keys(
+    read: Read,
+    At(name): At<String>,
+    Params(params): Params<ListParams>,
+) -> Result<Response, ApiError> {
+    let (tx, organization) = read
+        .begin_organization(Scope::OrganizationKeysRead, &name)
+        .await?;
+    list(
+        &read.app,
+        tx,
+        KeyOwner::Organization(organization.id),
+        params,
+    )
+    .await
 }
 
 /// Lists the API keys of the platform, by id.
 #[utoipa::path(get, path = "/v1/platform/api-keys", tag = "api keys", params(ListParams),
-    responses((status = 200, body = Page<ApiKey>, description = "A page")))]
+    responses((status = 200, body = Page<ApiKeyDetails>, description = "A page")))]
 async fn list_platform_api_keys(
-    State(app): State<Arc<App>>,
     read: Read,
     Params(params): Params<ListParams>,
 ) -> Result<Response, ApiError> {
     let tx = read.begin(Scope::PlatformKeysRead).await?;
-    list(&app, tx, None, params).await
+    list(&read.app, tx, KeyOwner::Platform, params).await
 }
 
 /// Gets an API key of a tenant.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/api-keys/{api_key}", tag = "api keys",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("api_key" = String, Path, description = "Its id")),
-    responses((status = 200, body = ApiKey, description = "The key")))]
+    responses((status = 200, body = ApiKeyDetails, description = "The key")))]
 async fn get_api_key(
     read: Read,
     At((tenant, id)): At<(String, String)>,
 ) -> Result<Response, ApiError> {
     let (tx, tenant) = read.begin_tenant(Scope::ApiKeysRead, &tenant).await?;
-    get(tx, Some(tenant.id), &id).await
+    get(tx, KeyOwner::Tenant(tenant.id), &id).await
+}
+
+/// Gets an API key of an organization.
+#[utoipa::path(get, path = "/v1/organizations/{organization}/api-keys/{api_key}", tag = "api keys",
+    params(("organization" = String, Path, description = "Its id or slug"),
+        ("api_key" = String, Path, description = "Its id")),
+    responses((status = 200, body = ApiKeyDetails, description = "The key")))]
+async fn get_organization_api_key(
+    read: Read,
+    At((name, id)): At<(String, String)>,
+) -> Result<Response, ApiError> {
+    let (tx, organization) = read
+        .begin_organization(Scope::OrganizationKeysRead, &name)
+        .await?;
+    get(tx, KeyOwner::Organization(organization.id), &id).await
 }
 
 /// Gets an API key of the platform.
 #[utoipa::path(get, path = "/v1/platform/api-keys/{api_key}", tag = "api keys",
     params(("api_key" = String, Path, description = "Its id")),
-    responses((status = 200, body = ApiKey, description = "The key")))]
+    responses((status = 200, body = ApiKeyDetails, description = "The key")))]
 async fn get_platform_api_key(read: Read, At(id): At<String>) -> Result<Response, ApiError> {
     let tx = read.begin(Scope::PlatformKeysRead).await?;
-    get(tx, None, &id).await
+    get(tx, KeyOwner::Platform, &id).await
 }
 
 /// Deletes an API key of a tenant: requests with it are refused from then on.
@@ -139,20 +214,43 @@ async fn delete_api_key(
             &[Scope::ApiKeysWrite],
             &tenant,
             &body.bytes,
-            |tx, tenant| {
-                Box::pin(async move {
-                    let row = found(tx, Some(tenant.id), &id).await?;
-                    precondition.check(row.revision)?;
-                    tx.delete_tenant_key(tenant.id, row.id).await?;
-                    Ok(Outcome::gone(tx.config_revision().await?))
-                })
+            |tx, tenant| Box::pin(delete(tx, KeyOwner::Tenant(tenant.id), id, precondition)),
+        )
+        .await
+}
+
+/// Deletes an API key of an organization: requests with it are refused from then on.
+#[utoipa::path(delete, path = "/v1/organizations/{organization}/api-keys/{api_key}", tag = "api keys",
+    params(("organization" = String, Path, description = "Its id or slug"),
+        ("api_key" = String, Path, description = "Its id"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    responses((status = 204, description = "Gone")))]
+async fn delete_organization_api_key(
+    write: Write,
+    At((name, id)): At<(String, String)>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let precondition = write.precondition();
+    write
+        .in_organization(
+            &[Scope::OrganizationKeysWrite],
+            &name,
+            &body.bytes,
+            |tx, organization| {
+                Box::pin(delete(
+                    tx,
+                    KeyOwner::Organization(organization.id),
+                    id,
+                    precondition,
+                ))
             },
         )
         .await
 }
 
-/// Deletes an API key of the platform: requests with it are refused from then on. The last one with
-/// the role `platform-admin` cannot be deleted.
+/// Deletes an API key of the platform: requests with it are refused from then on.
+///
+/// The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 #[utoipa::path(delete, path = "/v1/platform/api-keys/{api_key}", tag = "api keys",
     params(("api_key" = String, Path, description = "Its id"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -165,94 +263,79 @@ async fn delete_platform_api_key(
     let precondition = write.precondition();
     write
         .on_platform(Scope::PlatformKeysWrite, &body.bytes, |tx| {
-            Box::pin(async move {
-                let row = found(tx, None, &id).await?;
-                precondition.check(row.revision)?;
-                tx.delete_platform_key(&row).await?;
-                Ok(Outcome::gone(tx.config_revision().await?))
-            })
+            Box::pin(delete(tx, KeyOwner::Platform, id, precondition))
         })
         .await
 }
 
-/// Whose keys a path is about.
-#[derive(Clone, Copy)]
-enum Owner {
-    Tenant,
-    Platform,
+/// A request for a new key. Its name was checked against the API document.
+struct KeyRequest {
+    body: NewApiKey,
+    creator: Caller,
+    server_key: ServerKey,
 }
 
-/// What a body says of a new key, once it is well formed.
-struct CheckedApiKey {
-    name: String,
-    role: tessera_domain::Role,
-    secret: GeneratedSecret,
-}
+impl KeyRequest {
+    fn new(write: &Write, body: NewApiKey) -> Self {
+        Self {
+            body,
+            creator: write.caller.clone(),
+            server_key: write.app.server_key.clone(),
+        }
+    }
 
-impl CheckedApiKey {
-    fn checked(body: &ApiKeyCreate, owner: Owner) -> Result<Self, ApiError> {
-        let mut violations = Vec::new();
-        collect(
-            &mut violations,
-            check_display("/name", &body.name, NAME_LEN_MAX),
-        );
-        let role = role_of(body.role);
-        let fits = match owner {
-            Owner::Tenant => !role.is_platform(),
-            Owner::Platform => role.is_platform(),
-        };
-        if !fits {
-            let detail = match owner {
-                Owner::Tenant => "must be tenant-admin or tenant-viewer for a key of a tenant",
-                Owner::Platform => "must be platform-admin or platform-viewer for a platform key",
-            };
-            violations.push(Violation::new("/role", "role_of_another_owner", detail));
-        }
-        if !violations.is_empty() {
-            return Err(ApiError::invalid(violations));
-        }
+    /// `require` refuses unless the creator has these scopes wherever the new key would have them.
+    async fn create(
+        self,
+        tx: &mut Tx,
+        owner: KeyOwner,
+        require: impl FnOnce(&Caller, Scopes) -> Result<(), ApiError>,
+    ) -> Result<Outcome, ApiError> {
+        let (body, now) = (self.body, OffsetDateTime::now_utc());
+        let (role, scopes) = (role_of(body.role), body.scopes.as_deref());
+        let terms = KeyTerms::checked(owner, role, scopes, body.expires_at, now);
+        let terms = terms.map_err(ApiError::invalid)?;
+        require(&self.creator, terms.scopes_for(owner))?;
+        check_lifetime(&self.creator, &terms)?;
         let secret = random_secret(SecretKind::ApiKey)?;
-        Ok(Self {
-            name: body.name.clone(),
-            role,
-            secret,
-        })
+        let new = ApiKeyNew {
+            id: ApiKeyId::from_bytes(random_bytes()?),
+            owner,
+            name: body.name,
+            terms,
+            key_id: secret.key_id(),
+            digest: self.server_key.digest(secret.expose().as_bytes()),
+            created_by: Some(self.creator.actor),
+        };
+        let row = tx.create_api_key(&new).await?;
+        let config = tx.config_revision().await?;
+        let (location, revision) = (location(&row), row.revision);
+        let secret = Secret::new(secret.expose().to_owned());
+        let created = CreatedApiKey::new(shape::api_key(row, Some(config)), secret);
+        Ok(Outcome::created(location, revision, &created, config))
     }
 }
 
-async fn create(
-    tx: &mut Tx,
-    wanted: CheckedApiKey,
-    key: &ServerKey,
-    tenant: Option<TenantId>,
-) -> Result<Outcome, ApiError> {
-    let new = ApiKeyNew {
-        id: ApiKeyId::from_bytes(random_bytes()?),
-        tenant,
-        name: wanted.name,
-        role: wanted.role,
-        key_id: wanted.secret.key_id(),
-        digest: key.digest(wanted.secret.expose().as_bytes()),
+/// Otherwise a key could escape its expiry by creating its successor.
+fn check_lifetime(creator: &Caller, terms: &KeyTerms) -> Result<(), ApiError> {
+    let Some(end) = creator.expires_at.filter(|end| terms.outlives(*end)) else {
+        return Ok(());
     };
-    let row = tx.create_api_key(&new).await?;
-    let config = tx.config_revision().await?;
-    let (location, revision) = (location(&row), row.revision);
-    let created = ApiKeyWithSecret {
-        key: shape::api_key(row, Some(config)),
-        secret: Secret::new(wanted.secret.expose().to_owned()),
-    };
-    Ok(Outcome::created(location, revision, &created, config))
+    let end = end.format(&Rfc3339).unwrap_or_default();
+    let detail =
+        format!("a new key needs an `expires_at` of {end} or earlier, when this API key expires");
+    Err(ApiError::new(ErrorCode::Forbidden, detail))
 }
 
 async fn list(
     app: &App,
     mut tx: Tx,
-    tenant: Option<TenantId>,
+    owner: KeyOwner,
     params: ListParams,
 ) -> Result<Response, ApiError> {
-    let paging = Paging::new(app, format!("api keys of {tenant:?}"), params)?;
+    let paging = Paging::new(app, format!("api keys of {owner:?}"), params)?;
     let rows = tx
-        .api_keys(tenant, paging.after.parse().ok(), paging.rows())
+        .api_keys(owner, paging.after.parse().ok(), paging.rows())
         .await?;
     tx.commit().await?;
     let page = paging.page(
@@ -263,33 +346,47 @@ async fn list(
     Ok(Json(page).into_response())
 }
 
-async fn get(mut tx: Tx, tenant: Option<TenantId>, id: &str) -> Result<Response, ApiError> {
-    let row = found(&mut tx, tenant, id).await?;
+async fn get(mut tx: Tx, owner: KeyOwner, id: &str) -> Result<Response, ApiError> {
+    let row = found(&mut tx, owner, id).await?;
     tx.commit().await?;
     Ok(with_etag(row.revision, shape::api_key(row, None)))
 }
 
-async fn found(tx: &mut Tx, tenant: Option<TenantId>, id: &str) -> Result<ApiKeyRow, ApiError> {
+async fn delete(
+    tx: &mut Tx,
+    owner: KeyOwner,
+    id: String,
+    precondition: Precondition,
+) -> Result<Outcome, ApiError> {
+    let row = found(tx, owner, &id).await?;
+    precondition.check(row.revision)?;
+    tx.delete_api_key(&row).await?;
+    Ok(Outcome::gone(tx.config_revision().await?))
+}
+
+async fn found(tx: &mut Tx, owner: KeyOwner, id: &str) -> Result<ApiKeyRow, ApiError> {
     let no_such = || ApiError::no_such("API key", id);
     let id = id.parse().map_err(|_| no_such())?;
-    tx.api_key(tenant, id).await?.ok_or_else(no_such)
+    tx.api_key(owner, id).await?.ok_or_else(no_such)
 }
 
 fn location(row: &ApiKeyRow) -> String {
-    match row.tenant {
-        Some(tenant) => format!("/v1/tenants/{tenant}/api-keys/{}", row.id),
-        None => format!("/v1/platform/api-keys/{}", row.id),
+    match row.owner {
+        KeyOwner::Tenant(id) => format!("/v1/tenants/{id}/api-keys/{}", row.id),
+        KeyOwner::Organization(id) => format!("/v1/organizations/{id}/api-keys/{}", row.id),
+        KeyOwner::Platform => format!("/v1/platform/api-keys/{}", row.id),
     }
 }
 
-impl From<DeletePlatformKeyError> for ApiError {
-    fn from(error: DeletePlatformKeyError) -> Self {
+impl From<DeleteApiKeyError> for ApiError {
+    fn from(error: DeleteApiKeyError) -> Self {
         match error {
-            DeletePlatformKeyError::LastAdmin => Self::new(
+            DeleteApiKeyError::LastAdmin => Self::new(
                 ErrorCode::LastPlatformKey,
-                "this is the last API key with the role platform-admin; create another one first",
+                "this is the last API key with the role platform-admin that has all its scopes and does not expire; \
+                 create another one first",
             ),
-            DeletePlatformKeyError::Store(error) => error.into(),
+            DeleteApiKeyError::Store(error) => error.into(),
         }
     }
 }

@@ -36,7 +36,7 @@ pub(crate) fn router() -> Router<Arc<App>> {
 }
 
 async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {
-    read.caller.require(Scope::TenantsManage)?;
+    read.caller.require_platform(Scope::TenantsManage)?;
     let bytes = read_body(request, CALL_LEN_MAX).await?;
     let call = serde_json::from_slice(&bytes).map_err(|error| {
         let detail = format!("this version of the control plane cannot read the call: {error}");

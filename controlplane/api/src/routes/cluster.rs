@@ -33,7 +33,7 @@ pub(crate) fn resource() -> Resource {
 #[utoipa::path(get, path = "/v1/platform/cluster", tag = "cluster",
     responses((status = 200, body = Cluster, description = "The cluster")))]
 async fn get_cluster(read: Read) -> Result<Json<Cluster>, ApiError> {
-    read.caller.require(Scope::PlatformRead)?;
+    read.caller.require_platform(Scope::PlatformRead)?;
     let status = request_member(&read.app, ClusterRequest::Status).await?;
     serde_json::from_value(status).map(Json).map_err(|error| {
         ApiError::new(
@@ -115,7 +115,7 @@ async fn carry_out(
     read: &Read,
     request: Result<ClusterRequest, ApiError>,
 ) -> Result<StatusCode, ApiError> {
-    read.caller.require(Scope::TenantsManage)?;
+    read.caller.require_platform(Scope::TenantsManage)?;
     request_member(&read.app, request?).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -7,8 +7,11 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Json, Response};
 use serde_json::json;
-use tessera_api_types::{ErrorCode, Health, HealthStatus, Whoami, WhoamiTenant};
-use tessera_store::{TenantRef, View};
+use tessera_api_types::{
+    ErrorCode, Health, HealthStatus, Whoami, WhoamiDetails, WhoamiOrganization, WhoamiTenant,
+};
+use tessera_domain::{Actor, KeyOwner};
+use tessera_store::{OrganizationRef, TenantRef};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -30,38 +33,41 @@ pub(crate) fn resource() -> Resource {
     Resource::new(operations).with_path_part("code", code)
 }
 
-/// Tells who the caller is and what it may do.
+/// Tells which API key is calling, and what it may do.
+///
+/// A user is refused, and asks `GET /v1/me` instead.
 #[utoipa::path(get, path = "/v1/whoami", tag = "meta",
-    responses((status = 200, body = Whoami, description = "The caller")))]
-async fn whoami(State(app): State<Arc<App>>, read: Read) -> Result<Response, ApiError> {
-    let caller = read.caller;
-    let tenant = match caller.tenant {
-        None => None,
-        Some(id) => {
-            let mut tx = app.store.begin(View::Tenant(id)).await?;
-            let row = tx
-                .tenant(&TenantRef::Id(id))
-                .await?
-                .ok_or_else(|| ApiError::no_such("tenant", &id.to_string()))?;
-            tx.commit().await?;
-            Some(WhoamiTenant { id, slug: row.slug })
-        }
+    responses((status = 200, body = WhoamiDetails, description = "The caller")))]
+async fn whoami(read: Read) -> Result<Response, ApiError> {
+    let (Actor::Key(id), Some(owner)) = (read.caller.actor, read.caller.key_owner()) else {
+        let detail = "this describes an API key; GET /v1/me describes a user";
+        return Err(ApiError::new(ErrorCode::Forbidden, detail));
     };
-    let scopes = caller
-        .role
-        .scopes()
-        .iter()
-        .map(ToString::to_string)
-        .collect();
-    let role = shape::role(caller.role);
-    Ok(Json(Whoami {
-        api_key: caller.key,
-        name: caller.name,
-        role,
-        scopes,
-        tenant,
-    })
-    .into_response())
+    let mut tx = read.app.store.begin(read.caller.view()).await?;
+    let deleted = || ApiError::unauthenticated("this API key has just been deleted");
+    let key = tx.api_key(owner, id).await?.ok_or_else(deleted)?;
+    let mut whoami = WhoamiDetails::from(Whoami {
+        api_key: id,
+        name: key.name,
+        role: shape::role(key.terms.role),
+        scopes: key.terms.scopes_for(owner).names(),
+        tenant: None,
+    });
+    whoami.expires_at = key.terms.expires_at;
+    match owner {
+        KeyOwner::Platform => {}
+        KeyOwner::Organization(id) => {
+            let row = tx.organization(&OrganizationRef::Id(id)).await?;
+            whoami.organization = Some(WhoamiOrganization::new(id, row.ok_or_else(deleted)?.slug));
+        }
+        KeyOwner::Tenant(id) => {
+            let row = tx.tenant(&TenantRef::Id(id)).await?;
+            let slug = row.ok_or_else(deleted)?.slug;
+            whoami.tenant = Some(WhoamiTenant { id, slug });
+        }
+    }
+    tx.commit().await?;
+    Ok(Json(whoami).into_response())
 }
 
 /// Tells whether the process lives.

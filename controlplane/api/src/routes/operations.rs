@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{Operation, OperationKind, OperationNode, OperationState};
-use tessera_domain::Scope;
+use tessera_domain::{Reach, Scope};
 use tessera_store::{DeletionRow, ErasureRow, View};
 use tessera_tenancy::OperationId;
 use utoipa_axum::router::OpenApiRouter;
@@ -30,21 +30,34 @@ pub(crate) fn begin() -> Result<(OperationId, String), NoRandomness> {
 ///
 /// Its path is the `Location` of the answer that started it. Deleting a tenant is finished when neither the
 /// database nor any node has data of it. It does not wait for a node that has left its cluster or was removed.
+/// Only the platform is told about each node.
 #[utoipa::path(get, path = "/v1/operations/{operation}", tag = "operations",
     params(("operation" = String, Path, description = "Its id")),
     responses((status = 200, body = Operation, description = "The operation")))]
 async fn get_operation(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
-    read.caller.require(Scope::PlatformRead)?;
-    let no_such = || ApiError::no_such("operation", &name);
+    let mut tx = match read.caller.reach {
+        Reach::Organizations(_) => read.begin_visible(Scope::TenantsRead).await?,
+        Reach::Platform { .. } | Reach::Tenant(..) => read.begin(Scope::PlatformRead).await?,
+    };
+    let no_such = || read.caller.does_not_see("operation", &name);
     let id = name.parse().map_err(|_| no_such())?;
-    let mut tx = read.app.store.begin(View::Platform).await?;
+    let is_customer = !read.caller.reach.is_platform();
+    if is_customer {
+        tx.deletion(id).await?.ok_or_else(no_such)?;
+        // Whether it is finished depends on the nodes, which only the platform sees.
+        tx.set_view(View::Platform).await?;
+    }
     let mut deletion = tx.deletion(id).await?.ok_or_else(no_such)?;
     let gone = tx.gone_nodes().await?;
     deletion
         .nodes
         .retain(|row| row.finished_at.is_some() || !gone.contains(&row.node));
     tx.commit().await?;
-    Ok(Json(shape(deletion)).into_response())
+    let mut operation = shape(deletion);
+    if is_customer {
+        operation.nodes.clear();
+    }
+    Ok(Json(operation).into_response())
 }
 
 fn shape(row: DeletionRow) -> Operation {

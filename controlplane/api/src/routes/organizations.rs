@@ -1,19 +1,18 @@
 //! `/v1/organizations`
 
-use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
-use std::sync::Arc;
-use tessera_api_types::{ErrorCode, Organization, OrganizationCreate, Page};
-use tessera_domain::Scope;
+use tessera_api_types::{
+    ErrorCode, OrganizationCreate, OrganizationDetails, OrganizationPatch, Page,
+};
 use tessera_domain::text::{NAME_LEN_MAX, check_display, check_slug};
-use tessera_store::{CreateOrganizationError, OrganizationNew, OrganizationRef};
+use tessera_domain::{OrganizationLimits, Scope};
+use tessera_store::{CreateOrganizationError, OrganizationNew, OrganizationRow};
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Body, Params};
+use crate::extract::{At, Body, NoBody, Params};
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::random::random_bytes;
@@ -26,13 +25,19 @@ use crate::write::{Write, WriteParams};
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(create_organization, list_organizations))
-        .routes(routes!(get_organization));
+        .routes(routes!(
+            get_organization,
+            patch_organization,
+            delete_organization
+        ));
     Resource::new(operations).with_path_part("organization", named_schema("OrganizationName"))
 }
 
 /// Creates an organization.
+///
+/// It may have 3 tenants on the plan `free`, and 10 members, until its limits are set.
 #[utoipa::path(post, path = "/v1/organizations", tag = "organizations", params(WriteParams),
-    request_body = OrganizationCreate, responses((status = 201, body = Organization, description = "Created")))]
+    request_body = OrganizationCreate, responses((status = 201, body = OrganizationDetails, description = "Created")))]
 async fn create_organization(
     write: Write,
     body: Body<OrganizationCreate>,
@@ -52,17 +57,19 @@ async fn create_organization(
         .await
 }
 
-/// Lists organizations, by slug.
+/// Lists the organizations that the caller may see, by slug.
 #[utoipa::path(get, path = "/v1/organizations", tag = "organizations", params(ListParams),
-    responses((status = 200, body = Page<Organization>, description = "A page")))]
+    responses((status = 200, body = Page<OrganizationDetails>, description = "A page")))]
 async fn list_organizations(
-    State(app): State<Arc<App>>,
     read: Read,
     Params(params): Params<ListParams>,
 ) -> Result<Response, ApiError> {
-    let mut tx = read.begin(Scope::OrganizationsRead).await?;
-    let paging = Paging::new(&app, "organizations".into(), params)?;
-    let rows = tx.organizations(&paging.after, paging.rows()).await?;
+    let mut tx = read.begin_visible(Scope::OrganizationsRead).await?;
+    let paging = Paging::new(&read.app, "organizations".into(), params)?;
+    let own = read.caller.reach.organizations();
+    let rows = tx
+        .organizations(&paging.after, paging.rows(), own.as_deref())
+        .await?;
     tx.commit().await?;
     let page = paging.page(
         rows,
@@ -75,23 +82,82 @@ async fn list_organizations(
 /// Gets an organization.
 #[utoipa::path(get, path = "/v1/organizations/{organization}", tag = "organizations",
     params(("organization" = String, Path, description = "Its id or slug")),
-    responses((status = 200, body = Organization, description = "The organization")))]
+    responses((status = 200, body = OrganizationDetails, description = "The organization")))]
 async fn get_organization(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
-    let mut tx = read.begin(Scope::OrganizationsRead).await?;
-    let no_such = || ApiError::no_such("organization", &name);
-    let reference = organization_ref(&name).ok_or_else(no_such)?;
-    let row = tx.organization(&reference).await?.ok_or_else(no_such)?;
+    let (tx, row) = read
+        .begin_organization(Scope::OrganizationsRead, &name)
+        .await?;
     tx.commit().await?;
     Ok(with_etag(row.revision, shape::organization(row, None)))
 }
 
-/// How a text names an organization; `None` if it can name none.
-pub(crate) fn organization_ref(name: &str) -> Option<OrganizationRef> {
-    if let Ok(id) = name.parse() {
-        return Some(OrganizationRef::Id(id));
-    }
-    let slug: tessera_tenancy::TenantSlug = name.parse().ok()?;
-    Some(OrganizationRef::Slug(slug.as_str().to_owned()))
+/// Changes an organization's name or its address for bills.
+#[utoipa::path(patch, path = "/v1/organizations/{organization}", tag = "organizations",
+    params(("organization" = String, Path, description = "Its id or slug"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    request_body(content((OrganizationPatch = "application/json"), (OrganizationPatch = "application/merge-patch+json"))),
+    responses((status = 200, body = OrganizationDetails, description = "Changed")))]
+async fn patch_organization(
+    write: Write,
+    At(name): At<String>,
+    body: Body<OrganizationPatch>,
+) -> Result<Response, ApiError> {
+    let (patch, precondition) = (body.value, write.precondition());
+    write
+        .in_organization(
+            &[Scope::OrganizationsWrite],
+            &name,
+            &body.bytes,
+            |tx, old| {
+                Box::pin(async move {
+                    precondition.check(old.revision)?;
+                    let unchanged = old.clone();
+                    let new = OrganizationRow {
+                        name: patch.name.unwrap_or(unchanged.name),
+                        billing_address: patch.billing_address.unwrap_or(unchanged.billing_address),
+                        ..unchanged
+                    };
+                    let row = tx.update_organization(&old, new).await?;
+                    let config = tx.config_revision().await?;
+                    let shown = shape::organization(row, Some(config));
+                    Ok(Outcome::ok(shown.revision, &shown, config))
+                })
+            },
+        )
+        .await
+}
+
+/// Deletes an organization with its API keys, memberships and invitations.
+///
+/// 409 `organization_not_empty` while it has tenants.
+#[utoipa::path(delete, path = "/v1/organizations/{organization}", tag = "organizations",
+    params(("organization" = String, Path, description = "Its id or slug"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    responses((status = 204, description = "Gone")))]
+async fn delete_organization(
+    write: Write,
+    At(name): At<String>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let precondition = write.precondition();
+    write
+        .in_organization(
+            &[Scope::OrganizationsWrite],
+            &name,
+            &body.bytes,
+            |tx, old| {
+                Box::pin(async move {
+                    precondition.check(old.revision)?;
+                    if tx.has_tenants(old.id, 1).await? {
+                        let detail = format!("organization {} still has tenants", old.slug);
+                        return Err(ApiError::new(ErrorCode::OrganizationNotEmpty, detail));
+                    }
+                    tx.delete_organization(old.id).await?;
+                    Ok(Outcome::gone(tx.config_revision().await?))
+                })
+            },
+        )
+        .await
 }
 
 fn checked(body: &OrganizationCreate) -> Result<OrganizationNew, ApiError> {
@@ -106,6 +172,7 @@ fn checked(body: &OrganizationCreate) -> Result<OrganizationNew, ApiError> {
                 id,
                 slug,
                 name: name.to_owned(),
+                limits: OrganizationLimits::default(),
             })
         }
         Some(_) | None => Err(ApiError::invalid(violations)),

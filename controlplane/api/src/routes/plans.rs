@@ -37,7 +37,7 @@ async fn list_plans(
     read: Read,
     Params(params): Params<ListParams>,
 ) -> Result<Response, ApiError> {
-    let mut tx = read.begin(Scope::PlansRead).await?;
+    let mut tx = read.begin_visible(Scope::PlansRead).await?;
     let paging = Paging::new(&app, "plans".into(), params)?;
     let mut rows = tx.plans().await?;
     tx.commit().await?;
@@ -51,7 +51,7 @@ async fn list_plans(
     params(("plan" = String, Path, description = "Its slug")),
     responses((status = 200, body = PlanVersion, description = "The plan")))]
 async fn get_plan(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
-    let mut tx = read.begin(Scope::PlansRead).await?;
+    let mut tx = read.begin_visible(Scope::PlansRead).await?;
     let no_such = || ApiError::no_such("plan", &name);
     let slug = name.parse().map_err(|_| no_such())?;
     let row = tx.plan(&slug).await?.ok_or_else(no_such)?;
@@ -94,7 +94,7 @@ async fn create_plan_version(
     At(name): At<String>,
     body: Body<PlanChange>,
 ) -> Result<Response, ApiError> {
-    write.caller.require(Scope::QuotasWrite)?;
+    write.caller.require_platform(Scope::QuotasWrite)?;
     let slug = check_plan("/plan", &name)?;
     let mut changes = Vec::new();
     for (name, to) in &body.value.quotas {

@@ -47,7 +47,7 @@ async fn get_quotas(read: Read, At(tenant): At<String>) -> Result<Response, ApiE
     responses((status = 200, body = TenantQuotas, description = "Every quota")))]
 async fn get_quotas_of(read: Read, At(tenant): At<String>) -> Result<Response, ApiError> {
     // A tenant's key has no business under this path, whatever the tenant.
-    read.caller.require(Scope::PlatformRead)?;
+    read.caller.require_platform(Scope::PlatformRead)?;
     quotas_of(read, Scope::QuotasRead, &tenant).await
 }
 
@@ -103,7 +103,6 @@ async fn put_plan_version(
     At(tenant): At<String>,
     body: Body<PlanMove>,
 ) -> Result<Response, ApiError> {
-    write.caller.require(Scope::PlansAssign)?;
     let asked = body.value.version;
     write
         .in_tenant(&[Scope::PlansAssign], &tenant, &body.bytes, |tx, tenant| {
@@ -165,7 +164,6 @@ async fn change(
     changes: Changes,
     base: fn(Overrides) -> Overrides,
 ) -> Result<Response, ApiError> {
-    write.caller.require(Scope::QuotasWrite)?;
     let precondition = write.precondition();
     write
         .in_tenant(&[Scope::QuotasWrite], tenant, body, |tx, tenant| {

@@ -1,43 +1,46 @@
 //! `/v1/tenants`
 
+mod search;
+
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::State;
-use axum::response::{IntoResponse, Json, Response};
+use axum::response::Response;
 use serde::{Deserialize, Deserializer};
 use tessera_api_types::{
-    ErrorCode, NewTenant, Page, TenantChange, TenantDefinition, TenantDetails,
-    TenantStatus as StatusShape, WriteAccepted,
+    ErrorCode, NewTenant, TenantChange, TenantDefinition, TenantDetails, TenantOrganizationPut,
+    WriteAccepted,
 };
-use tessera_domain::text::{
-    check_label_count, check_label_key, check_label_value, check_plan, check_slug, member,
-};
+use tessera_domain::text::{check_plan, check_slug};
 use tessera_domain::text_rule::{SLUG, id_pattern};
-use tessera_domain::{Scope, Violation, setting};
-use tessera_store::{CreateTenantError, TenantNew, TenantRef, TenantRow, TenantUpdate, Tx};
+use tessera_domain::{Scope, Violation, labels, setting};
+use tessera_store::{
+    CreateTenantError, OrganizationRow, TenantNew, TenantRef, TenantRow, TenantUpdate, Tx, View,
+};
 use tessera_tenancy::names::LABEL_LEN_MAX;
-use tessera_tenancy::{NodeId, PlanSlug, SettingValues, TenantId, TenantSlug, TenantStatus};
+use tessera_tenancy::{
+    NodeId, OrganizationId, PlanSlug, SettingValues, TenantId, TenantSlug, TenantStatus,
+};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
+use crate::extract::{At, Body, NoBody};
+use crate::outcome::{Audited, Outcome};
+use crate::precondition::Precondition;
 use crate::random::random_bytes;
 use crate::read::{Read, with_etag};
 use crate::resource::{Resource, text_schema};
-use crate::routes::organizations::organization_ref;
 use crate::routes::{collect, operations};
 use crate::shape;
+use crate::visible::find_organization;
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
-        .routes(routes!(create_tenant, list_tenants))
+        .routes(routes!(create_tenant, search::list_tenants))
         .routes(routes!(
             get_tenant,
             ensure_tenant,
@@ -45,25 +48,11 @@ pub(crate) fn resource() -> Resource {
             delete_tenant
         ))
         .routes(routes!(suspend_tenant))
-        .routes(routes!(resume_tenant));
+        .routes(routes!(resume_tenant))
+        .routes(routes!(put_tenant_organization));
     let id_or_slug = format!("{}|{SLUG}", id_pattern(TenantId::PREFIX));
     Resource::new(operations)
         .with_path_part("tenant", text_schema(&id_or_slug, LABEL_LEN_MAX, "acme"))
-}
-
-/// Which tenants.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct TenantListParams {
-    /// Items at most: 1 to 500, 50 unless given.
-    #[param(minimum = 1, maximum = 500)]
-    limit: Option<u32>,
-    /// The `next_cursor` of the page before.
-    cursor: Option<String>,
-    /// Only those with this status.
-    #[param(value_type = Option<String>)]
-    status: Option<StatusShape>,
 }
 
 /// A deletion does not wait for a node that has been away for so long. If the node comes back, it
@@ -87,7 +76,7 @@ impl PatchRead {
         let writes = self.labels.is_some() || self.settings.is_some() || !(assigns || protects);
         let scopes = [
             (assigns, Scope::PlansAssign),
-            (protects, Scope::TenantsManage),
+            (protects, Scope::TenantsDelete),
             (writes, Scope::TenantsWrite),
         ];
         let needed = scopes.into_iter().filter(|(is_needed, _)| *is_needed);
@@ -118,26 +107,30 @@ impl CheckedTenant {
         plan.clone_into(&mut definition.plan);
         checked(slug, definition)
     }
+
+    fn into_new(self, id: TenantId, organization: Option<OrganizationId>) -> TenantNew {
+        TenantNew {
+            id,
+            slug: self.slug,
+            plan: self.plan,
+            organization,
+            labels: self.labels,
+            deletion_protection: self.deletion_protection,
+        }
+    }
 }
 
 /// Creates a tenant.
+///
+/// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as many
+/// tenants as it may have.
 #[utoipa::path(post, path = "/v1/tenants", tag = "tenants", params(WriteParams),
     request_body = NewTenant, responses((status = 201, body = TenantDetails, description = "Created"),
     (status = 202, body = TenantDetails, description = "Created; some node has not applied it yet")))]
 async fn create_tenant(write: Write, body: Body<NewTenant>) -> Result<Response, ApiError> {
     let (slug, definition) = body.value.into_parts();
     let wanted = checked(&slug, definition)?;
-    let id = TenantId::from_bytes(random_bytes()?);
-    let about = write.caller.about.clone();
-    write
-        .on_platform(Scope::TenantsManage, &body.bytes, move |tx| {
-            Box::pin(async move {
-                let created = create(tx, id, wanted).await?;
-                about.tenant(id);
-                Ok(created)
-            })
-        })
-        .await
+    write_new_tenant(write, &body.bytes, wanted, IfTaken::Refuse).await
 }
 
 /// Creates a tenant, or returns the one that has the slug, unchanged.
@@ -157,33 +150,139 @@ async fn ensure_tenant(
         return tenant_with_id(write, &name, &body.bytes, plan).await;
     }
     let wanted = checked(&name, body.value)?;
-    let (precondition, about) = (write.precondition(), write.caller.about.clone());
-    write
-        .on_platform(Scope::TenantsManage, &body.bytes, |tx| {
+    let if_taken = IfTaken::Return(write.precondition());
+    write_new_tenant(write, &body.bytes, wanted, if_taken).await
+}
+
+/// What a request to create a tenant gets if its slug is taken by one that the caller sees.
+enum IfTaken {
+    Refuse,
+    Return(Precondition),
+}
+
+/// The platform creates any tenant. A customer does so inside its organization, and within its limits.
+async fn write_new_tenant(
+    write: Write,
+    body: &[u8],
+    wanted: CheckedTenant,
+    if_taken: IfTaken,
+) -> Result<Response, ApiError> {
+    let id = TenantId::from_bytes(random_bytes()?);
+    let about = write.caller.about.clone();
+    if write.caller.has_on_platform(Scope::TenantsCreate) {
+        let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
             Box::pin(async move {
-                let reference = TenantRef::Slug(wanted.slug.clone());
-                // Names in the body are checked also if the tenant exists.
-                let id = TenantId::from_bytes(random_bytes()?);
                 let new = resolved(tx, id, wanted).await?;
-                if tx.tenant(&reference).await?.is_none() {
-                    match tx.create_tenant(&new).await {
-                        Ok(row) => {
-                            about.tenant(row.id);
-                            return Ok(created(row));
-                        }
-                        // Another request has created it since we looked.
-                        Err(CreateTenantError::SlugTaken) => {}
-                        Err(error) => return Err(error.into()),
-                    }
-                }
-                let row = tx.tenant(&reference).await?;
-                let row = row.ok_or_else(|| ApiError::no_such("tenant", &name))?;
+                let row = create_or_find(tx, &new, None, &if_taken).await?;
                 about.tenant(row.id);
-                precondition.check(row.revision)?;
-                Ok(unchanged(row))
+                Ok(created_or_unchanged(row, id))
             })
-        })
-        .await
+        });
+        return writing.await;
+    }
+    write.caller.require_anywhere(Scope::TenantsCreate)?;
+    let required = || {
+        Violation::new(
+            "/organization",
+            "missing",
+            "is required: only the platform has tenants without one",
+        )
+    };
+    let name = wanted.organization.clone().ok_or_else(required)?;
+    let writing = write.in_organization(
+        &[Scope::TenantsCreate],
+        &name,
+        body,
+        move |tx, organization| {
+            Box::pin(async move {
+                let new = wanted.into_new(id, Some(organization.id));
+                let row = create_or_find(tx, &new, Some(&organization), &if_taken).await?;
+                about.tenant(row.id);
+                Ok(created_or_unchanged(row, id))
+            })
+        },
+    );
+    // The organization stands in the body here, not in the path.
+    writing.await.map_err(|error| {
+        if error.refusal().code == ErrorCode::NotFound {
+            return unknown_organization(&name).into();
+        }
+        error
+    })
+}
+
+/// `limited_by`: the locked organization of a customer.
+async fn create_or_find(
+    tx: &mut Tx,
+    new: &TenantNew,
+    limited_by: Option<&OrganizationRow>,
+    if_taken: &IfTaken,
+) -> Result<TenantRow, ApiError> {
+    if let Some(row) = existing(tx, &new.slug, if_taken).await? {
+        return Ok(row);
+    }
+    let created = match limited_by {
+        None => tx.create_tenant(new).await,
+        Some(organization) => {
+            check_limits(tx, organization, &new.plan).await?;
+            // A new tenant has rows inside it, which the view of an organization cannot write.
+            tx.set_view(View::Tenant(new.id)).await?;
+            let created = tx.create_tenant(new).await;
+            if let Err(CreateTenantError::Store(error)) = created {
+                return Err(error.into());
+            }
+            tx.set_view(View::organization(organization.id)).await?;
+            created
+        }
+    };
+    // Another request may have created it since we looked.
+    if let Err(CreateTenantError::SlugTaken) = created
+        && let Some(row) = existing(tx, &new.slug, if_taken).await?
+    {
+        return Ok(row);
+    }
+    Ok(created?)
+}
+
+async fn existing(
+    tx: &mut Tx,
+    slug: &TenantSlug,
+    if_taken: &IfTaken,
+) -> Result<Option<TenantRow>, ApiError> {
+    let IfTaken::Return(precondition) = if_taken else {
+        return Ok(None);
+    };
+    let found = tx.tenant(&TenantRef::Slug(slug.clone())).await?;
+    if let Some(row) = &found {
+        precondition.check(row.revision)?;
+    }
+    Ok(found)
+}
+
+async fn check_limits(
+    tx: &mut Tx,
+    organization: &OrganizationRow,
+    plan: &PlanSlug,
+) -> Result<(), ApiError> {
+    organization.limits.check_plan("/plan", plan)?;
+    if let Some(limit) = organization.limits.tenants
+        && tx.has_tenants(organization.id, limit).await?
+    {
+        let detail = format!(
+            "organization {} has reached its limit of {limit} tenants",
+            organization.slug
+        );
+        return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
+    }
+    Ok(())
+}
+
+fn created_or_unchanged(row: TenantRow, new_id: TenantId) -> Audited {
+    if row.id == new_id {
+        created(row)
+    } else {
+        unchanged(row)
+    }
 }
 
 /// An id names a tenant that exists: a new one gets its id from the server.
@@ -195,36 +294,14 @@ async fn tenant_with_id(
 ) -> Result<Response, ApiError> {
     let precondition = write.precondition();
     write
-        .in_tenant(&[Scope::TenantsManage], id, body, |tx, row| {
+        .in_tenant(&[Scope::TenantsCreate], id, body, |tx, row| {
             Box::pin(async move {
-                known_plan(tx, plan).await?;
+                known_plan(tx, "/plan", plan).await?;
                 precondition.check(row.revision)?;
                 Ok(unchanged(row))
             })
         })
         .await
-}
-
-/// Lists the tenants that the caller may see, by slug.
-#[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(TenantListParams),
-    responses((status = 200, body = Page<TenantDetails>, description = "A page")))]
-async fn list_tenants(
-    State(app): State<Arc<App>>,
-    read: Read,
-    Params(params): Params<TenantListParams>,
-) -> Result<Response, ApiError> {
-    let mut tx = read.begin(Scope::TenantsRead).await?;
-    let TenantListParams {
-        limit,
-        cursor,
-        status,
-    } = params;
-    let name = format!("tenants of {:?} with {status:?}", read.caller.tenant);
-    let paging = Paging::new(&app, name, ListParams { limit, cursor })?;
-    let status = status.map(status_of);
-    let rows = tx.tenants(&paging.after, paging.rows(), status).await?;
-    tx.commit().await?;
-    Ok(Json(paging.page(rows, |row| row.slug.to_string(), shape::tenant)).into_response())
 }
 
 /// Gets a tenant.
@@ -273,7 +350,7 @@ async fn patch_tenant(
                 };
                 let settings = with_settings(old.settings.clone(), settings.unwrap_or_default())?;
                 let plan = match plan {
-                    Some(plan) => known_plan(tx, plan).await?,
+                    Some(plan) => known_plan(tx, "/plan", plan).await?,
                     None => old.plan.clone(),
                 };
                 let update = TenantUpdate {
@@ -284,7 +361,7 @@ async fn patch_tenant(
                     deletion_protection: deletion_protection.unwrap_or(old.deletion_protection),
                 };
                 let row = tx.update_tenant(&old, &update).await?;
-                Ok(changed(row))
+                Ok(changed(old, row))
             })
         })
         .await
@@ -311,7 +388,7 @@ async fn delete_tenant(
     let (operation, location) = operations::begin()?;
     let nodes = expected_nodes(&write.app);
     write
-        .in_tenant(&[Scope::TenantsManage], &name, &body.bytes, |tx, old| {
+        .in_tenant(&[Scope::TenantsDelete], &name, &body.bytes, |tx, old| {
             Box::pin(async move {
                 precondition.check(old.revision)?;
                 if old.deletion_protection {
@@ -322,7 +399,8 @@ async fn delete_tenant(
                     return Err(ApiError::new(ErrorCode::DeletionProtected, detail));
                 }
                 let config = tx.delete_tenant(old.id, operation, &nodes).await?;
-                Ok(Outcome::gone(config).going_on(location))
+                let audit = audit_of(&old).before(&shape::tenant(old));
+                Ok(Outcome::gone(config).going_on(location).audited(audit))
             })
         })
         .await
@@ -376,10 +454,40 @@ async fn set_status(
                         status,
                         ..old.as_update()
                     };
-                    Ok(changed(tx.update_tenant(&old, &update).await?))
+                    let row = tx.update_tenant(&old, &update).await?;
+                    Ok(changed(old, row))
                 })
             },
         )
+        .await
+}
+
+/// Gives a tenant to an organization, or takes it from one.
+///
+/// The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+#[utoipa::path(put, path = "/v1/platform/tenants/{tenant}/organization", tag = "tenants",
+    params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    request_body = TenantOrganizationPut,
+    responses((status = 200, body = TenantDetails, description = "Moved"),
+    (status = 202, body = TenantDetails, description = "Moved; some node has not applied it yet")))]
+async fn put_tenant_organization(
+    write: Write,
+    At(name): At<String>,
+    body: Body<TenantOrganizationPut>,
+) -> Result<Response, ApiError> {
+    let (owner, precondition) = (body.value.organization, write.precondition());
+    write
+        .in_tenant(&[Scope::TenantsManage], &name, &body.bytes, |tx, old| {
+            Box::pin(async move {
+                precondition.check(old.revision)?;
+                // The view of a tenant sees no organization.
+                tx.set_view(View::Platform).await?;
+                let owner = known_organization(tx, owner.as_deref()).await?;
+                let row = tx.move_tenant(&old, owner).await?;
+                Ok(moved(old, row))
+            })
+        })
         .await
 }
 
@@ -397,31 +505,52 @@ pub(super) async fn create(
     tx: &mut Tx,
     id: TenantId,
     wanted: CheckedTenant,
-) -> Result<Outcome, ApiError> {
+) -> Result<Audited, ApiError> {
     let new = resolved(tx, id, wanted).await?;
     Ok(created(tx.create_tenant(&new).await?))
 }
 
-fn created(row: TenantRow) -> Outcome {
-    let location = format!("/v1/tenants/{}", row.id);
+fn created(row: TenantRow) -> Audited {
+    let (location, audit) = (format!("/v1/tenants/{}", row.id), audit_of(&row));
     let (revision, config) = (row.revision, row.config_revision);
-    Outcome::created(location, revision, &shape::tenant(row), config)
+    let shown = shape::tenant(row);
+    Outcome::created(location, revision, &shown, config).audited(audit.after(&shown))
 }
 
-fn changed(row: TenantRow) -> Outcome {
-    let (revision, config) = (row.revision, row.config_revision);
-    Outcome::ok(revision, &shape::tenant(row), config)
+fn changed(old: TenantRow, row: TenantRow) -> Audited {
+    with_state_after(audit_of(&row).before(&shape::tenant(old)), row)
 }
 
-fn unchanged(row: TenantRow) -> Outcome {
-    changed(row)
+fn unchanged(row: TenantRow) -> Audited {
+    changed(row.clone(), row)
+}
+
+/// Both organizations get an entry, and neither learns of the other.
+fn moved(old: TenantRow, row: TenantRow) -> Audited {
+    if old.organization.is_none() || old.organization == row.organization {
+        return changed(old, row);
+    }
+    let left = audit_of(&old).before(&shape::tenant(old));
+    let mut audited = with_state_after(audit_of(&row), row);
+    audited.audits.insert(0, left);
+    audited
+}
+
+fn with_state_after(audit: Audit, row: TenantRow) -> Audited {
+    let (revision, config) = (row.revision, row.config_revision);
+    let shown = shape::tenant(row);
+    Outcome::ok(revision, &shown, config).audited(audit.after(&shown))
+}
+
+fn audit_of(row: &TenantRow) -> Audit {
+    Audit::of("tenants", &row.slug).in_tenant(row)
 }
 
 fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiError> {
     let mut violations = Vec::new();
     let slug = collect(&mut violations, check_slug("/slug", slug));
     let plan = collect(&mut violations, check_plan("/plan", &given.plan));
-    violations.extend(check_labels(&given.labels));
+    violations.extend(labels::violations(&given.labels));
     match (slug, plan) {
         (Some(slug), Some(plan)) if violations.is_empty() => Ok(CheckedTenant {
             slug,
@@ -434,29 +563,12 @@ fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiErro
     }
 }
 
-fn check_labels(labels: &BTreeMap<String, String>) -> Vec<Violation> {
-    let mut violations = Vec::new();
-    collect(&mut violations, check_label_count("/labels", labels.len()));
-    for (key, value) in labels {
-        let pointer = member("/labels", key);
-        collect(&mut violations, check_label_key(&pointer, key));
-        collect(&mut violations, check_label_value(&pointer, value));
-    }
-    violations
-}
-
 fn merged(
     old: &BTreeMap<String, String>,
     patch: Patch,
 ) -> Result<BTreeMap<String, String>, ApiError> {
-    let mut labels = old.clone();
-    for (key, value) in patch {
-        match value {
-            Some(value) => labels.insert(key, value),
-            None => labels.remove(&key),
-        };
-    }
-    let violations = check_labels(&labels);
+    let labels = labels::merged(old.clone(), patch);
+    let violations = labels::violations(&labels);
     if violations.is_empty() {
         Ok(labels)
     } else {
@@ -479,34 +591,32 @@ fn with_settings(mut settings: SettingValues, patch: Patch) -> Result<SettingVal
 
 /// What a body names, found.
 async fn resolved(tx: &mut Tx, id: TenantId, wanted: CheckedTenant) -> Result<TenantNew, ApiError> {
-    let organization = match &wanted.organization {
-        None => None,
-        Some(name) => {
-            let found = match organization_ref(name) {
-                Some(reference) => tx.organization(&reference).await?,
-                None => None,
-            };
-            let unknown = || {
-                Violation::new(
-                    "/organization",
-                    "unknown_organization",
-                    format!("there is no organization {name}"),
-                )
-            };
-            Some(found.ok_or_else(unknown)?.id)
-        }
-    };
-    Ok(TenantNew {
-        id,
-        slug: wanted.slug,
-        plan: known_plan(tx, wanted.plan).await?,
-        organization,
-        labels: wanted.labels,
-        deletion_protection: wanted.deletion_protection,
-    })
+    let organization = known_organization(tx, wanted.organization.as_deref()).await?;
+    known_plan(tx, "/plan", wanted.plan.clone()).await?;
+    Ok(wanted.into_new(id, organization))
 }
 
-async fn known_plan(tx: &mut Tx, slug: PlanSlug) -> Result<PlanSlug, ApiError> {
+pub(super) async fn known_organization(
+    tx: &mut Tx,
+    name: Option<&str>,
+) -> Result<Option<OrganizationId>, ApiError> {
+    let Some(name) = name else {
+        return Ok(None);
+    };
+    let found = find_organization(tx, name).await?;
+    Ok(Some(found.ok_or_else(|| unknown_organization(name))?.id))
+}
+
+fn unknown_organization(name: &str) -> Violation {
+    let detail = format!("there is no organization {name}");
+    Violation::new("/organization", "unknown_organization", detail)
+}
+
+pub(super) async fn known_plan(
+    tx: &mut Tx,
+    pointer: &str,
+    slug: PlanSlug,
+) -> Result<PlanSlug, ApiError> {
     match tx.plan(&slug).await? {
         Some(plan) => Ok(plan.slug),
         None => {
@@ -516,15 +626,8 @@ async fn known_plan(tx: &mut Tx, slug: PlanSlug) -> Result<PlanSlug, ApiError> {
                 "there is no plan {slug}; the plans are: {}",
                 known.join(", ")
             );
-            Err(Violation::new("/plan", "unknown_plan", detail).into())
+            Err(Violation::new(pointer, "unknown_plan", detail).into())
         }
-    }
-}
-
-const fn status_of(shape: StatusShape) -> TenantStatus {
-    match shape {
-        StatusShape::Active => TenantStatus::Active,
-        StatusShape::Suspended => TenantStatus::Suspended,
     }
 }
 

@@ -1,17 +1,12 @@
-//! Who may do what: every operation of the API document, without a key, with a key of another
-//! tenant, and with keys that may only read.
+//! Who may do what. `table` calls every operation of the API document as every kind of caller.
+
+mod table;
 
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::clients::AnsweringNode;
 use crate::document::{Operation, operations};
 use crate::rig::{Call, Rig, Tenant, TestResponse};
-
-/// Operations that anybody may call.
-const PUBLIC: [&str; 4] = ["explain_error", "healthz", "openapi", "readyz"];
-/// An operation that changes nothing although it is a POST: its question has a topic, which no path can hold.
-const QUESTION: &str = "test_policy";
 
 /// Whether a tenant's key never may do this, whatever the tenant.
 fn is_for_the_platform_only(operation: &Operation) -> bool {
@@ -32,10 +27,8 @@ async fn every_operation_is_refused_without_a_key() {
     let typo = format!("{}x", &rig.admin[..rig.admin.len() - 1]);
     let unknown =
         tessera_tenancy::GeneratedSecret::from_random(tessera_tenancy::SecretKind::ApiKey, [9; 38]);
-    let mut public = Vec::new();
     for operation in operations() {
         if operation.is_public() {
-            public.push(operation.id.clone());
             continue;
         }
         let refused = call(&rig, &operation, &victim.slug, &belongings, None)
@@ -48,8 +41,6 @@ async fn every_operation_is_refused_without_a_key() {
                 .await;
         }
     }
-    public.sort();
-    assert_eq!(public, PUBLIC);
 }
 
 #[tokio::test]
@@ -145,36 +136,6 @@ async fn what_stands_under_another_tenant_is_not_found_under_ones_own() {
             )
             .refused(404, "not_found")
             .await;
-        }
-    }
-}
-
-#[tokio::test]
-async fn viewers_change_nothing() {
-    let rig = Rig::start().await;
-    let _node = AnsweringNode::without_clients(&rig).await;
-    let tenant = rig.tenant("acme").await;
-    let belongings = belongings(&rig, &tenant).await;
-    let body = json!({"name": "viewer", "role": "platform-viewer"});
-    let platform_viewer = rig
-        .post("/v1/platform/api-keys", &body)
-        .expect(201)
-        .await
-        .field("/secret");
-    for operation in operations()
-        .iter()
-        .filter(|operation| !operation.is_public())
-    {
-        for key in [&tenant.viewer, &platform_viewer] {
-            let answer = call(&rig, operation, &tenant.slug, &belongings, Some(key))
-                .send()
-                .await;
-            if operation.method == "GET" || operation.id == QUESTION {
-                assert!([200, 403, 404].contains(&answer.status), "{}", operation.id);
-            } else {
-                assert_eq!(answer.status, 403, "{}: {}", operation.id, answer.text);
-                assert!(answer.field("/missing_scope").contains(':'));
-            }
         }
     }
 }
@@ -282,23 +243,39 @@ fn call(
     belongings: &Belongings,
     key: Option<&str>,
 ) -> Call {
-    let mut path = operation
-        .path
-        .replace("{tenant}", tenant)
-        .replace("{credential}", &belongings.credential)
-        .replace("{api_key}", &belongings.api_key);
-    for (name, example) in operation.path_examples() {
-        path = path.replace(&format!("{{{name}}}"), &example);
-    }
-    assert!(!path.contains('{'), "{path}: a part without an example");
-    let path = format!("{path}?{}", operation.query_example());
-    let method: Method = operation.method.parse().unwrap();
-    let mut call = rig.call(method, &path).header("if-match", "*");
-    if let Some(body) = operation.body_example() {
-        call = call.json(&body);
-    }
+    let names = [
+        ("tenant", tenant),
+        ("credential", &belongings.credential),
+        ("api_key", &belongings.api_key),
+    ];
+    let call = request(rig, operation, &names).header("if-match", "*");
     match key {
         Some(key) => call.by(key),
         None => call,
     }
+}
+
+/// A request without a caller. `names` are parts of its path; all else is from the examples of the document.
+fn request(rig: &Rig, operation: &Operation, names: &[(&str, &str)]) -> Call {
+    let examples = operation.path_examples();
+    let examples = examples
+        .iter()
+        .map(|(part, example)| (part.as_str(), example.as_str()));
+    let mut path = operation.path.clone();
+    for (part, name) in names.iter().copied().chain(examples) {
+        path = path.replace(&format!("{{{part}}}"), name);
+    }
+    assert!(!path.contains('{'), "{path}: a part without an example");
+    let path = format!("{path}?{}", operation.query_example());
+    let call = rig.call(operation.method.parse().unwrap(), &path);
+    let Some(mut body) = operation.body_example() else {
+        return call;
+    };
+    let organization = names.iter().find(|(part, _)| *part == "organization");
+    if let ("create_tenant" | "ensure_tenant", Some((_, name))) =
+        (operation.id.as_str(), organization)
+    {
+        body["organization"] = (*name).into();
+    }
+    call.json(&body)
 }

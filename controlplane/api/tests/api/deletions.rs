@@ -42,7 +42,7 @@ fn removed(tenant: &str, rows_removed: u64, finished: bool) -> Report {
     }
 }
 
-fn unknown(tenant: TenantId, applied: u64) -> Report {
+pub(crate) fn unknown(tenant: TenantId, applied: u64) -> Report {
     let tenant = UnknownTenant {
         tenant,
         sessions: 2,
@@ -422,10 +422,21 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
             "credentials > credential_passwords",
             "credentials > credential_secrets",
             "deleted_tenants > tenant_erasures",
+            "organizations > api_keys",
+            "organizations > identity_providers",
+            "organizations > links",
+            "organizations > members",
+            "organizations > spend_limits",
             "tenants > api_keys",
             "tenants > quota_usage",
             "tenants > refused_connections",
+            "tenants > spend_limits",
             "tenants > tenant_restores",
+            "users > links",
+            "users > links",
+            "users > members",
+            "users > user_identities",
+            "users > user_sessions",
         ]
     );
 }

@@ -10,6 +10,7 @@
     reason = "all of it is test code, its helpers too: what fails is the test"
 )]
 
+mod api_keys;
 mod authority;
 mod check_ins;
 mod clients;
@@ -31,6 +32,7 @@ mod jobs;
 mod logins;
 mod metrics;
 mod objects;
+mod organizations;
 mod outage;
 mod own_limits;
 mod pgbouncer;

@@ -6,6 +6,8 @@ use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
 use tessera_api::{Control, ControlOptions};
 use tessera_api_types::Endpoint;
+use tessera_domain::Role;
+use tessera_domain::api_key::organization_key_scopes;
 use tessera_egress::AllowedNetworks;
 use tessera_tenancy::FrameKey;
 use tokio::sync::oneshot;
@@ -45,6 +47,14 @@ pub(crate) struct Tenant {
     pub(crate) slug: String,
     pub(crate) admin: String,
     pub(crate) viewer: String,
+}
+
+/// An organization without limits, which may choose the plans `free` and `pro`.
+pub(crate) struct Organization {
+    pub(crate) id: String,
+    pub(crate) slug: String,
+    /// A key with every scope that a key of an organization can have.
+    pub(crate) key: String,
 }
 
 /// A request that is being put together.
@@ -136,7 +146,32 @@ impl Rig {
 
     /// A tenant on the plan `free`, with an administrator's and a viewer's key.
     pub(crate) async fn tenant(&self, slug: &str) -> Tenant {
-        let body = json!({"slug": slug, "plan": "free"});
+        self.create_tenant(slug, None).await
+    }
+
+    /// The same in an organization.
+    pub(crate) async fn tenant_of(&self, organization: &Organization, slug: &str) -> Tenant {
+        self.create_tenant(slug, Some(&organization.id)).await
+    }
+
+    pub(crate) async fn organization(&self, slug: &str) -> Organization {
+        let created = self.post("/v1/organizations", &json!({"slug": slug}));
+        let id = created.expect(201).await.field("/id");
+        let limits = json!({"tenants": null, "members": null, "plans": ["free", "pro"]});
+        let path = format!("/v1/platform/organizations/{slug}/limits");
+        self.put(&path, &limits).expect(200).await;
+        let scopes = organization_key_scopes(Role::TenantAdmin).names();
+        let key = json!({"name": "backend", "role": "tenant-admin", "scopes": scopes});
+        let key = self.post(&format!("/v1/organizations/{slug}/api-keys"), &key);
+        Organization {
+            id,
+            slug: slug.to_owned(),
+            key: key.expect(201).await.field("/secret"),
+        }
+    }
+
+    async fn create_tenant(&self, slug: &str, organization: Option<&str>) -> Tenant {
+        let body = json!({"slug": slug, "plan": "free", "organization": organization});
         let created = self.post("/v1/tenants", &body).expect(201).await;
         Tenant {
             id: created.field("/id"),

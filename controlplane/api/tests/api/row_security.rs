@@ -11,6 +11,16 @@ use crate::rig::Rig;
 /// Tables without row security: what everybody may read, and the migrations' own.
 const OPEN: [&str; 3] = ["_sqlx_migrations", "config_head", "plans"];
 
+/// The tables in which the view of an organization has rows.
+const SEEN_BY_ORGANIZATIONS: &[&str] = &[
+    "api_keys",
+    "deleted_tenants",
+    "former_plan_versions",
+    "idempotent_answers",
+    "organizations",
+    "tenants",
+];
+
 #[tokio::test]
 async fn every_table_has_row_security_with_a_policy() {
     let rig = Rig::start().await;
@@ -126,6 +136,109 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
 }
 
 #[tokio::test]
+async fn an_organizations_transaction_sees_its_rows_and_nothing_inside_a_tenant() {
+    let rig = filled().await;
+    let mut owner = rig.database.owner().await;
+    let mut app = restricted(&rig).await;
+    let corp = "select encode(organization_id, 'hex') from organizations where slug = 'corp'";
+    let corp: String = sqlx::query_scalar(corp)
+        .fetch_one(&mut owner)
+        .await
+        .unwrap();
+    say(&mut app, "tessera.key_terms", "on").await;
+    say(
+        &mut app,
+        "tessera.organizations",
+        &format!("{},{corp}", "00".repeat(16)),
+    )
+    .await;
+    let with_organization: Vec<String> = sqlx::query_scalar(
+        "select table_name::text from information_schema.columns
+        where column_name = 'organization_id' and table_schema = 'public'",
+    )
+    .fetch_all(&mut owner)
+    .await
+    .unwrap();
+    let mut seen = Vec::new();
+    for table in secured(&mut owner).await {
+        if count(&mut app, &table).await == 0 {
+            continue;
+        }
+        if with_organization.contains(&table) {
+            let foreign =
+                format!("{table} where organization_id is distinct from decode('{corp}', 'hex')");
+            assert!(
+                count(&mut owner, &foreign).await > 0,
+                "{table} proves nothing"
+            );
+            assert_eq!(count(&mut app, &foreign).await, 0, "{table}");
+        }
+        seen.push(table);
+    }
+    seen.sort();
+    assert_eq!(seen, SEEN_BY_ORGANIZATIONS);
+
+    for foreign in [
+        "update tenants set organization_id = null",
+        "insert into tenants (tenant_id, slug, plan) values ('', 'new', 'free')",
+        "insert into api_keys (api_key_id, name, role, key_id, digest) values ('', '', 'platform-admin', '', '')",
+    ] {
+        let refused = sqlx::query(foreign).execute(&mut app).await.unwrap_err();
+        assert!(
+            refused.to_string().contains("row-level security"),
+            "{foreign}: {refused}"
+        );
+    }
+}
+
+/// Such a control plane would take a key of an organization for one of the platform, and ignore scopes and expiry.
+#[tokio::test]
+async fn a_control_plane_of_an_earlier_release_finds_only_the_keys_that_it_understands() {
+    let rig = Rig::start().await;
+    let tenant = rig.tenant("acme").await;
+    rig.organization("corp").await;
+    let mut app = restricted(&rig).await;
+    for (owner, role, member, value) in [
+        (
+            "organizations/corp",
+            "tenant-admin",
+            "scopes",
+            serde_json::Value::Null,
+        ),
+        (
+            "tenants/acme",
+            "tenant-admin",
+            "scopes",
+            ["usage:read"].into(),
+        ),
+        (
+            "platform",
+            "platform-admin",
+            "scopes",
+            ["usage:read"].into(),
+        ),
+        (
+            "platform",
+            "platform-admin",
+            "expires_at",
+            "2999-01-01T00:00:00Z".into(),
+        ),
+    ] {
+        let body = serde_json::json!({"name": "new", "role": role, member: value});
+        let key = rig
+            .post(&format!("/v1/{owner}/api-keys"), &body)
+            .expect(201)
+            .await;
+        say(&mut app, "tessera.key_id", &key.field("/key_id")).await;
+        assert_eq!(count(&mut app, "api_keys").await, 0, "{owner} {body}");
+    }
+    say(&mut app, "tessera.key_id", &tenant.admin[4..12]).await;
+    assert_eq!(count(&mut app, "api_keys").await, 1);
+    say(&mut app, "tessera.platform", "on").await;
+    assert_eq!(count(&mut app, "api_keys where tenant_id is null").await, 1);
+}
+
+#[tokio::test]
 async fn the_role_cannot_lift_its_restriction() {
     let rig = filled().await;
     let mut app = restricted(&rig).await;
@@ -138,6 +251,7 @@ async fn the_role_cannot_lift_its_restriction() {
         "delete from config_head",
         "update config_head set timeline = timeline",
         "update plans set slug = slug",
+        "update api_keys set scopes = null",
         "truncate tenants",
     ] {
         let refused = sqlx::query(attempt).execute(&mut app).await;
@@ -204,13 +318,23 @@ async fn filled() -> Rig {
     fill(Rig::start().await).await
 }
 
-/// Gives it two tenants, and a row in every table.
+/// Gives it two organizations with a tenant each, and a row in every table.
 pub(crate) async fn fill(rig: Rig) -> Rig {
-    rig.post("/v1/organizations", &serde_json::json!({"slug": "corp"}))
-        .expect(201)
-        .await;
-    for slug in ["acme", "other"] {
-        rig.tenant(slug).await;
+    for (organization, slug) in [("corp", "acme"), ("rival", "other")] {
+        let organization = rig.organization(organization).await;
+        rig.tenant_of(&organization, slug).await;
+        let former = format!("former-{slug}");
+        let former =
+            serde_json::json!({"slug": former, "plan": "free", "organization": organization.id});
+        let create = rig
+            .call(reqwest::Method::POST, "/v1/tenants")
+            .by(&organization.key);
+        let created = create
+            .json(&former)
+            .header("idempotency-key", slug)
+            .expect(201)
+            .await;
+        rig.delete(created.header("location")).expect(204).await;
         let body = serde_json::json!({"username": "sensor"});
         let path = format!("/v1/tenants/{slug}/credentials");
         rig.post(&path, &body)

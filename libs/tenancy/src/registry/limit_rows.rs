@@ -363,7 +363,7 @@ limits! {
         defaults: plans(Some(1_000), Some(20_000), Some(2_000_000)),
         value_max: 2_000_000, if_unset: Some(2_000_000),
     }
-    /// REST requests per second with the tenant's own API keys, at one control plane.
+    /// REST requests per second about the tenant, by anybody but the platform, at one control plane.
     ApiRequestsPerSecond {
         name: "api_requests_per_second", unit: "requests per second",
         kind: LimitKind::Api, at_limit: at_limit::TOO_MANY_REQUESTS,

@@ -1,0 +1,198 @@
+//! API keys with their scopes and expiry. [`api_keys`](crate::api_keys) and [`whoami`](crate::whoami) have the same as
+//! programs of the first release know them.
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{ApiKeyId, KeyId, OrganizationId, TenantId};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+
+use crate::api_keys::{ApiKey, ApiKeyCreate, Role};
+use crate::named::DisplayName;
+use crate::secret::Secret;
+use crate::whoami::{Whoami, WhoamiTenant};
+
+/// An API key without its secret.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = ApiKey)]
+#[non_exhaustive]
+pub struct ApiKeyDetails {
+    /// `key_…`
+    #[schema(value_type = String)]
+    pub id: ApiKeyId,
+    /// Its name for people.
+    pub name: String,
+    /// What it may do.
+    pub role: Role,
+    /// Its only scopes; null if it has all of its role.
+    #[serde(default)]
+    pub scopes: Option<Vec<String>>,
+    /// The public part of its text: `tsk_<key id>_…`.
+    #[schema(value_type = String)]
+    pub key_id: KeyId,
+    /// The tenant that it belongs to; null for a key of an organization or of the platform.
+    #[schema(value_type = Option<String>)]
+    pub tenant: Option<TenantId>,
+    /// The organization that it belongs to; null for a key of a tenant or of the platform.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    pub organization: Option<OrganizationId>,
+    /// Its number: the `ETag`.
+    pub revision: u64,
+    /// When it was created.
+    #[serde(with = "time::serde::rfc3339")]
+    pub created_at: OffsetDateTime,
+    /// The id of the API key or user that created it; null if that is not known.
+    #[serde(default)]
+    pub created_by: Option<String>,
+    /// From then on it is refused; null if it does not expire.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub expires_at: Option<OffsetDateTime>,
+    /// When it was last used, up to a minute too early; null if it never was.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub last_used_at: Option<OffsetDateTime>,
+    /// In the answer to a write: the newest configuration revision. Nodes are not told of API keys,
+    /// so there is nothing to wait for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_revision: Option<u64>,
+}
+
+/// An API key with its secret: the answer to creating it. Shown once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = ApiKeyWithSecret)]
+#[non_exhaustive]
+pub struct CreatedApiKey {
+    /// The key.
+    #[serde(flatten)]
+    pub key: ApiKeyDetails,
+    /// What the program sends: `Authorization: Bearer tsk_…`.
+    pub secret: Secret,
+}
+
+/// A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"name": "ci", "role": "tenant-admin"})))]
+#[schema(as = ApiKeyCreate)]
+#[non_exhaustive]
+pub struct NewApiKey {
+    /// For people. 1 to 128 characters.
+    #[schema(value_type = DisplayName)]
+    pub name: String,
+    /// `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer` under
+    /// the platform.
+    pub role: Role,
+    /// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
+    /// also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scopes: Option<Vec<String>>,
+    /// A time in the future from which it is refused.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        with = "time::serde::rfc3339::option"
+    )]
+    pub expires_at: Option<OffsetDateTime>,
+}
+
+/// `GET /v1/whoami`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = Whoami)]
+#[non_exhaustive]
+pub struct WhoamiDetails {
+    /// The API key of this request.
+    #[schema(value_type = String)]
+    pub api_key: ApiKeyId,
+    /// Its name for people.
+    pub name: String,
+    /// Its role.
+    pub role: Role,
+    /// What it may do: `credentials:write`, …
+    pub scopes: Vec<String>,
+    /// The tenant that it belongs to; null for a key of an organization or of the platform.
+    pub tenant: Option<WhoamiTenant>,
+    /// The organization that it belongs to; null for a key of a tenant or of the platform.
+    #[serde(default)]
+    pub organization: Option<WhoamiOrganization>,
+    /// From then on it is refused; null if it does not expire.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub expires_at: Option<OffsetDateTime>,
+}
+
+/// The organization of an organization's key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct WhoamiOrganization {
+    /// `org_…`
+    #[schema(value_type = String)]
+    pub id: OrganizationId,
+    /// Its slug.
+    pub slug: String,
+}
+
+impl From<ApiKey> for ApiKeyDetails {
+    /// With all scopes of its role, for ever.
+    fn from(key: ApiKey) -> Self {
+        Self {
+            id: key.id,
+            name: key.name,
+            role: key.role,
+            scopes: None,
+            key_id: key.key_id,
+            tenant: key.tenant,
+            organization: None,
+            revision: key.revision,
+            created_at: key.created_at,
+            created_by: None,
+            expires_at: None,
+            last_used_at: None,
+            config_revision: key.config_revision,
+        }
+    }
+}
+
+impl CreatedApiKey {
+    /// This key with this secret.
+    pub const fn new(key: ApiKeyDetails, secret: Secret) -> Self {
+        Self { key, secret }
+    }
+}
+
+impl NewApiKey {
+    /// With all scopes of the role, for ever.
+    pub fn new(name: impl Into<String>, role: Role) -> Self {
+        Self {
+            name: name.into(),
+            role,
+            scopes: None,
+            expires_at: None,
+        }
+    }
+}
+
+impl From<ApiKeyCreate> for NewApiKey {
+    fn from(create: ApiKeyCreate) -> Self {
+        Self::new(create.name, create.role)
+    }
+}
+
+impl From<Whoami> for WhoamiDetails {
+    /// Without an organization and an expiry.
+    fn from(whoami: Whoami) -> Self {
+        Self {
+            api_key: whoami.api_key,
+            name: whoami.name,
+            role: whoami.role,
+            scopes: whoami.scopes,
+            tenant: whoami.tenant,
+            organization: None,
+            expires_at: None,
+        }
+    }
+}
+
+impl WhoamiOrganization {
+    /// The organization with this id and slug.
+    pub const fn new(id: OrganizationId, slug: String) -> Self {
+        Self { id, slug }
+    }
+}

@@ -1,0 +1,142 @@
+//! Organizations with their address and limits. [`organizations`](crate::organizations) has them as programs of the
+//! first release know them.
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{OrganizationId, PlanSlug};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+
+use crate::named::{DisplayName, OrganizationName, PlanName, PostalAddress};
+use crate::organizations::Organization;
+use crate::tenants::not_null;
+
+/// An organization.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(examples(json!({
+    "id": "org_01jd4m8x2k9v7c3n5q6r0t1w2y", "slug": "acme-corp", "name": "Acme Corporation",
+    "billing_address": null, "revision": 41, "created_at": "2027-01-01T00:00:00Z",
+})))]
+#[schema(as = Organization)]
+#[non_exhaustive]
+pub struct OrganizationDetails {
+    /// `org_…`
+    #[schema(value_type = String)]
+    pub id: OrganizationId,
+    /// Its name in paths, unique in the installation.
+    pub slug: String,
+    /// Its name for people.
+    pub name: String,
+    /// Its postal address for bills.
+    #[serde(default)]
+    pub billing_address: Option<String>,
+    /// The number in its `ETag`.
+    pub revision: u64,
+    /// When it was created.
+    #[serde(with = "time::serde::rfc3339")]
+    pub created_at: OffsetDateTime,
+    /// In the answer to a write: the newest configuration revision. Nodes are not told of
+    /// organizations, so there is nothing to wait for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_revision: Option<u64>,
+}
+
+/// `PATCH /v1/organizations/{organization}`, a merge patch: what is absent stays.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"name": "Acme Corporation", "billing_address": "1 Main Street\nSpringfield"})))]
+#[non_exhaustive]
+pub struct OrganizationPatch {
+    /// Its name for people.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = DisplayName, required = false)]
+    pub name: Option<String>,
+    /// Its postal address for bills; null removes it.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<PostalAddress>)]
+    pub billing_address: Option<Option<String>>,
+}
+
+/// What the members and keys of an organization may create. These limits do not bind the platform.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct OrganizationLimits {
+    /// Tenants at most; null is unlimited.
+    pub tenants: Option<u64>,
+    /// Members at most; null is unlimited.
+    pub members: Option<u64>,
+    /// The plans that a new tenant may have.
+    #[schema(value_type = Vec<String>)]
+    pub plans: Vec<PlanSlug>,
+    /// The number in its `ETag`, which is that of the organization.
+    pub revision: u64,
+    /// In the answer to a write: the newest configuration revision. Nodes are not told of these limits, so there is
+    /// nothing to wait for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_revision: Option<u64>,
+}
+
+/// `PUT /v1/platform/organizations/{organization}/limits`. What is absent becomes as in a new organization.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"tenants": 100, "members": 10, "plans": ["free", "pro"]})))]
+#[non_exhaustive]
+pub struct OrganizationLimitsPut {
+    /// Tenants at most: 3 unless given; null is unlimited.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<u64>)]
+    pub tenants: Option<Option<u64>>,
+    /// Members at most: 10 unless given; null is unlimited.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<u64>)]
+    pub members: Option<Option<u64>>,
+    /// The plans that a new tenant may have: only `free` unless given.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Vec<PlanName>, required = false)]
+    pub plans: Option<Vec<String>>,
+}
+
+/// `PUT /v1/platform/tenants/{tenant}/organization`
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"organization": "acme-corp"})))]
+#[non_exhaustive]
+pub struct TenantOrganizationPut {
+    /// The id or slug of the organization that is to own the tenant; null for none.
+    #[schema(value_type = Option<OrganizationName>, required = true)]
+    pub organization: Option<String>,
+}
+
+impl From<Organization> for OrganizationDetails {
+    /// Without an address.
+    fn from(organization: Organization) -> Self {
+        Self {
+            id: organization.id,
+            slug: organization.slug,
+            name: organization.name,
+            billing_address: None,
+            revision: organization.revision,
+            created_at: organization.created_at,
+            config_revision: organization.config_revision,
+        }
+    }
+}

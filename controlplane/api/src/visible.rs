@@ -1,0 +1,73 @@
+//! Finds the tenant or the organization that a request names, among those that its caller may see.
+//!
+//! What belongs to others is answered like what does not exist. So scopes are checked only after it was found.
+
+use tessera_domain::{Reach, Scopes};
+use tessera_store::{OrganizationRef, OrganizationRow, StoreError, TenantRef, TenantRow, Tx, View};
+use tessera_tenancy::TenantSlug;
+
+use crate::app::App;
+use crate::caller::Caller;
+use crate::error::ApiError;
+
+/// Begins a transaction that sees only the tenant of this name, in which the caller has all these scopes.
+pub(crate) async fn open_tenant(
+    app: &App,
+    caller: &Caller,
+    scopes: Scopes,
+    name: &str,
+) -> Result<(Tx, TenantRow), ApiError> {
+    caller.require_for_path(scopes)?;
+    let mut tx = app.store.begin(caller.view()).await?;
+    let found = match tenant_ref(name) {
+        Some(reference) => tx.tenant(&reference).await?,
+        None => None,
+    };
+    let tenant = found.ok_or_else(|| caller.does_not_see("tenant", name))?;
+    caller.about.tenant(tenant.id);
+    caller.require_in_tenant(&tenant, scopes)?;
+    tx.set_view(View::Tenant(tenant.id)).await?;
+    // A key of the tenant was counted when it was admitted.
+    if matches!(caller.reach, Reach::Organizations(_)) {
+        let head = app.hub.head().newest;
+        tx = app.request_rates.count_in(tx, head, tenant.id).await?;
+    }
+    Ok((tx, tenant))
+}
+
+/// Begins a transaction that sees only the organization of this name, in which the caller has all these scopes.
+pub(crate) async fn open_organization(
+    app: &App,
+    caller: &Caller,
+    scopes: Scopes,
+    name: &str,
+) -> Result<(Tx, OrganizationRow), ApiError> {
+    caller.require_for_path(scopes)?;
+    // This refusal is the same for every name, so it tells nothing.
+    caller.refuse_key_of_tenant(scopes)?;
+    let mut tx = app.store.begin(caller.view()).await?;
+    let found = find_organization(&mut tx, name).await?;
+    let organization = found.ok_or_else(|| caller.does_not_see("organization", name))?;
+    caller.require_in_organization(organization.id, scopes)?;
+    tx.set_view(View::organization(organization.id)).await?;
+    Ok((tx, organization))
+}
+
+/// The organization with this id or slug, among those that the transaction sees.
+pub(crate) async fn find_organization(
+    tx: &mut Tx,
+    name: &str,
+) -> Result<Option<OrganizationRow>, StoreError> {
+    let slug = || name.parse().map(|slug: TenantSlug| slug.to_string());
+    let id = name.parse().map(OrganizationRef::Id);
+    match id.or_else(|_| slug().map(OrganizationRef::Slug)) {
+        Ok(reference) => tx.organization(&reference).await,
+        Err(_) => Ok(None),
+    }
+}
+
+/// Reads the id or slug of a tenant; `None` if the text is neither.
+fn tenant_ref(name: &str) -> Option<TenantRef> {
+    let id = name.parse().map(TenantRef::Id);
+    id.or_else(|_| name.parse().map(TenantRef::Slug)).ok()
+}
