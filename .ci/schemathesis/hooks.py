@@ -14,8 +14,9 @@ import schemathesis
 
 OWN_KEY = os.environ["API_KEY_ID"]
 UNKNOWN_KEY = "key_00000000000000000000000000"
-# The one bound that JSON Schema cannot say: bytes of all statements of a policy together.
+# The bounds that JSON Schema cannot say: bytes of all statements of a policy, and of all labels of a credential.
 STATEMENTS_BYTES_MAX = 1024
+LABELS_BYTES_MAX = 2048
 # Members that name something that exists, or stand in place of another member.
 PICKED = ["policy_name", "password_hash", "certificates", "username_from", "secret"]
 # 32 bytes in Base64.
@@ -83,6 +84,9 @@ def make_real(path: str, body: dict[str, Any]) -> None:
         statements: Any = (given.get("policy") or given).get("statements")
         if statements:
             shorten(statements)
+        labels: dict[str, Any] = given.get("labels") or {}
+        while resource.startswith("credential") and len(json.dumps(labels)) > LABELS_BYTES_MAX:
+            labels.popitem()
 
 
 def shorten(statements: list[dict[str, Any]]) -> None:

@@ -13,6 +13,7 @@
 //! - [`clients`]: devices that are connected or have a stored session.
 //! - [`connect_attempts`]: devices that could not connect. [`endpoints`]: where devices connect.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
+//! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`operations`]: work that goes on after its request was answered.
 //! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
 //! - [`whoami`], [`health`]: about the caller, about the process.
@@ -64,6 +65,7 @@ pub mod quotas;
 pub mod secret;
 pub mod tenant_details;
 pub mod tenants;
+pub mod tokens;
 pub mod whoami;
 
 pub use api_key_details::{
@@ -118,4 +120,5 @@ pub use tenant_details::{NewTenant, TenantChange, TenantDefinition, TenantDetail
 pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus};
 pub use tessera_tenancy::TenantSettings;
 pub use tessera_tenancy::registry::choices::*;
+pub use tokens::{NewToken, Token};
 pub use whoami::{Whoami, WhoamiTenant};

@@ -1,23 +1,27 @@
 //! Credentials: how a device says who it is, and what it may do.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{CertificateFingerprint, CredentialId, DeviceUsername, ObjectName};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::credentials::{Credential, LiveSecret, present};
-use crate::named::{Password, Username};
+use crate::named::{Labels, LabelsPatch, Password, Username};
 use crate::page::Applied;
 use crate::policies::PolicyRules;
 use crate::problem::FieldError;
 use crate::secret::Secret;
+use crate::tenants::null_is_default;
 
 /// A credential without its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = Credential, examples(json!({
     "id": "crd_01jd4m8x2k9v7c3n5q6r0t1w2y", "username": "sensor-7", "mqtt_username": "acme.sensor-7",
     "policy": null, "secrets": [{"key_id": "Kx2mQ81s", "created_at": "2027-01-01T00:00:00Z"}],
-    "passwords": [], "certificates": [], "revision": 43, "config_revision": 18,
+    "passwords": [], "certificates": [], "labels": {"site": "north"}, "last_used_at": null,
+    "revision": 43, "config_revision": 18,
     "created_at": "2027-01-01T00:00:00Z", "updated_at": "2027-01-01T00:00:00Z",
 })))]
 #[non_exhaustive]
@@ -44,6 +48,13 @@ pub struct CredentialDetails {
     /// The client certificates that it accepts: at most two.
     #[serde(default)]
     pub certificates: Vec<AcceptedCertificate>,
+    /// Labels that the caller chose, by name.
+    #[serde(default)]
+    pub labels: BTreeMap<String, String>,
+    /// When a device last logged in with it; null if none is known to have. It advances at most once an hour, and once a
+    /// day for a device that stays connected. It does not change the `ETag`.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub last_used_at: Option<OffsetDateTime>,
     /// The number in its `ETag`.
     pub revision: u64,
     /// The number of the configuration change that nodes get for it.
@@ -71,6 +82,8 @@ impl From<Credential> for CredentialDetails {
             secrets: credential.secrets,
             passwords: Vec::new(),
             certificates: Vec::new(),
+            labels: BTreeMap::new(),
+            last_used_at: None,
             revision: credential.revision,
             config_revision: credential.config_revision,
             created_at: credential.created_at,
@@ -154,6 +167,14 @@ pub struct NewCredential {
     /// How long the generated secret is.
     #[serde(default)]
     pub secret_form: SecretForm,
+    /// At most 32 labels, with at most 2,048 bytes of names and values together.
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeMap::is_empty",
+        deserialize_with = "null_is_default"
+    )]
+    #[schema(value_type = Option<Labels>)]
+    pub labels: BTreeMap<String, String>,
 }
 
 impl NewCredential {
@@ -216,6 +237,14 @@ pub struct CredentialChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub secret: Option<bool>,
+    /// Labels to set, by name; one that is null is removed. Null removes all.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "present"
+    )]
+    #[schema(value_type = Option<LabelsPatch>)]
+    pub labels: Option<Option<BTreeMap<String, Option<String>>>>,
 }
 
 /// `POST /v1/tenants/{tenant}/credentials/import`
@@ -244,6 +273,14 @@ pub struct ImportedCredential {
     /// The name of a shared policy, in place of `policy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_name: Option<String>,
+    /// As for a new credential.
+    #[serde(
+        default,
+        skip_serializing_if = "BTreeMap::is_empty",
+        deserialize_with = "null_is_default"
+    )]
+    #[schema(nullable)]
+    pub labels: BTreeMap<String, String>,
 }
 
 impl ImportedCredential {

@@ -137,7 +137,8 @@ object! {
         /// its audience keeps its behaviour until one of the two is given.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         any_audience: Option<bool>,
-        /// The keys that sign tokens: a JSON Web Key Set (RFC 7517).
+        /// The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
+        /// that the issuer has under its `kid`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<named::JsonWebKeySet>)]
         keys: Option<Value>,

@@ -49,6 +49,7 @@ mod database_watch;
 mod edge;
 mod error;
 mod extract;
+mod filters;
 mod forwarding;
 mod jobs;
 mod json;

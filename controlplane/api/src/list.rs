@@ -74,17 +74,30 @@ impl<'a> Paging<'a> {
     /// The same. `more`: there may be rows after these, however few these are.
     pub(crate) fn page_before_more<R, T>(
         &self,
-        mut rows: Vec<R>,
+        rows: Vec<R>,
         more: bool,
         key_of: impl Fn(&R) -> String,
         shape: impl Fn(R) -> T,
     ) -> Page<T> {
+        let end = rows.last().filter(|_| more).map(&key_of);
+        self.page_until(rows, end, key_of, shape)
+    }
+
+    /// The page of a search that has stopped at the key `end`, or has reached the end of the list. It may be empty and
+    /// yet have a cursor.
+    pub(crate) fn page_until<R, T>(
+        &self,
+        mut rows: Vec<R>,
+        mut end: Option<String>,
+        key_of: impl Fn(&R) -> String,
+        shape: impl Fn(R) -> T,
+    ) -> Page<T> {
         let limit = usize::try_from(self.limit).unwrap_or(usize::MAX);
-        let more = more || rows.len() > limit;
-        rows.truncate(limit);
-        let last = rows.last().filter(|_| more);
-        let next_cursor =
-            last.map(|row| self.app.cursors.seal(&self.list, &key_of(row), unix_now()));
+        if rows.len() > limit {
+            rows.truncate(limit);
+            end = rows.last().map(key_of);
+        }
+        let next_cursor = end.map(|end| self.app.cursors.seal(&self.list, &end, unix_now()));
         Page {
             data: rows.into_iter().map(shape).collect(),
             next_cursor,

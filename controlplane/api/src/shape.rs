@@ -109,6 +109,8 @@ pub(crate) fn credential(row: CredentialRow, tenant: &TenantSlug) -> shape::Cred
     details.policy_name = row.shared_policy.map(|shared| shared.name);
     details.passwords = passwords.collect();
     details.certificates = certificates.collect();
+    details.labels = row.labels;
+    details.last_used_at = row.last_used_at;
     details
 }
 

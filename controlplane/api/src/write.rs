@@ -1,8 +1,8 @@
 //! One request that writes: authority, idempotency, transaction, waiting for the nodes.
 //!
 //! ```text
-//! caller ─> owner found ──> scope ─> key claimed ─┬─> effect ─> answer stored ─> commit ─> wait
-//!                                                 └─> stored answer ─────────────────────> wait
+//! caller ─> owner found ──> scope ─> key claimed ─┬─> effect ─> audit entry ─> answer stored ─> commit ─> wait
+//!                                                 └─> stored answer ────────────────────────────────────> wait
 //! ```
 
 use std::sync::Arc;
@@ -18,20 +18,21 @@ use tessera_api_types::headers::{IDEMPOTENCY_KEY, IDEMPOTENT_REPLAYED};
 use tessera_api_types::{Applied, ErrorCode};
 use tessera_domain::idempotency::fingerprint;
 use tessera_domain::{IdempotencyKey, Scope, Scopes};
-use tessera_store::{Claim, OrganizationRow, StoredResponse, TenantRow, Tx, View};
+use tessera_store::{AuditLogs, Claim, OrganizationRow, StoredResponse, TenantRow, Tx, View};
 use tessera_tenancy::{HistoryPoint, Revision, SecretDigest};
 use tokio::time::Instant;
 use utoipa::IntoParams;
 
 use crate::app::App;
+use crate::audit::Auditor;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{Params, single};
-use crate::outcome::Outcome;
+use crate::outcome::{Audited, Outcome};
 use crate::permits::RequestPermits;
 use crate::precondition::Precondition;
 use crate::random::random_bytes;
-use crate::time_limits::{WAIT_LIMIT, database_deadline};
+use crate::time_limits::{DATABASE_LIMIT, WAIT_LIMIT, database_deadline};
 use crate::visible::{open_organization, open_tenant};
 
 /// The parameters of a write.
@@ -125,6 +126,11 @@ impl Write {
         self.precondition.clone()
     }
 
+    /// Gives the database its whole time again, after the request has waited for something else.
+    pub(crate) fn renew_deadline(&mut self) {
+        self.deadline = Instant::now() + DATABASE_LIMIT;
+    }
+
     /// Writes outside any tenant and organization, for a platform role with this scope.
     pub(crate) async fn on_platform<F>(
         self,
@@ -133,9 +139,29 @@ impl Write {
         effect: F,
     ) -> Result<Response, ApiError>
     where
-        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Outcome, ApiError>> + Send,
+        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
     {
         self.caller.require_platform(scope)?;
+        self.with_every_row(body, effect).await
+    }
+
+    /// Writes the account of the user who calls. That needs no scope, so `effect` must touch no other account.
+    pub(crate) async fn on_own_account<F>(
+        self,
+        body: &[u8],
+        effect: F,
+    ) -> Result<Response, ApiError>
+    where
+        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
+    {
+        self.caller.user()?;
+        self.with_every_row(body, effect).await
+    }
+
+    async fn with_every_row<F>(self, body: &[u8], effect: F) -> Result<Response, ApiError>
+    where
+        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
+    {
         let view = &View::Platform;
         let writing = async {
             let mut tx = self.app.store.begin(View::Platform).await?;
@@ -144,6 +170,7 @@ impl Write {
                 return Ok(earlier);
             }
             let result = effect(&mut tx).await;
+            let result = self.record(&mut tx, &AuditLogs::default(), result).await;
             self.settle(tx, view, idempotency.as_ref(), result).await
         };
         let settled = self.within_limit(writing).await?;
@@ -160,7 +187,7 @@ impl Write {
         effect: F,
     ) -> Result<Response, ApiError>
     where
-        F: for<'t> FnOnce(&'t mut Tx, OrganizationRow) -> BoxFuture<'t, Result<Outcome, ApiError>>
+        F: for<'t> FnOnce(&'t mut Tx, OrganizationRow) -> BoxFuture<'t, Result<Audited, ApiError>>
             + Send,
     {
         let writing = async {
@@ -173,7 +200,11 @@ impl Write {
                 return Ok(earlier);
             }
             let result = match tx.lock_organization(found.id).await? {
-                Some(locked) => effect(&mut tx, locked).await,
+                Some(locked) => {
+                    let logs = AuditLogs::of_organization(locked.id);
+                    let result = effect(&mut tx, locked).await;
+                    self.record(&mut tx, &logs, result).await
+                }
                 None => Err(self.caller.does_not_see("organization", organization)),
             };
             self.settle(tx, view, idempotency.as_ref(), result).await
@@ -192,7 +223,7 @@ impl Write {
         effect: F,
     ) -> Result<Response, ApiError>
     where
-        F: for<'t> FnOnce(&'t mut Tx, TenantRow) -> BoxFuture<'t, Result<Outcome, ApiError>> + Send,
+        F: for<'t> FnOnce(&'t mut Tx, TenantRow) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
     {
         let writing = async {
             let (mut tx, found) =
@@ -209,7 +240,9 @@ impl Write {
                         .require_in_tenant(&locked, Scopes::of(scopes))
                         .is_ok() =>
                 {
-                    effect(&mut tx, locked).await
+                    let logs = AuditLogs::of_tenant(&locked);
+                    let result = effect(&mut tx, locked).await;
+                    self.record(&mut tx, &logs, result).await
                 }
                 // It was deleted, or moved to another organization, while this request waited for the lock.
                 Some(_) | None => Err(self.caller.does_not_see("tenant", tenant)),
@@ -218,6 +251,45 @@ impl Write {
         };
         let settled = self.within_limit(writing).await?;
         Ok(self.answer(settled).await)
+    }
+
+    /// For a request that does no harm twice, and that usually only reads. It stores no answer, and always waits for the
+    /// nodes. The tenant is not held: `effect` must lock it before it writes.
+    pub(crate) async fn repeatably_in_tenant<F>(
+        mut self,
+        scope: Scope,
+        tenant: &str,
+        effect: F,
+    ) -> Result<Response, ApiError>
+    where
+        F: for<'t> FnOnce(&'t mut Tx, TenantRow) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
+    {
+        self.wait = Some(Wait::Applied);
+        let writing = async {
+            let (mut tx, found) =
+                open_tenant(&self.app, &self.caller, scope.into(), tenant).await?;
+            let (view, logs) = (View::Tenant(found.id), AuditLogs::of_tenant(&found));
+            let result = effect(&mut tx, found).await;
+            let result = self.record(&mut tx, &logs, result).await;
+            self.settle(tx, &view, None, result).await
+        };
+        let settled = self.within_limit(writing).await?;
+        Ok(self.answer(settled).await)
+    }
+
+    /// Adds the entries of an effect that has succeeded. They go into `logs`, unless the route has named others.
+    async fn record(
+        &self,
+        tx: &mut Tx,
+        logs: &AuditLogs,
+        effect: Result<Audited, ApiError>,
+    ) -> Result<Outcome, ApiError> {
+        let Audited { outcome, audits } = effect?;
+        let auditor = Auditor::of(&self.caller);
+        for audit in audits {
+            auditor.record(tx, audit.or_in_log(logs)).await?;
+        }
+        Ok(outcome)
     }
 
     fn idempotency(&self, body: &[u8]) -> Option<Idempotency<'_>> {

@@ -20,21 +20,20 @@ pub struct KnownClient {
 pub struct KnownClients {
     /// In the order of [`client_order`], each once.
     pub clients: Vec<KnownClient>,
-    /// There may be more after the last one.
-    pub more: bool,
+    /// The identifier after which the next page begins. `None`: this is the last page.
+    pub end: Option<String>,
 }
 
 impl KnownClients {
     /// Every page begins at the same place. The result ends where the first node has told no further, so that it has no
     /// gap.
     pub fn of_pages(pages: Vec<(NodeId, ClientPage)>) -> Self {
-        let ends = pages.iter().filter(|(_, page)| page.more);
-        let ends = ends.filter_map(|(_, page)| page.clients.last().map(key_of));
-        let (end, more) = (ends.min(), pages.iter().any(|(_, page)| page.more));
+        let ends = pages.iter().filter_map(|(_, page)| page.end());
+        let end = ends.map(key_of).min();
         let mut known: BTreeMap<(usize, String), KnownClient> = BTreeMap::new();
         for (node, page) in pages {
             for client in page.clients {
-                let (key, client) = (key_of(&client), KnownClient::new(node, client));
+                let (key, client) = (key_of(&client.client_id), KnownClient::new(node, client));
                 let better = known
                     .get(&key)
                     .is_none_or(|other| client.rank() > other.rank());
@@ -45,7 +44,7 @@ impl KnownClients {
         }
         Self {
             clients: known.into_values().collect(),
-            more,
+            end: end.map(|(_, client_id)| client_id),
         }
     }
 }
@@ -77,8 +76,8 @@ impl KnownClient {
     }
 }
 
-fn key_of(client: &ClientState) -> (usize, String) {
-    let (len, client_id) = client_order(&client.client_id);
+fn key_of(client_id: &str) -> (usize, String) {
+    let (len, client_id) = client_order(client_id);
     (len, client_id.to_owned())
 }
 
@@ -111,6 +110,7 @@ mod tests {
         ClientPage {
             clients: clients.into(),
             more,
+            examined_until: None,
         }
     }
 
@@ -118,7 +118,7 @@ mod tests {
         let known = KnownClients::of_pages(pages);
         let clients = known.clients.into_iter();
         let clients = clients.map(|known| (known.state.client_id, known.node.map(|node| node.0)));
-        (clients.collect(), known.more)
+        (clients.collect(), known.end.is_some())
     }
 
     #[test]
@@ -152,5 +152,16 @@ mod tests {
         let (clients, more) = told(pages);
         let names: Vec<_> = clients.iter().map(|(id, _)| id.as_str()).collect();
         assert_eq!((names, more), (vec!["a", "c", "d"], true));
+    }
+
+    #[test]
+    fn a_filtered_page_ends_where_the_first_node_stopped_looking() {
+        let stopped = ClientPage {
+            examined_until: Some("c".to_owned()),
+            ..page(true, [])
+        };
+        let other = page(true, [("b", here(1)), ("d", here(1))]);
+        let known = KnownClients::of_pages(vec![(NodeId(1), stopped), (NodeId(2), other)]);
+        assert_eq!((known.clients.len(), known.end.as_deref()), (1, Some("c")));
     }
 }

@@ -1,6 +1,6 @@
 //! Texts that callers choose: labels, names for people, slugs that are reserved.
 
-use tessera_tenancy::names::is_invisible;
+use tessera_tenancy::names::{USERNAME_LEN_MAX, is_invisible};
 use tessera_tenancy::{
     CredentialId, DeviceUsername, NameError, OrganizationId, PlanSlug, TenantSlug,
 };
@@ -95,6 +95,11 @@ pub fn check_username(pointer: &str, text: &str) -> Result<DeviceUsername, Viola
         return Err(Violation::new(pointer, "looks_like_path", detail));
     }
     Ok(username)
+}
+
+/// What a name in a list must begin with; it may be empty.
+pub fn check_prefix(pointer: &str, text: &str) -> Result<(), Violation> {
+    check_visible(pointer, text, USERNAME_LEN_MAX)
 }
 
 /// The id or slug of an organization, by its form only.

@@ -150,6 +150,17 @@ pub fn username_pattern() -> String {
     format!("[^{}]+", invisible())
 }
 
+/// What the prefix of a name matches.
+pub fn prefix_pattern() -> String {
+    format!("[^{}]*", invisible())
+}
+
+/// What a filter by a label matches: its name, alone or with `=` and its value.
+pub fn label_filter_pattern() -> String {
+    let (rest_len, invisible) = (LABEL_KEY_LEN_MAX - 1, invisible());
+    format!("[a-z][a-z0-9._-]{{0,{rest_len}}}(=[^{invisible}]{{0,{LABEL_VALUE_LEN_MAX}}})?")
+}
+
 fn organization_name() -> TextRule {
     let pattern = format!("{}|{SLUG}", id_pattern(OrganizationId::PREFIX));
     TextRule {

@@ -163,6 +163,7 @@ impl Tx {
         tenant: TenantId,
         page: &[SavedCredential],
     ) -> Result<(), WriteCredentialError> {
+        self.plan_for_many_credentials().await?;
         let new: Vec<CredentialNew> = page.iter().map(without_proofs).collect();
         let inserted = self.insert_credentials(tenant, &new).await?;
         let page = page.iter().filter(|one| inserted.contains(&one.id));
@@ -381,6 +382,7 @@ fn saved_credential(row: &CredentialRow) -> SavedCredential {
         record: row.record(),
         created_at: Moment(row.created_at),
         secrets_created_at: secrets.map(|secret| Moment(secret.created_at)).collect(),
+        labels: row.labels.clone(),
     }
 }
 
@@ -389,6 +391,7 @@ fn without_proofs(saved: &SavedCredential) -> CredentialNew {
         id: saved.id,
         username: saved.record.username.clone(),
         policy: saved.record.policy.clone(),
+        labels: saved.labels.clone(),
         secret: None,
         password: None,
         certificates: Vec::new(),

@@ -2,7 +2,7 @@
 
 use tessera_tenancy::{Change, ChangeBody, ChangeId, HistoryPoint, Revision, TenantId, TimelineId};
 
-use crate::convert::{change_id, from_json, id_bytes, revision, signed, timeline, to_json};
+use crate::convert::{change_id, id_bytes, revision, signed, timeline, to_json_text};
 use crate::error::StoreError;
 use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
@@ -48,15 +48,14 @@ impl Tx {
         tenant: TenantId,
         bodies: &[ChangeBody],
     ) -> Result<Revision, StoreError> {
-        let bodies: Vec<serde_json::Value> =
-            bodies.iter().map(to_json).collect::<Result<_, _>>()?;
+        let bodies: Vec<String> = bodies.iter().map(to_json_text).collect::<Result<_, _>>()?;
         let count = i64::try_from(bodies.len()).unwrap_or(i64::MAX);
         let row = sqlx::query!(
             r#"with head as (update config_head set revision = revision + $2 returning revision),
                 written as (
                     insert into config_changes (revision, tenant_id, body)
-                    select head.revision - $2 + new.place, $1, new.body
-                    from head, unnest($3::jsonb[]) with ordinality as new (body, place)
+                    select head.revision - $2 + new.place, $1, new.body::jsonb
+                    from head, unnest($3::text[]) with ordinality as new (body, place)
                     returning revision, change_id)
             select revision, change_id from written order by revision desc limit 1"#,
             tenant.as_bytes(),
@@ -170,7 +169,7 @@ impl Store {
     ) -> Result<Option<Vec<CommittedChange>>, StoreError> {
         let mut tx = self.begin(View::Platform).await?;
         let rows = sqlx::query!(
-            r#"select revision, change_id, tenant_id, body from config_changes
+            r#"select revision, change_id, tenant_id, body::text as "body!" from config_changes
             where revision >= $1 order by revision limit $2"#,
             signed(after.revision.0)?,
             i64::from(limit) + 1
@@ -196,7 +195,8 @@ impl Store {
                 let change = Change {
                     revision: revision(row.revision)?,
                     tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
-                    body: from_json(row.body, "pushed change")?,
+                    body: serde_json::from_str(&row.body)
+                        .map_err(|_| StoreError::Corrupt("pushed change"))?,
                 };
                 let id = change_id(&row.change_id)?;
                 Ok(CommittedChange { id, change })

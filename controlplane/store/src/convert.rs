@@ -59,3 +59,8 @@ pub(crate) fn from_json<T: serde::de::DeserializeOwned>(
 pub(crate) fn to_json<T: serde::Serialize>(value: &T) -> Result<serde_json::Value, StoreError> {
     serde_json::to_value(value).map_err(|_| StoreError::Corrupt("value without a JSON form"))
 }
+
+/// The same as text. For many rows at once, that costs less than a tree of values.
+pub(crate) fn to_json_text<T: serde::Serialize>(value: &T) -> Result<String, StoreError> {
+    serde_json::to_string(value).map_err(|_| StoreError::Corrupt("value without a JSON form"))
+}

@@ -4,6 +4,7 @@
 
 use std::collections::HashSet;
 
+use tessera_domain::labels::Labels;
 use tessera_domain::secrets::rotated;
 use tessera_tenancy::{
     CertificateFingerprint, ChangeBody, CredentialId, CredentialRecord, DeviceUsername, KeyId,
@@ -32,6 +33,8 @@ pub struct CredentialNew {
     pub password: Option<PasswordHash>,
     /// The client certificates that it accepts.
     pub certificates: Vec<CertificateFingerprint>,
+    /// Its labels.
+    pub labels: Labels,
 }
 
 /// A new secret.
@@ -56,6 +59,18 @@ pub struct CredentialUpdate {
     pub certificates: Option<Vec<CertificateFingerprint>>,
     /// Ends its generated secrets.
     pub ends_secrets: bool,
+    /// All its labels.
+    pub labels: Option<Labels>,
+}
+
+impl CredentialUpdate {
+    /// Nodes do not know labels.
+    const fn concerns_nodes(&self) -> bool {
+        self.policy.is_some()
+            || self.passwords.is_some()
+            || self.certificates.is_some()
+            || self.ends_secrets
+    }
 }
 
 /// How the passwords of a credential change.
@@ -107,39 +122,22 @@ impl Tx {
         tenant: TenantId,
         new: &CredentialNew,
     ) -> Result<CredentialRow, WriteCredentialError> {
-        let mut created = self
-            .create_credentials(tenant, std::slice::from_ref(new))
-            .await?;
-        created.pop().ok_or(WriteCredentialError::UsernameTaken)
-    }
-
-    /// Creates credentials and returns them, but for those whose user name is taken. The number of statements does
-    /// not depend on how many there are.
-    pub async fn create_credentials(
-        &mut self,
-        tenant: TenantId,
-        new: &[CredentialNew],
-    ) -> Result<Vec<CredentialRow>, WriteCredentialError> {
-        let created = self.insert_credentials(tenant, new).await?;
-        if created.is_empty() {
-            return Ok(Vec::new());
+        let inserted = self.insert_credentials(tenant, std::slice::from_ref(new));
+        if inserted.await?.is_empty() {
+            return Err(WriteCredentialError::UsernameTaken);
         }
-        self.count_credentials(tenant, created.len()).await?;
-        let new: Vec<&CredentialNew> = new.iter().filter(|one| created.contains(&one.id)).collect();
-        let secrets = new.iter().filter_map(|one| Some((one.id, one.secret?)));
-        self.add_secrets(tenant, &secrets.collect::<Vec<_>>())
-            .await?;
-        let passwords = new
-            .iter()
-            .filter_map(|one| Some((one.id, one.password.as_ref()?)));
-        self.add_passwords(tenant, &passwords.collect::<Vec<_>>())
-            .await?;
-        for one in new.iter().filter(|one| !one.certificates.is_empty()) {
-            self.set_certificates(tenant, one.id, &one.certificates)
+        self.count_credentials(tenant, 1).await?;
+        if let Some(secret) = new.secret {
+            self.add_secrets(tenant, &[(new.id, secret)]).await?;
+        }
+        if let Some(hash) = &new.password {
+            self.add_passwords(tenant, &[(new.id, hash)]).await?;
+        }
+        if !new.certificates.is_empty() {
+            self.set_certificates(tenant, new.id, &new.certificates)
                 .await?;
         }
-        let ids: Vec<CredentialId> = new.iter().map(|one| one.id).collect();
-        Ok(self.announce_credentials(tenant, &ids).await?)
+        Ok(only(self.announce_credentials(tenant, &[new.id]).await?)?)
     }
 
     /// Changes a credential.
@@ -167,7 +165,14 @@ impl Tx {
         if update.ends_secrets {
             self.keep_secrets(tenant, old.id, &[]).await?;
         }
-        Ok(self.announce_update(tenant, old.id).await?)
+        let labels = update.labels.as_ref();
+        self.touch_credential(tenant, old.id, labels).await?;
+        let rows = if update.concerns_nodes() {
+            self.announce_credentials(tenant, &[old.id]).await?
+        } else {
+            self.credentials_with_ids(tenant, &[old.id]).await?
+        };
+        Ok(only(rows)?)
     }
 
     /// Adds a secret to a credential, and removes those that are too many.
@@ -180,7 +185,8 @@ impl Tx {
         let kept = rotated(new.key_id, old.secrets.iter().map(|secret| secret.key_id));
         self.add_secrets(tenant, &[(old.id, *new)]).await?;
         self.keep_secrets(tenant, old.id, &kept).await?;
-        self.announce_update(tenant, old.id).await
+        self.touch_credential(tenant, old.id, None).await?;
+        only(self.announce_credentials(tenant, &[old.id]).await?)
     }
 
     /// Deletes a credential.
@@ -229,19 +235,22 @@ impl Tx {
         let usernames: Vec<String> = new.iter().map(|one| one.username.to_string()).collect();
         let policies: Result<Vec<_>, _> = new.iter().map(|one| columns_of(&one.policy)).collect();
         let (statements, shared): (Vec<_>, Vec<_>) = policies?.into_iter().unzip();
+        let labels = new.iter().map(|one| to_json(&one.labels));
+        let labels: Vec<serde_json::Value> = labels.collect::<Result<_, _>>()?;
         let inserted = sqlx::query_scalar!(
             r#"insert into credentials
-                (tenant_id, credential_id, username, policy, statements, shared_policy_id)
-            select $1, new.id, new.username, $2, new.statements, new.shared_policy_id
-            from unnest($3::bytea[], $4::text[], $5::jsonb[], $6::bytea[])
-                as new (id, username, statements, shared_policy_id)
+                (tenant_id, credential_id, username, policy, statements, shared_policy_id, labels)
+            select $1, new.id, new.username, $2, new.statements, new.shared_policy_id, new.labels
+            from unnest($3::bytea[], $4::text[], $5::jsonb[], $6::bytea[], $7::jsonb[])
+                as new (id, username, statements, shared_policy_id, labels)
             on conflict (tenant_id, username) do nothing returning credential_id"#,
             tenant.as_bytes(),
             ALLOW_ALL,
             &ids,
             &usernames,
             &statements as _,
-            &shared as _
+            &shared as _,
+            &labels
         )
         .fetch_all(&mut *self.sql)
         .await?;
@@ -252,7 +261,7 @@ impl Tx {
     }
 
     /// Counts more credentials, up to the largest number that is allowed.
-    async fn count_credentials(
+    pub(crate) async fn count_credentials(
         &mut self,
         tenant: TenantId,
         more: usize,
@@ -295,23 +304,23 @@ impl Tx {
         Ok(())
     }
 
-    /// Gives a credential that was changed its next revision, and records the change.
-    async fn announce_update(
+    /// Gives a credential that was changed its next revision, and these labels if there are any.
+    async fn touch_credential(
         &mut self,
         tenant: TenantId,
         id: CredentialId,
-    ) -> Result<CredentialRow, StoreError> {
+        labels: Option<&Labels>,
+    ) -> Result<(), StoreError> {
         self.run(sqlx::query!(
-            r#"update credentials set revision = nextval('resource_revisions'), updated_at = now()
+            r#"update credentials
+            set revision = nextval('resource_revisions'), updated_at = now(), labels = coalesce($3, labels)
             where tenant_id = $1 and credential_id = $2"#,
             tenant.as_bytes(),
-            id.as_bytes()
+            id.as_bytes(),
+            labels.map(to_json).transpose()?
         ))
         .await?;
-        let mut rows = self.announce_credentials(tenant, &[id]).await?;
-        rows.pop().ok_or(StoreError::Corrupt(
-            "credential that this transaction wrote",
-        ))
+        Ok(())
     }
 
     /// Records credentials that this transaction wrote, as they are now. At least one.
@@ -363,9 +372,17 @@ impl StoredMessages {
     }
 }
 
+/// The one credential that this transaction has written.
+fn only(mut rows: Vec<CredentialRow>) -> Result<CredentialRow, StoreError> {
+    let missing = StoreError::Corrupt("credential that this transaction wrote");
+    rows.pop().ok_or(missing)
+}
+
 /// A policy in its two columns: the statements of its own, and the id of the shared one. Both are null if it allows
 /// everything.
-fn columns_of(policy: &Policy) -> Result<(Option<serde_json::Value>, Option<Vec<u8>>), StoreError> {
+pub(crate) fn columns_of(
+    policy: &Policy,
+) -> Result<(Option<serde_json::Value>, Option<Vec<u8>>), StoreError> {
     let shared = |id: &ObjectId| id.as_bytes().to_vec();
     Ok(match policy {
         Policy::AllowAll => (None, None),

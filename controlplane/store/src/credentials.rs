@@ -1,6 +1,7 @@
 //! Credentials as they are stored: what lets their devices in, and what these may do.
 
 use serde::{Deserialize, Deserializer};
+use tessera_domain::labels::Labels;
 use tessera_tenancy::object::SharedPolicy;
 use tessera_tenancy::{
     CertificateFingerprint, CredentialId, CredentialRecord, CredentialSecret, DeviceUsername,
@@ -31,6 +32,10 @@ pub struct CredentialRow {
     pub passwords: Vec<PasswordRow>,
     /// The client certificates that it accepts.
     pub certificates: Vec<CertificateRow>,
+    /// Its labels.
+    pub labels: Labels,
+    /// When it was last used, as far as nodes have reported it.
+    pub last_used_at: Option<OffsetDateTime>,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// The configuration revision of its last change.
@@ -105,6 +110,8 @@ struct Row {
     secrets: serde_json::Value,
     passwords: serde_json::Value,
     certificates: serde_json::Value,
+    labels: serde_json::Value,
+    last_used_at: Option<OffsetDateTime>,
     revision: i64,
     config_revision: i64,
     created_at: OffsetDateTime,
@@ -155,6 +162,18 @@ impl Tx {
         Ok(rows.into_iter().map(|(_, row)| row).collect())
     }
 
+    /// The credentials of `tenant` with these ids, in their order, as far as they exist.
+    pub async fn credentials_with_ids(
+        &mut self,
+        tenant: TenantId,
+        ids: &[CredentialId],
+    ) -> Result<Vec<CredentialRow>, StoreError> {
+        let ids = ids.iter().map(|id| id.as_bytes().to_vec()).collect();
+        let keys = CredentialKeys::of_tenant(tenant, ids);
+        let rows = self.credentials_at(&keys).await?;
+        Ok(rows.into_iter().map(|(_, row)| row).collect())
+    }
+
     /// The credentials with these keys, in their order.
     pub(crate) async fn credentials_at(
         &mut self,
@@ -178,7 +197,7 @@ impl Tx {
                 (select coalesce(jsonb_agg(jsonb_build_object('fingerprint', encode(f.fingerprint, 'hex'),
                         'created_at', f.created_at) order by f.fingerprint), '[]') from credential_certificates f
                     where f.tenant_id = c.tenant_id and f.credential_id = c.credential_id) as "certificates!",
-                c.revision, c.config_revision, c.created_at, c.updated_at
+                c.labels, c.last_used_at, c.revision, c.config_revision, c.created_at, c.updated_at
             from unnest($1::bytea[], $2::bytea[]) with ordinality as asked (tenant_id, credential_id, place)
             join credentials c on c.tenant_id = asked.tenant_id and c.credential_id = asked.credential_id
             order by asked.place"#,
@@ -268,6 +287,8 @@ impl TryFrom<Row> for CredentialRow {
             secrets: from_json(row.secrets, "secrets")?,
             passwords: from_json(row.passwords, "passwords")?,
             certificates: from_json(row.certificates, "certificates")?,
+            labels: from_json(row.labels, "labels")?,
+            last_used_at: row.last_used_at,
             revision: unsigned(row.revision)?,
             config_revision: revision(row.config_revision)?,
             created_at: row.created_at,

@@ -96,6 +96,10 @@ impl Tx {
                 self.note_usage(tenants).await?;
                 Ok(Vec::new())
             }
+            Report::CredentialUses { uses } => {
+                self.note_credential_uses(uses).await?;
+                Ok(Vec::new())
+            }
             Report::Unknown => Ok(Vec::new()),
         }
     }

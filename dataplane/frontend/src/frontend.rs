@@ -19,6 +19,7 @@ use tokio_util::task::TaskTracker;
 use crate::background::Background;
 use crate::clock::{Clock, Environment};
 use crate::cluster;
+use crate::connected::credential_uses::CredentialUses;
 use crate::connected::expiring::Expiring;
 use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
@@ -253,6 +254,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         connections: ConnectionIndex::default(),
         mailboxes: Mailboxes::default(),
         expiring: Expiring::default(),
+        credential_uses: CredentialUses::default(),
         turns: TurnScheduler::new(),
         throttle: Throttle::default(),
         wheel: Wheel::new(),

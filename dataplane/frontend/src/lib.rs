@@ -77,7 +77,7 @@ mod usage;
 pub use background::Background;
 pub use clock::Environment;
 pub use frontend::{Frontend, Services, TenantLive};
-pub use management::requests::RequestError;
+pub use management::error::RequestError;
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };

@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::clock::{Clock, Environment};
+use crate::connected::credential_uses::CredentialUses;
 use crate::connected::expiring::Expiring;
 use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
@@ -58,6 +59,7 @@ pub(crate) struct FrontendState {
     pub(crate) connections: ConnectionIndex,
     pub(crate) mailboxes: Mailboxes,
     pub(crate) expiring: Expiring,
+    pub(crate) credential_uses: CredentialUses,
     pub(crate) turns: TurnScheduler,
     pub(crate) throttle: Throttle,
     pub(crate) wheel: Wheel<Outbox>,

@@ -81,6 +81,16 @@ impl LoggedIn {
 }
 
 impl Identity {
+    /// The credential that it has logged in with, if it has one.
+    pub const fn credential(&self) -> Option<CredentialId> {
+        match self.proof {
+            Proof::Secret(_) | Proof::Password(_) | Proof::Certificate(_) => {
+                Some(CredentialId::from_bytes(*self.principal.as_bytes()))
+            }
+            Proof::Object(_) => None,
+        }
+    }
+
     /// The identity that a credential gives.
     pub(crate) fn of_credential(
         tenant: TenantId,

@@ -29,6 +29,8 @@ impl RequestHandler for Dispatcher {
                 None => NodeResponse::Unavailable,
             },
             NodeRequestKind::Clients { .. }
+            | NodeRequestKind::FindClients { .. }
+            | NodeRequestKind::ConnectedCredentials { .. }
             | NodeRequestKind::Client { .. }
             | NodeRequestKind::Unknown => {
                 self.frontend

@@ -10,6 +10,7 @@
 //! - `acceptance`: whether the node belongs to its installation, and so may serve devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //!   [`EgressOptions`]: what the webhooks of tenants may reach.
+//! - `credential_uses`: reports when credentials were last used.
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
 //!   routes without a session.
 //! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
@@ -28,6 +29,7 @@ mod backup;
 mod clock;
 mod cluster;
 mod control_plane;
+mod credential_uses;
 mod disk;
 mod dispatch;
 mod egress;

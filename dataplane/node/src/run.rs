@@ -28,6 +28,7 @@ use crate::control_plane::{
     CheckInClient, ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter,
     RequestPoller,
 };
+use crate::credential_uses;
 use crate::disk::ConfigDisk;
 use crate::dispatch::Dispatcher;
 use crate::eraser::Eraser;
@@ -222,6 +223,7 @@ impl Node {
         self.start_requests(options, control_plane, &frontend, member.as_ref(), &tasks);
         self.start_clean_up(&frontend, &reporter, &tasks);
         tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
+        tasks.spawn_until_stop(credential_uses::report(frontend.clone(), reporter.clone()));
         tasks.spawn(collectors.report_refused(reporter, self.clock.date(), tasks.stop.clone()));
         let (folder, clock) = (options.data_dir.clone(), self.clock.clone());
         tasks.spawn(clock::keep_saved(folder, clock, tasks.stop.clone()));

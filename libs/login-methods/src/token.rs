@@ -15,6 +15,7 @@ use tessera_tenancy::{DeviceUsername, Statements};
 
 use claims::{Claims, Parts};
 use keys::KeySet;
+pub use keys::shared_key_set;
 
 /// Characters of a token: as many as a password of MQTT can have.
 pub const TOKEN_LEN_MAX: usize = 65_535;
@@ -175,6 +176,11 @@ pub fn tenant_of(token: &str) -> Option<String> {
     slug.map(str::to_owned)
 }
 
+/// The audience that names the tenant with this slug.
+pub fn audience_of(tenant: &str) -> String {
+    format!("{TENANT_AUDIENCE}{tenant}")
+}
+
 impl TokenVerifier {
     /// Verifies with the keys of this JSON Web Key Set. Keys for other purposes are passed over.
     pub fn new(issuer: &TokenIssuer, jwks: &str) -> Result<Self, InvalidKeys> {
@@ -205,15 +211,18 @@ impl TokenVerifier {
         })
     }
 
+    /// A token with these claims, signed with HS256. `None`: the issuer has no shared key for that algorithm.
+    pub fn sign(&self, claims: &serde_json::Value) -> Option<String> {
+        self.keys.sign(claims)
+    }
+
     fn check_addressees(&self, claims: &Claims, tenant: &str) -> Result<(), TokenError> {
         if claims.text("iss") != Some(self.issuer.issuer.as_str()) {
             return Err(TokenError::Issuer);
         }
         // RFC 7519, 4.1.3: whoever is not named in `aud` must refuse the token.
-        let is_foreign = || {
-            claims.value("aud").is_some()
-                && !claims.names("aud", &format!("{TENANT_AUDIENCE}{tenant}"))
-        };
+        let is_foreign =
+            || claims.value("aud").is_some() && !claims.names("aud", &audience_of(tenant));
         match &self.issuer.audience {
             Some(audience) if !claims.names("aud", audience) => Err(TokenError::Audience),
             None if self.issuer.any_audience == Some(false) && is_foreign() => {

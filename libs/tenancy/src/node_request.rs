@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::backup::{BackupRequest, BackupResponse};
 use crate::cluster_request::ClusterRequest;
-use crate::ids::{NodeId, NodeRequestId, TenantId};
+use crate::ids::{CredentialId, NodeId, NodeRequestId, TenantId};
 
 /// A node asks for requests. It does so again as soon as it has a [`RequestBatch`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +64,22 @@ pub enum NodeRequestKind {
         /// How many.
         limit: u32,
     },
+    /// The same as [`Self::Clients`], but only those that match a filter. It is a kind of its own, because a node below
+    /// level 4 would ignore the filter.
+    FindClients {
+        /// Only those after this client identifier, in the order of [`client_order`].
+        after: Option<String>,
+        /// How many.
+        limit: u32,
+        /// Which ones.
+        filter: ClientFilter,
+    },
+    /// Which of these credentials have a connection to the node: [`NodeResponse::ConnectedCredentials`]. Nodes below
+    /// level 4 do not know it.
+    ConnectedCredentials {
+        /// At most [`NodeRequestKind::CREDENTIALS_MAX`].
+        credentials: Vec<CredentialId>,
+    },
     /// Something about one client.
     Client {
         /// Its identifier.
@@ -87,6 +103,32 @@ pub enum NodeRequestKind {
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
+}
+
+impl NodeRequestKind {
+    /// Credentials that one request asks about. A whole batch of such requests still fits [`RequestBatch::BYTES_MAX`].
+    pub const CREDENTIALS_MAX: usize = 400;
+}
+
+/// Which clients are wanted. A client must match every part. The default matches all.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientFilter {
+    /// Whether it is connected.
+    pub online: Option<bool>,
+    /// Its user name.
+    pub username: Option<String>,
+    /// What its identifier begins with.
+    pub prefix: String,
+}
+
+impl ClientFilter {
+    /// Whether this client is wanted.
+    pub fn matches(&self, client: &ClientState) -> bool {
+        let is_online = !matches!(client.presence, Presence::Offline { .. });
+        client.client_id.starts_with(&self.prefix)
+            && self.online.is_none_or(|wanted| wanted == is_online)
+            && (self.username.is_none() || self.username == client.username)
+    }
 }
 
 /// What a node does for one client. Kinds may be added.
@@ -148,6 +190,11 @@ impl ResponseEnvelope {
 pub enum NodeResponse {
     /// The clients that the node knows of.
     Clients(ClientPage),
+    /// Credentials that have a connection to the node.
+    ConnectedCredentials {
+        /// Some of those that were asked about.
+        credentials: Vec<CredentialId>,
+    },
     /// Subscriptions of a client.
     Subscriptions(SubscriptionPage),
     /// A request for the cluster was carried out.
@@ -184,16 +231,36 @@ pub struct ClientPage {
     pub clients: Vec<ClientState>,
     /// There may be more after the last one.
     pub more: bool,
+    /// With `more`: no other client up to this identifier matches the filter. Absent: the page ends at its last client.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub examined_until: Option<String>,
 }
 
 impl ClientPage {
+    /// The identifier after which the next page begins. `None`: this is the last page.
+    pub fn end(&self) -> Option<&str> {
+        let last = || self.clients.last().map(|client| client.client_id.as_str());
+        let end = self.examined_until.as_deref().or_else(last);
+        end.filter(|_| self.more)
+    }
+
+    /// Ends the page after `count` clients, if it has more.
+    #[must_use]
+    pub fn truncated(mut self, count: usize) -> Self {
+        if count < self.clients.len() {
+            self.clients.truncate(count);
+            (self.more, self.examined_until) = (true, None);
+        }
+        self
+    }
+
     /// Ends the page earlier if it could be longer than a response may be.
     #[must_use]
-    pub fn shortened(mut self) -> Self {
-        let count = count_fitting(self.clients.iter().map(ClientState::json_bytes_max));
-        self.more |= count < self.clients.len();
-        self.clients.truncate(count);
-        self
+    pub fn shortened(self) -> Self {
+        let end_bytes = self.examined_until.as_ref().map_or(0, String::len) * ESCAPED_BYTES_MAX;
+        let bytes = self.clients.iter().map(ClientState::json_bytes_max);
+        let count = count_fitting(std::iter::once(end_bytes).chain(bytes));
+        self.truncated(count.saturating_sub(1))
     }
 }
 
@@ -414,12 +481,44 @@ mod tests {
         let response = NodeResponse::Clients(ClientPage {
             clients,
             more: true,
+            examined_until: None,
         });
         assert_eq!(serde_json::to_string(&response).unwrap(), golden);
         assert_eq!(
             serde_json::from_str::<NodeResponse>(&golden).unwrap(),
             response
         );
+    }
+
+    #[test]
+    fn the_wire_form_of_filters_is_golden() {
+        let id = CredentialId::from_bytes([3; 16]);
+        let connected = format!(r#"{{"kind":"connected_credentials","credentials":["{id}"]}}"#);
+        let find = concat!(
+            r#"{"kind":"find_clients","after":"a","limit":5,"#,
+            r#""filter":{"online":true,"username":"u","prefix":"p"}}"#
+        );
+        for golden in [find, connected.as_str()] {
+            let kind: NodeRequestKind = serde_json::from_str(golden).unwrap();
+            assert_eq!(serde_json::to_string(&kind).unwrap(), golden);
+        }
+        let page = r#"{"kind":"clients","clients":[],"more":true,"examined_until":"z"}"#;
+        for golden in [page, connected.as_str()] {
+            let response: NodeResponse = serde_json::from_str(golden).unwrap();
+            assert_eq!(serde_json::to_string(&response).unwrap(), golden);
+        }
+    }
+
+    #[test]
+    fn a_page_that_is_truncated_ends_at_its_last_client() {
+        let client = |client_id| state(client_id, Presence::Elsewhere { node: NodeId(9) });
+        let page = ClientPage {
+            clients: vec![client("a"), client("b")],
+            more: true,
+            examined_until: Some("z".to_owned()),
+        };
+        assert_eq!(page.clone().truncated(2).end(), Some("z"));
+        assert_eq!(page.truncated(1).end(), Some("a"));
     }
 
     #[test]
@@ -471,7 +570,7 @@ mod tests {
             let clients = vec![client.clone(); count];
             let page = ClientPage {
                 clients,
-                more: false,
+                ..ClientPage::default()
             }
             .shortened();
             assert_eq!((page.more, page.clients.len() < count), (is_cut, is_cut));
@@ -485,18 +584,24 @@ mod tests {
         // Each of these characters takes six bytes in JSON.
         let client_id = "\u{1}".repeat(CLIENT_ID_LEN_MAX);
         let filter = "\u{1}".repeat(LISTED_FILTER_LEN_MAX);
-        let node_request = NodeRequest {
-            id: NodeRequestId::from_bytes([1; 16]),
-            tenant: Some(TenantId::from_bytes([2; 16])),
-            kind: NodeRequestKind::Client {
-                client_id,
-                request: ClientRequest::Subscribe { filter, qos: 2 },
-            },
+        let subscribe = NodeRequestKind::Client {
+            client_id,
+            request: ClientRequest::Subscribe { filter, qos: 2 },
         };
-        let batch = RequestBatch {
-            nonce: "n".repeat(64),
-            requests: vec![node_request; RequestBatch::REQUESTS_MAX],
+        let connected = NodeRequestKind::ConnectedCredentials {
+            credentials: vec![CredentialId::from_bytes([3; 16]); NodeRequestKind::CREDENTIALS_MAX],
         };
-        assert!(serde_json::to_vec(&batch).unwrap().len() < RequestBatch::BYTES_MAX);
+        for kind in [subscribe, connected] {
+            let node_request = NodeRequest {
+                id: NodeRequestId::from_bytes([1; 16]),
+                tenant: Some(TenantId::from_bytes([2; 16])),
+                kind,
+            };
+            let batch = RequestBatch {
+                nonce: "n".repeat(64),
+                requests: vec![node_request; RequestBatch::REQUESTS_MAX],
+            };
+            assert!(serde_json::to_vec(&batch).unwrap().len() < RequestBatch::BYTES_MAX);
+        }
     }
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::history::Revision;
-use crate::ids::{Incarnation, NodeId, TenantId};
+use crate::ids::{CredentialId, Incarnation, NodeId, TenantId};
 
 /// Reports that are sent together: taken all, or none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +68,11 @@ pub enum Report {
         /// At most [`Report::USAGES_MAX`].
         tenants: Vec<TenantUsage>,
     },
+    /// Devices have used their credentials.
+    CredentialUses {
+        /// At most [`Report::CREDENTIAL_USES_MAX`], each credential once.
+        uses: Vec<CredentialUse>,
+    },
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -80,6 +85,19 @@ impl Report {
     pub const REFUSALS_MAX: usize = 64;
     /// Tenants in one report of usage.
     pub const USAGES_MAX: usize = 64;
+    /// Credentials in one report of their uses.
+    pub const CREDENTIAL_USES_MAX: usize = 500;
+}
+
+/// When a device last logged in with a credential, or was still connected with it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CredentialUse {
+    /// Whose credential it is.
+    pub tenant: TenantId,
+    /// Which one.
+    pub credential: CredentialId,
+    /// When, in Unix milliseconds.
+    pub at_ms: u64,
 }
 
 /// What one tenant uses. Limits are named, because the control plane may be of another version.
@@ -210,6 +228,22 @@ mod tests {
         .replace("TENANT", &TenantId::from_bytes([1; 16]).to_string());
         let read: Report = serde_json::from_str(&golden).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), golden);
+    }
+
+    #[test]
+    fn the_wire_form_of_credential_uses_is_golden() {
+        let used = CredentialUse {
+            tenant: TenantId::from_bytes([1; 16]),
+            credential: CredentialId::from_bytes([2; 16]),
+            at_ms: 5,
+        };
+        let golden = format!(
+            r#"{{"kind":"credential_uses","uses":[{{"tenant":"{}","credential":"{}","at_ms":5}}]}}"#,
+            used.tenant, used.credential
+        );
+        let report = Report::CredentialUses { uses: vec![used] };
+        assert_eq!(serde_json::to_string(&report).unwrap(), golden);
+        assert_eq!(serde_json::from_str::<Report>(&golden).unwrap(), report);
     }
 
     #[test]

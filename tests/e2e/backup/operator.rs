@@ -91,7 +91,9 @@ impl Operator<'_> {
         ] {
             self.run(line).await;
         }
-        let device = self.login("sensor --policy device").await;
+        let device = self
+            .login("sensor --policy device --label site=north")
+            .await;
         self.run("credential rotate acme sensor").await;
         for (client, filter) in [("away", "queued/#"), ("worker", "$share/workers/jobs")] {
             let mut session = v311::Client::connect(&device, client, false).await;
@@ -194,13 +196,14 @@ pub(super) async fn retained(device: &Login, topic: &str) -> BTreeSet<String> {
 }
 
 fn without_versions(value: Value) -> Value {
-    const CHANGED: [&str; 6] = [
+    const CHANGED: [&str; 7] = [
         "id",
         "tenant",
         "revision",
         "config_revision",
         "created_at",
         "updated_at",
+        "last_used_at",
     ];
     if let Value::Array(items) = value {
         return items.into_iter().map(without_versions).collect();

@@ -11,6 +11,9 @@ use tessera_api_types::headers::{
 use tessera_domain::cursor::CURSOR_LEN_MAX;
 use tessera_domain::object::OVERLAP_SECONDS_MAX;
 use tessera_domain::precondition::IF_MATCH_LEN_MAX;
+use tessera_domain::text::{LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX};
+use tessera_domain::text_rule::{label_filter_pattern, prefix_pattern, username_pattern};
+use tessera_tenancy::names::USERNAME_LEN_MAX;
 
 use crate::resource::{named_schema, text_schema};
 
@@ -102,6 +105,13 @@ fn schema_of(name: &str) -> Option<Value> {
         "overlap_seconds" => {
             json!({"type": "integer", "minimum": 0, "maximum": OVERLAP_SECONDS_MAX})
         }
+        "username" => text_schema(&username_pattern(), USERNAME_LEN_MAX, "sensor-7"),
+        "prefix" => text_schema(&prefix_pattern(), USERNAME_LEN_MAX, "sensor-"),
+        "label" => text_schema(
+            &label_filter_pattern(),
+            LABEL_KEY_LEN_MAX + 1 + LABEL_VALUE_LEN_MAX,
+            "env=prod",
+        ),
         "purge" => json!({"type": "string", "enum": ["messages"]}),
         "secret_form" => json!({"type": "string", "enum": ["long", "short"]}),
         "wait" => json!({"type": "string", "enum": ["applied"]}),

@@ -12,6 +12,7 @@ use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
 use tessera_domain::organization::{LIMIT_MAX, PLANS_MAX};
 use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
 use tessera_domain::text::LABELS_MAX;
+use tessera_domain::token::{LIFETIME_SECONDS_MAX, LIFETIME_SECONDS_MIN};
 use tessera_domain::{Role, Scopes, TextRule, text_rules};
 use tessera_login_methods::certificate::PEM_BYTES_MAX;
 use tessera_tenancy::object::{CertificateField, EVENT_TYPES, TokenAlgorithm};
@@ -140,6 +141,9 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     bound(schemas, "PolicyStatement", "topics", &topics);
     let statements = json!({"maxItems": Statements::COUNT_MAX});
     bound(schemas, "PolicyPut", "statements", &statements);
+    bound(schemas, "NewToken", "statements", &statements);
+    let lifetime = json!({"minimum": LIFETIME_SECONDS_MIN, "maximum": LIFETIME_SECONDS_MAX});
+    bound(schemas, "NewToken", "expires_in_seconds", &lifetime);
     let imported = json!({"minItems": 1, "maxItems": IMPORT_MAX});
     bound(schemas, "CredentialImport", "credentials", &imported);
     let certificates = json!({"maxItems": CredentialRecord::CERTIFICATES_MAX,

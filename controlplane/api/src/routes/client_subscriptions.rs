@@ -106,6 +106,7 @@ async fn subscriptions(
         NodeResponse::Subscriptions(page) => Some(Some(page)),
         NodeResponse::Absent => Some(None),
         NodeResponse::Clients(_)
+        | NodeResponse::ConnectedCredentials { .. }
         | NodeResponse::Done
         | NodeResponse::Refused { .. }
         | NodeResponse::Cluster { .. }
@@ -148,6 +149,7 @@ async fn change(
         }
         NodeResponse::Done
         | NodeResponse::Clients(_)
+        | NodeResponse::ConnectedCredentials { .. }
         | NodeResponse::Subscriptions(_)
         | NodeResponse::Cluster { .. }
         | NodeResponse::Backup { .. }

@@ -2,10 +2,12 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Json, Response};
+use serde::Deserialize;
 use tessera_api_types::{ClientPage, ClientStatus, ErrorCode};
 use tessera_domain::{KnownClient, KnownClients, Scope};
 use tessera_tenancy::{
-    CLIENT_ID_LEN_MAX, ClientRequest, NodeRequestKind, NodeResponse, Presence, TenantId,
+    CLIENT_ID_LEN_MAX, ClientFilter, ClientRequest, NodeRequestKind, NodeResponse, Presence,
+    TenantId,
 };
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
@@ -14,6 +16,7 @@ use utoipa_axum::routes;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::filters;
 use crate::list::{ListParams, Paging};
 use crate::node_requests::CollectedResponses;
 use crate::read::Read;
@@ -28,26 +31,64 @@ pub(crate) fn resource() -> Resource {
     Resource::new(operations).with_path_part("client_id", client_id)
 }
 
+/// Which clients.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct ClientListParams {
+    /// Items at most: 1 to 500, 50 unless given.
+    limit: Option<u32>,
+    /// The `next_cursor` of the page before.
+    cursor: Option<String>,
+    /// Only those that are connected, or only those that are not.
+    online: Option<bool>,
+    /// Only those with this user name, without the tenant.
+    username: Option<String>,
+    /// Only those whose client identifier begins with this.
+    prefix: Option<String>,
+}
+
 /// Lists a tenant's clients: those that are connected, and those with a stored session.
 ///
-/// The nodes are asked. 503 `nodes_unavailable`: none has answered.
+/// The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients for
+/// one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients", tag = "clients",
-    params(("tenant" = String, Path, description = "Its id or slug"), ListParams),
+    params(("tenant" = String, Path, description = "Its id or slug"), ClientListParams),
     responses((status = 200, body = ClientPage, description = "A page")))]
 async fn list_clients(
     read: Read,
     At(tenant): At<String>,
-    Params(params): Params<ListParams>,
+    Params(params): Params<ClientListParams>,
 ) -> Result<Response, ApiError> {
     let tenant = find_tenant(&read, Scope::CredentialsRead, &tenant).await?;
-    let paging = Paging::new(&read.app, format!("clients of {tenant}"), params)?;
-    let kind = NodeRequestKind::Clients {
-        after: Some(paging.after.clone()).filter(|after| !after.is_empty()),
-        limit: paging.rows(),
+    let filter = ClientFilter {
+        online: params.online,
+        username: filters::username(params.username.as_deref())?.map(|name| name.to_string()),
+        prefix: filters::prefix(params.prefix)?,
+    };
+    let filter = Some(filter).filter(|filter| *filter != ClientFilter::default());
+    let name = match &filter {
+        None => format!("clients of {tenant}"),
+        Some(filter) => format!("clients of {tenant} with {filter:?}"),
+    };
+    let (limit, cursor) = (params.limit, params.cursor);
+    let paging = Paging::new(&read.app, name, ListParams { limit, cursor })?;
+    let after = Some(paging.after.clone()).filter(|after| !after.is_empty());
+    let limit = paging.rows();
+    let kind = match filter {
+        None => NodeRequestKind::Clients { after, limit },
+        Some(filter) => {
+            read.app.require_upgraded_nodes("a filter of clients")?;
+            NodeRequestKind::FindClients {
+                after,
+                limit,
+                filter,
+            }
+        }
     };
     let (known, nodes_missing) = request_clients(&read.app, tenant, kind).await?;
     let key_of = |client: &KnownClient| client.state.client_id.clone();
-    let page = paging.page_before_more(known.clients, known.more, key_of, shape);
+    let page = paging.page_until(known.clients, known.end, key_of, shape);
     let page = ClientPage::new(page.data, page.next_cursor, nodes_missing);
     Ok(Json(page).into_response())
 }
@@ -158,6 +199,7 @@ async fn request_clients(
     let read = |answer| match answer {
         NodeResponse::Clients(page) => Some(page),
         NodeResponse::Subscriptions(_)
+        | NodeResponse::ConnectedCredentials { .. }
         | NodeResponse::Done
         | NodeResponse::Refused { .. }
         | NodeResponse::Absent

@@ -146,6 +146,7 @@ async fn request_member(app: &App, request: ClusterRequest) -> Result<Value, Api
         NodeResponse::Refused { reason } => Err(ApiError::new(ErrorCode::ClusterRefuses, reason)),
         NodeResponse::Absent
         | NodeResponse::Clients(_)
+        | NodeResponse::ConnectedCredentials { .. }
         | NodeResponse::Subscriptions(_)
         | NodeResponse::Done
         | NodeResponse::Backup { .. }

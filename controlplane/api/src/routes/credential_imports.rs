@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use tessera_api_types::{CredentialImport, ImportResult, ImportedCredential, ImportedCredentials};
+use tessera_domain::labels::violations_of_credential;
 use tessera_domain::login::{IMPORT_MAX, check_import_count, check_password_hash};
 use tessera_domain::text::check_username;
 use tessera_domain::{Scope, Violation};
-use tessera_store::{CredentialNew, CredentialRow};
+use tessera_store::CredentialToImport;
 use tessera_tenancy::{CredentialId, Policy};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -23,8 +24,8 @@ use crate::routes::collect;
 use crate::routes::credentials::{check_nodes_read, check_nodes_verify};
 use crate::write::{Write, WriteParams};
 
-/// Longest body, in bytes: the longest user name, hash and policy for each credential.
-const BODY_LEN_MAX: usize = IMPORT_MAX * 3_072;
+/// Longest body, in bytes: the longest user name, hash, policy and labels for each credential.
+const BODY_LEN_MAX: usize = IMPORT_MAX * 5_632;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(import_credentials)))
@@ -45,8 +46,12 @@ async fn import_credentials(
     body: Body<CredentialImport, BODY_LEN_MAX>,
 ) -> Result<Response, ApiError> {
     check_import_count("/credentials", body.value.credentials.len())?;
-    let read = body.value.credentials.into_iter().map(read_one);
-    let read: Vec<Import<(CredentialNew, PolicyChoice)>> = read.collect::<Result<_, _>>()?;
+    let given = body
+        .value
+        .credentials
+        .into_iter()
+        .zip(id_starts(random_bytes()?));
+    let read: Vec<_> = given.map(|(one, start)| read_one(one, start)).collect();
     let app = Arc::clone(&write.app);
     write
         .in_tenant(
@@ -57,18 +62,15 @@ async fn import_credentials(
                 Box::pin(async move {
                     let policies = SharedPolicies::read(tx, tenant.id).await?;
                     let imports = read.into_iter().map(|one| with_policy(one, &policies));
-                    let imports: Vec<Import<CredentialNew>> = imports.collect();
+                    let imports: Vec<Import<CredentialToImport>> = imports.collect();
                     let new = imports.iter().filter_map(|one| one.as_ref().ok());
-                    let new: Vec<CredentialNew> = new.cloned().collect();
+                    let new: Vec<&CredentialToImport> = new.collect();
                     for one in &new {
                         check_nodes_read(&app, &one.username)?;
-                        check_nodes_verify(&app, one.password.as_ref())?;
+                        check_nodes_verify(&app, Some(&one.password))?;
                     }
-                    let created = tx.create_credentials(tenant.id, &new).await?;
-                    let config = match created.last() {
-                        Some(newest) => newest.config_revision,
-                        None => tx.config_revision().await?,
-                    };
+                    let created = tx.import_credentials(tenant.id, &new).await?;
+                    let config = tx.config_revision().await?;
                     Ok(Outcome::shown(&report(imports, &created), config))
                 })
             },
@@ -79,7 +81,20 @@ async fn import_credentials(
 /// One credential of the request, or why it is refused.
 type Import<T> = Result<T, Vec<Violation>>;
 
-fn read_one(given: ImportedCredential) -> Result<Import<(CredentialNew, PolicyChoice)>, ApiError> {
+/// The random parts of the ids of one import. They follow each other, so the credentials stand together in the indexes of the
+/// database and on the disks of the nodes, and few pages are written.
+fn id_starts(random: [u8; 8]) -> impl Iterator<Item = [u8; 6]> {
+    let first = u64::from_be_bytes(random);
+    (0..).map(move |index| {
+        let [_, _, start @ ..] = first.wrapping_add(index).to_be_bytes();
+        start
+    })
+}
+
+fn read_one(
+    given: ImportedCredential,
+    id_start: [u8; 6],
+) -> Import<(CredentialToImport, PolicyChoice)> {
     let mut violations = Vec::new();
     let username = check_username("/username", &given.username);
     let username = collect(&mut violations, username);
@@ -87,33 +102,37 @@ fn read_one(given: ImportedCredential) -> Result<Import<(CredentialNew, PolicyCh
     let hash = collect(&mut violations, hash);
     let choice = PolicyChoice::read(given.policy, given.policy_name);
     let choice = collect(&mut violations, choice);
-    let (Some(username), Some(hash), Some(choice)) = (username, hash, choice) else {
-        return Ok(Err(violations));
+    violations.extend(violations_of_credential(&given.labels).into_iter().next());
+    let (Some(username), Some(password), Some(choice), true) =
+        (username, hash, choice, violations.is_empty())
+    else {
+        return Err(violations);
     };
-    let new = CredentialNew {
-        id: CredentialId::new(random_bytes()?, &username),
+    let new = CredentialToImport {
+        id: CredentialId::new(id_start, &username),
         username,
         policy: Policy::AllowAll,
-        secret: None,
-        password: Some(hash),
-        certificates: Vec::new(),
+        password,
+        labels: given.labels,
     };
-    Ok(Ok((new, choice)))
+    Ok((new, choice))
 }
 
 fn with_policy(
-    import: Import<(CredentialNew, PolicyChoice)>,
+    import: Import<(CredentialToImport, PolicyChoice)>,
     policies: &SharedPolicies,
-) -> Import<CredentialNew> {
+) -> Import<CredentialToImport> {
     let (new, choice) = import?;
     let policy = policies.find(choice).map_err(|unknown| vec![unknown])?;
-    Ok(CredentialNew { policy, ..new })
+    Ok(CredentialToImport { policy, ..new })
 }
 
 /// Those that are neither refused nor created have a user name that is taken.
-fn report(imports: Vec<Import<CredentialNew>>, created: &[CredentialRow]) -> ImportedCredentials {
-    let created: HashSet<CredentialId> = created.iter().map(|row| row.id).collect();
-    let result = |import: Import<CredentialNew>| {
+fn report(
+    imports: Vec<Import<CredentialToImport>>,
+    created: &HashSet<CredentialId>,
+) -> ImportedCredentials {
+    let result = |import: Import<CredentialToImport>| {
         let created = import.and_then(|new| {
             let detail = "is taken by another credential of the tenant";
             let taken = || vec![Violation::new("/username", "taken", detail)];

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use axum::extract::{FromRequestParts, State};
+use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Json, Response};
+use axum::response::Response;
 use serde::Deserialize;
 use tessera_api_types::{
-    CreatedCredential, CredentialChange, CredentialDetails, ErrorCode, NewCredential, Page, Secret,
+    CreatedCredential, CredentialChange, CredentialDetails, ErrorCode, NewCredential, Secret,
     SecretForm, WriteAccepted,
 };
+use tessera_domain::labels::{self, Labels, LabelsPatch};
 use tessera_domain::text::check_username;
 use tessera_domain::text_rule::username_pattern;
 use tessera_domain::{Scope, Violation};
@@ -28,8 +29,7 @@ use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::list::{ListParams, Paging};
+use crate::extract::{At, Body, NoBody};
 use crate::logins::{
     PolicyChoice, at_rest, certificates_of, device_secret, is_password, password_of,
 };
@@ -43,7 +43,7 @@ use crate::write::{Wait, Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
-        .routes(routes!(create_credential, list_credentials))
+        .routes(routes!(create_credential))
         .routes(routes!(get_credential, patch_credential, delete_credential))
         .routes(routes!(rotate_credential));
     let name = text_schema(&username_pattern(), USERNAME_LEN_MAX, "sensor-7");
@@ -94,7 +94,9 @@ async fn read_new(
     let choice = PolicyChoice::read(new.policy, new.policy_name);
     let choice = collect(&mut violations, choice);
     let certificates = collect(&mut violations, certificates_of(&new.certificates));
-    let (Some(username), Some(choice), Some(certificates)) = (username, choice, certificates)
+    violations.extend(labels::violations_of_credential(&new.labels));
+    let (Some(username), Some(choice), Some(certificates), true) =
+        (username, choice, certificates, violations.is_empty())
     else {
         return Err(ApiError::invalid(violations));
     };
@@ -116,6 +118,7 @@ async fn read_new(
         },
         password,
         certificates,
+        labels: new.labels,
     };
     Ok((choice, secret, stored))
 }
@@ -138,30 +141,6 @@ pub(crate) fn check_nodes_verify(app: &App, hash: Option<&PasswordHash>) -> Resu
     Ok(())
 }
 
-/// Lists the credentials of a tenant, by user name.
-#[utoipa::path(get, path = "/v1/tenants/{tenant}/credentials", tag = "credentials",
-    params(("tenant" = String, Path, description = "Its id or slug"), ListParams),
-    responses((status = 200, body = Page<CredentialDetails>, description = "A page")))]
-async fn list_credentials(
-    State(app): State<Arc<App>>,
-    read: Read,
-    At(tenant): At<String>,
-    Params(params): Params<ListParams>,
-) -> Result<Response, ApiError> {
-    let (mut tx, tenant) = read.begin_tenant(Scope::CredentialsRead, &tenant).await?;
-    let paging = Paging::new(&app, format!("credentials of {}", tenant.id), params)?;
-    let rows = tx
-        .credentials(tenant.id, &paging.after, paging.rows())
-        .await?;
-    tx.commit().await?;
-    let page = paging.page(
-        rows,
-        |row| row.username.to_string(),
-        |row| shape::credential(row, &tenant.slug),
-    );
-    Ok(Json(page).into_response())
-}
-
 /// Gets a credential.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/credentials/{credential}", tag = "credentials",
     params(("tenant" = String, Path, description = "Its id or slug"),
@@ -180,7 +159,7 @@ async fn get_credential(
     ))
 }
 
-/// Changes how the devices of a credential log in, and what they may do.
+/// Changes how the devices of a credential log in, what they may do, and its labels.
 ///
 /// This applies at once, also to connected devices. A device with a subscription that is denied now
 /// is disconnected, and its session loses that subscription. Queued and retained messages and wills
@@ -233,6 +212,12 @@ struct Change {
     password: Option<PasswordChange>,
     certificates: Option<Vec<CertificateFingerprint>>,
     secret: Option<bool>,
+    labels: LabelsChange,
+}
+
+enum LabelsChange {
+    RemoveAll,
+    Merge(LabelsPatch),
 }
 
 enum PasswordChange {
@@ -262,6 +247,10 @@ impl Change {
             password,
             certificates,
             secret: change.secret,
+            labels: match change.labels {
+                Some(None) => LabelsChange::RemoveAll,
+                patch => LabelsChange::Merge(patch.flatten().unwrap_or_default()),
+            },
         })
     }
 
@@ -293,7 +282,23 @@ impl Change {
             },
             certificates,
             ends_secrets: self.secret == Some(false) && !old.secrets.is_empty(),
+            labels: self.labels.update_of(old)?,
         })
+    }
+}
+
+impl LabelsChange {
+    /// All labels afterwards, if they differ.
+    fn update_of(self, old: &CredentialRow) -> Result<Option<Labels>, ApiError> {
+        let new = match self {
+            Self::RemoveAll => Labels::new(),
+            Self::Merge(patch) => labels::merged(old.labels.clone(), patch),
+        };
+        let violations = labels::violations_of_credential(&new);
+        if !violations.is_empty() {
+            return Err(ApiError::invalid(violations));
+        }
+        Ok(Some(new).filter(|new| *new != old.labels))
     }
 }
 

@@ -214,6 +214,23 @@ pub(crate) async fn change<T: ObjectResource>(
         .await
 }
 
+/// Creates an object that the server has chosen. The transaction has locked the tenant, and found the name free.
+pub(crate) async fn create<T: ObjectResource>(
+    tx: &mut Tx,
+    tenant: TenantId,
+    id: ObjectId,
+    object: &TenantObject,
+) -> Result<Audit, ApiError> {
+    let policies = SharedPolicies::read(tx, tenant).await?;
+    let row = tx.create_object(tenant, id, object).await?;
+    Ok(audit_of::<T>(
+        object.name().as_str(),
+        None,
+        Some(&row),
+        &policies,
+    ))
+}
+
 async fn store<T: ObjectResource>(
     tx: &mut Tx,
     tenant: TenantId,

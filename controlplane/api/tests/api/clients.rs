@@ -133,7 +133,7 @@ pub(crate) fn connected(client_id: &str) -> ClientState {
     )
 }
 
-fn offline(client_id: &str) -> ClientState {
+pub(crate) fn offline(client_id: &str) -> ClientState {
     let presence = Presence::Offline {
         since_ms: Some(1_000),
         expires_ms: Some(61_000),
@@ -154,11 +154,25 @@ pub(crate) fn answer_from(
                 let is_it = |client: &&ClientState| client.client_id == *client_id;
                 (clients.iter().filter(is_it).collect(), 1)
             }
-            NodeRequestKind::Clients { after, limit } => {
-                let after = after.as_deref().unwrap_or_default();
-                let is_after =
-                    |client: &&ClientState| client_order(&client.client_id) > client_order(after);
-                (clients.iter().filter(is_after).collect(), *limit as usize)
+            NodeRequestKind::Clients { after, limit } => (
+                clients_after(&clients, after.as_deref()).collect(),
+                *limit as usize,
+            ),
+            NodeRequestKind::FindClients {
+                after,
+                limit,
+                filter,
+            } => {
+                let next = clients_after(&clients, after.as_deref());
+                (
+                    next.filter(|client| filter.matches(client)).collect(),
+                    *limit as usize,
+                )
+            }
+            NodeRequestKind::ConnectedCredentials { .. } => {
+                return NodeResponse::ConnectedCredentials {
+                    credentials: Vec::new(),
+                };
             }
             NodeRequestKind::Client {
                 request: ClientRequest::Subscriptions { .. },
@@ -173,8 +187,18 @@ pub(crate) fn answer_from(
         NodeResponse::Clients(ClientPage {
             more: chosen.len() > max,
             clients: chosen.into_iter().take(max).cloned().collect(),
+            examined_until: None,
         })
     }
+}
+
+fn clients_after<'a>(
+    clients: &'a [ClientState],
+    after: Option<&str>,
+) -> std::slice::Iter<'a, ClientState> {
+    let after = client_order(after.unwrap_or_default());
+    let first = clients.partition_point(|client| client_order(&client.client_id) <= after);
+    clients[first..].iter()
 }
 
 #[tokio::test]

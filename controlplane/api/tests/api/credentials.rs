@@ -1,8 +1,9 @@
 //! Credentials and their secrets.
 
-use serde_json::json;
-use tessera_tenancy::{GeneratedSecret, SecretKind};
+use serde_json::{Value, json};
+use tessera_tenancy::{CredentialUse, GeneratedSecret, Report, SecretKind};
 
+use crate::deletions::report;
 use crate::rig::Rig;
 
 const PATH: &str = "/v1/tenants/acme/credentials";
@@ -140,4 +141,117 @@ async fn a_user_name_may_be_given_in_the_query() {
             .await;
         rig.get(&named).refused(404, "not_found").await;
     }
+}
+
+#[tokio::test]
+async fn labels_are_merged_and_nodes_are_not_told_of_them() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let body = json!({"username": "pump", "labels": {"site": "north", "model": "x1"}});
+    let created = rig.post(PATH, &body).expect(201).await;
+    assert_eq!(created.json()["labels"], body["labels"]);
+    let (path, mut etag) = (format!("{PATH}/pump"), created.header("etag").to_owned());
+    let merged = json!({"site": "north", "stage": "live"});
+    for (patch, expected, is_change) in [
+        (
+            json!({"labels": {"model": null, "stage": "live"}}),
+            &merged,
+            true,
+        ),
+        (json!({"labels": {"stage": "live"}}), &merged, false),
+        (json!({}), &merged, false),
+        (json!({"labels": null}), &json!({}), true),
+    ] {
+        let changed = rig.patch(&path, &patch).expect(200).await;
+        assert_eq!(&changed.json()["labels"], expected, "{patch}");
+        assert_eq!(changed.header("etag") != etag, is_change, "{patch}");
+        assert_eq!(
+            changed.field("/config_revision"),
+            created.field("/config_revision")
+        );
+        changed.header("etag").clone_into(&mut etag);
+    }
+
+    let labels = |count, len| -> Value {
+        let label = |number| (format!("l{number}"), "x".repeat(len));
+        (0..count).map(label).collect()
+    };
+    for (labels, pointer, code) in [
+        (json!({"Site": "a"}), "/labels/Site", "invalid_label_key"),
+        (json!({"site": "\0"}), "/labels/site", "invisible_character"),
+        (labels(33, 1), "/labels", "too_many_labels"),
+        (labels(9, 256), "/labels", "too_long"),
+    ] {
+        let hash = "$2b$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
+        let new = json!({"username": "new", "password_hash": hash, "labels": labels});
+        let import = json!({"credentials": [new]});
+        let import = rig.post(&format!("{PATH}/import"), &import).expect(200);
+        let patch = rig.patch(&path, &json!({"labels": labels})).expect(422);
+        for refusal in [
+            rig.post(PATH, &new).expect(422).await.json(),
+            patch.await.json(),
+            import.await.json()["results"][0].clone(),
+        ] {
+            let error = &refusal["errors"][0];
+            assert_eq!([&error["pointer"], &error["code"]], [pointer, code]);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_last_use_advances_by_the_hour_and_changes_nothing_else() {
+    const HOUR_MS: u64 = 3_600_000;
+    /// 2020-01-01, 00:00 UTC.
+    const START_MS: u64 = 1_577_836_800_000;
+    let rig = Rig::start().await;
+    let (acme, other) = (rig.tenant("acme").await, rig.tenant("other").await);
+    let created = rig
+        .post(PATH, &json!({"username": "pump"}))
+        .expect(201)
+        .await;
+    let mut owner = rig.database.owner().await;
+    let age = sqlx::query("update credentials set created_at = '2020-01-01 00:00Z'");
+    age.execute(&mut owner).await.unwrap();
+    let path = format!("{PATH}/pump");
+    let mut expected = rig.get(&path).expect(200).await.json();
+    let head = rig.get("/v1/platform/config-revisions").expect(200).await;
+    let mut number = 0;
+    let mut use_at = async |tenant: &str, at_ms| {
+        let uses = vec![CredentialUse {
+            tenant: tenant.parse().unwrap(),
+            credential: created.field("/id").parse().unwrap(),
+            at_ms,
+        }];
+        number += 1;
+        report(&rig, 1, number, Report::CredentialUses { uses }).await;
+        rig.get(&path).expect(200).await
+    };
+    for (tenant, at_ms, last_used_at) in [
+        (&other.id, START_MS, None),
+        (&acme.id, 0, Some("2020-01-01T00:00:00Z")),
+        (
+            &acme.id,
+            START_MS + HOUR_MS - 1,
+            Some("2020-01-01T00:00:00Z"),
+        ),
+        (&acme.id, START_MS + HOUR_MS, Some("2020-01-01T01:00:00Z")),
+        (&acme.id, START_MS, Some("2020-01-01T01:00:00Z")),
+    ] {
+        let shown = use_at(tenant, at_ms).await;
+        expected["last_used_at"] = json!(last_used_at);
+        assert_eq!(shown.json(), expected, "{at_ms}");
+        assert_eq!(shown.header("etag"), created.header("etag"));
+    }
+    use_at(&acme.id, u64::MAX).await;
+    let is_now = "select last_used_at between updated_at and now() from credentials";
+    let is_now: bool = sqlx::query_scalar(is_now)
+        .fetch_one(&mut owner)
+        .await
+        .unwrap();
+    assert!(
+        is_now,
+        "a node with a wrong clock sets no time in the future"
+    );
+    let after = rig.get("/v1/platform/config-revisions").expect(200).await;
+    assert_eq!(after.json(), head.json());
 }

@@ -1,11 +1,16 @@
 //! Passwords, client certificates and imports, beside generated secrets.
 
-use std::time::Instant;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_login_methods::password::password_matches;
-use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, PrincipalId};
+use tessera_store::{CredentialNew, CredentialToImport, Store, StoreOptions, View};
+use tessera_tenancy::{
+    ChangeBody, CredentialId, CredentialRecord, DeviceUsername, Frame, Policy, PrincipalId,
+    TenantId,
+};
 
 use crate::push::{Node, report_with};
 use crate::rig::{Rig, TestResponse};
@@ -234,6 +239,94 @@ async fn an_import_tells_what_became_of_each() {
             .await;
         assert_eq!(refused.field("/errors/0/code"), "invalid_count");
     }
+}
+
+#[tokio::test]
+async fn an_imported_credential_is_pushed_as_it_is_stored_and_counts_for_the_quota() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    let (before, _) = node.snapshot().await;
+    let policy =
+        json!({"statements": [{"effect": "allow", "actions": ["publish"], "topics": ["a"]}]});
+    let one = |name: &str| json!({"username": name, "password_hash": BCRYPT, "policy": policy});
+    let (path, body) = (
+        format!("{PATH}/import"),
+        json!({"credentials": [one("b"), one("b"), one("a")]}),
+    );
+    let done = rig.post(&path, &body).expect(200).await;
+    assert_eq!(
+        done.header("tessera-config-revision"),
+        (before.0 + 2).to_string()
+    );
+    let pushed = loop {
+        if let Frame::Changes { changes, .. } = node.frame().await {
+            break changes;
+        }
+    };
+    let (_, stored) = Node::open(&rig, 8, None, 0).await.snapshot().await;
+    assert_eq!(pushed.len(), 2);
+    for (change, name) in pushed.iter().zip(["b", "a"]) {
+        assert!(
+            stored.iter().any(|entry| entry.body == change.body),
+            "{name}"
+        );
+        let shown = rig.get(&format!("{PATH}/{name}")).expect(200).await;
+        assert_eq!(shown.number("/config_revision"), change.revision.0);
+    }
+    let too_many: Vec<Value> = (0..999).map(|at| one(&format!("u{at}"))).collect();
+    let body = json!({"credentials": too_many});
+    rig.post(&path, &body).refused(403, "quota_exceeded").await;
+    assert_eq!(count(&rig.get(PATH).expect(200).await, "data"), 2);
+}
+
+/// With the plans of before, each imported password would scan all credentials, and the statement would time out.
+#[tokio::test]
+async fn an_import_does_not_use_plans_that_were_made_for_few_credentials() {
+    let rig = Rig::start().await;
+    let tenant: TenantId = rig.tenant("acme").await.id.parse().unwrap();
+    let mut owner = rig.database.owner().await;
+    let small = "alter table credentials set (autovacuum_enabled = false); analyze credentials";
+    sqlx::raw_sql(small).execute(&mut owner).await.unwrap();
+    let options = StoreOptions {
+        url: rig.database.url(),
+        connections_max: 1,
+        acquire_timeout: Duration::from_secs(60),
+    };
+    let store = Store::open(options).await.unwrap();
+    let name = |number: u32| format!("u{number}").parse::<DeviceUsername>().unwrap();
+    let mut tx = store.begin(View::Tenant(tenant)).await.unwrap();
+    // PostgreSQL keeps a plan from the sixth time on.
+    for number in 0..10 {
+        let new = CredentialNew {
+            id: CredentialId::new([0; 6], &name(number)),
+            username: name(number),
+            policy: Policy::AllowAll,
+            secret: None,
+            password: BCRYPT.parse().ok(),
+            certificates: Vec::new(),
+            labels: BTreeMap::new(),
+        };
+        tx.create_credential(tenant, &new).await.unwrap();
+    }
+    tx.commit().await.unwrap();
+    let grow = "insert into credentials (tenant_id, credential_id, username)
+        select tenant_id, '\\x0000000000000000'::bytea || int8send(n), 'f' || n from tenants, generate_series(1, 40000) n";
+    sqlx::raw_sql(grow).execute(&mut owner).await.unwrap();
+    let to_import = |number| CredentialToImport {
+        id: CredentialId::new([1; 6], &name(number)),
+        username: name(number),
+        policy: Policy::AllowAll,
+        password: BCRYPT.parse().unwrap(),
+        labels: BTreeMap::new(),
+    };
+    let all: Vec<_> = (0..1_000).map(to_import).collect();
+    let all: Vec<_> = all.iter().collect();
+    let mut tx = store.begin(View::Tenant(tenant)).await.unwrap();
+    assert_eq!(
+        tx.import_credentials(tenant, &all).await.unwrap().len(),
+        990
+    );
 }
 
 /// 100,000 users take a hundred requests: minutes, not hours.

@@ -185,6 +185,8 @@ impl Connection {
         if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
             return Ok(Served::Elsewhere(device.identity.tenant));
         }
+        let date_ms = self.state.environment.date_ms();
+        self.state.credential_uses.note(&device.identity, date_ms);
         let (identity, client_id) = (Arc::clone(&device.identity), request.client_id.clone());
         let opened = match self.tenant_of(&identity, &request).await {
             Err(refusal) => Err(refusal),

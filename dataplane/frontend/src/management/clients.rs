@@ -37,7 +37,6 @@ impl Frontend {
         let stored = self.state.inbox.clients(tenant, after.as_ref(), max);
         let stored = stored.await?;
         let connected = self.connected_after(tenant, after.map(ListedClient::from), max);
-        let more = stored.len() >= max || connected.len() >= max;
         let mut known: BTreeMap<ListedClient, KnownClient> = BTreeMap::new();
         for stored in stored {
             let client = ListedClient::from(stored.client.clone());
@@ -48,9 +47,15 @@ impl Frontend {
             known.entry(client).or_default().connected = Some(connected_state(&outbox));
         }
         // Both lists have their first `max` clients, so the first `max` of both together have no gap.
+        let more = known.len() >= max;
         let known = known.into_values().take(max).collect();
         let clients = self.described(tenant, known).await?;
-        Ok(ClientPage { clients, more }.shortened())
+        let page = ClientPage {
+            clients,
+            more,
+            examined_until: None,
+        };
+        Ok(page.shortened())
     }
 
     /// One client of a tenant, if this node knows it.
@@ -72,7 +77,7 @@ impl Frontend {
         let clients = self.described(tenant, known).await?;
         Ok(ClientPage {
             clients,
-            more: false,
+            ..ClientPage::default()
         })
     }
 

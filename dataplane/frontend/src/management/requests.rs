@@ -1,36 +1,15 @@
 //! Handles the requests of the control plane about a tenant's clients.
 
-use tessera_inbox::{AttachError, SessionError};
-use tessera_mqtt::{ClientId, ClientIdError};
-use tessera_shard::ReadError;
+use tessera_mqtt::ClientId;
 use tessera_tenancy::{
     ClientPage, ClientRequest, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
 };
 
+use super::error::RequestError;
 use crate::frontend::Frontend;
 
 /// The most items of a list in one response.
 const ITEMS_MAX: usize = 1_000;
-
-/// Why a request of the control plane failed.
-#[derive(Debug, thiserror::Error)]
-pub enum RequestError {
-    /// No client has this identifier.
-    #[error("the client identifier {0}")]
-    ClientId(#[from] ClientIdError),
-    /// A store was not read.
-    #[error(transparent)]
-    Read(#[from] ReadError),
-    /// The session could not be taken over.
-    #[error(transparent)]
-    Attach(#[from] AttachError),
-    /// The session was not changed.
-    #[error(transparent)]
-    Session(#[from] SessionError),
-    /// Other nodes may have taken over what this one had.
-    #[error("this node is cut off from the others")]
-    NoLease,
-}
 
 impl Frontend {
     /// Carries out a request of the control plane about a tenant's clients.
@@ -46,6 +25,19 @@ impl Frontend {
                 let after = after.as_deref().map(ClientId::try_from).transpose()?;
                 let page = self.clients(tenant, after, items(limit)).await?;
                 Ok(NodeResponse::Clients(page))
+            }
+            NodeRequestKind::FindClients {
+                after,
+                limit,
+                filter,
+            } => {
+                let page =
+                    self.find_clients(tenant, &filter, after.unwrap_or_default(), items(limit));
+                Ok(NodeResponse::Clients(page.await?))
+            }
+            NodeRequestKind::ConnectedCredentials { credentials } => {
+                let credentials = self.connected_credentials(tenant, credentials);
+                Ok(NodeResponse::ConnectedCredentials { credentials })
             }
             NodeRequestKind::Client { client_id, request } => {
                 let client = ClientId::try_from(client_id.as_str())?;
@@ -91,7 +83,11 @@ impl Frontend {
 /// The response of a node that does not have the tenant.
 fn without_data(kind: &NodeRequestKind) -> NodeResponse {
     match kind {
+        NodeRequestKind::ConnectedCredentials { .. } => NodeResponse::ConnectedCredentials {
+            credentials: Vec::new(),
+        },
         NodeRequestKind::Clients { .. }
+        | NodeRequestKind::FindClients { .. }
         | NodeRequestKind::Client {
             request: ClientRequest::Describe,
             ..

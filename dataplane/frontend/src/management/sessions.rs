@@ -10,7 +10,7 @@ use tessera_tenancy::TenantId;
 
 use crate::background::ended::deleted_session;
 use crate::frontend::Frontend;
-use crate::management::requests::RequestError;
+use crate::management::error::RequestError;
 use crate::outbox::{EndReason, ListedClient};
 
 /// Owns a session for the moment in which it is ended.

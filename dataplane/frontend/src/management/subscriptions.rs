@@ -15,7 +15,7 @@ use tessera_tenancy::{
 
 use crate::connected::mailboxes::MailboxRequest;
 use crate::frontend::Frontend;
-use crate::management::requests::RequestError;
+use crate::management::error::RequestError;
 use crate::outbox::{ListedClient, Outbox};
 
 /// Subscriptions in the order of lists: shorter filters first, as the inbox has them.

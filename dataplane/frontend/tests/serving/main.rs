@@ -26,6 +26,7 @@ mod large_messages;
 mod lifetimes;
 mod limits;
 mod logins;
+mod management;
 mod many_subscriptions;
 mod messages;
 mod once;

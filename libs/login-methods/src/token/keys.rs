@@ -2,9 +2,12 @@
 
 use std::fmt;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use jsonwebtoken::jwk::{AlgorithmParameters, EllipticCurve, Jwk, KeyAlgorithm, PublicKeyUse};
-use jsonwebtoken::{Algorithm, DecodingKey, crypto};
+use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, crypto};
 use serde::Deserialize;
+use serde_json::json;
 use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
 
 use super::claims::Parts;
@@ -21,6 +24,12 @@ struct Key {
     /// Those of the issuer's that work with it.
     algorithms: Vec<Algorithm>,
     key: DecodingKey,
+}
+
+/// A JSON Web Key Set with one shared key, whose `kid` is `id`.
+pub fn shared_key_set(id: &str, key: &[u8; SHARED_KEY_LEN_MIN]) -> String {
+    let key = BASE64_URL_SAFE_NO_PAD.encode(key);
+    json!({"keys": [{"k": key, "kid": id, "kty": "oct"}]}).to_string()
 }
 
 impl KeySet {
@@ -84,6 +93,19 @@ impl KeySet {
             .unwrap_or(false)
         });
         is_signed.then_some(()).ok_or(TokenError::Signature)
+    }
+
+    /// Signs with the first key that may be used with HS256. Only shared keys may.
+    pub(super) fn sign(&self, claims: &serde_json::Value) -> Option<String> {
+        let algorithm = Algorithm::HS256;
+        let mut keys = self.keys.iter();
+        let key = keys.find(|key| key.algorithms.contains(&algorithm))?;
+        let secret = EncodingKey::from_secret(key.key.try_get_as_bytes().ok()?).ok()?;
+        let encode = |json: &serde_json::Value| BASE64_URL_SAFE_NO_PAD.encode(json.to_string());
+        let header = json!({"alg": "HS256", "typ": "JWT"});
+        let signed = format!("{}.{}", encode(&header), encode(claims));
+        let signature = crypto::sign(signed.as_bytes(), &secret, algorithm).ok()?;
+        Some(format!("{signed}.{signature}"))
     }
 }
 

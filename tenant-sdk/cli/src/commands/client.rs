@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{ClientStatus, ClientSubscription, SubscriptionPut};
-use tessera_sdk::rest::TenantClient;
+use tessera_sdk::rest::Client;
 use time::OffsetDateTime;
 
 use crate::access::ApiArgs;
@@ -25,13 +25,7 @@ pub(crate) struct ClientArgs {
 #[derive(Debug, clap::Subcommand)]
 enum Action {
     /// Lists a tenant's clients: those that are connected, and those with a stored session.
-    List {
-        /// The tenant's id or slug.
-        tenant: String,
-        /// Lists at most this many.
-        #[arg(long, default_value_t = CLIENTS_MAX)]
-        max: usize,
-    },
+    List(ListArgs),
     /// Shows one client.
     Get {
         /// The tenant's id or slug.
@@ -83,12 +77,30 @@ enum Action {
     },
 }
 
+#[derive(Debug, clap::Args)]
+struct ListArgs {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// Lists at most this many.
+    #[arg(long, default_value_t = CLIENTS_MAX)]
+    max: usize,
+    /// Only those with this user name, without the tenant.
+    #[arg(long, value_name = "NAME")]
+    username: Option<String>,
+    /// Only those whose client identifier begins with this.
+    #[arg(long, value_name = "TEXT")]
+    prefix: Option<String>,
+    /// Only those that are connected; with `=false`, only the others.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    online: Option<bool>,
+}
+
 impl ClientArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
         let format = self.api.output;
         match self.action {
-            Action::List { tenant, max } => list(&client.tenant(tenant), format, max).await,
+            Action::List(wanted) => list(&client, format, wanted).await,
             Action::Get {
                 tenant,
                 client: client_id,
@@ -154,9 +166,18 @@ impl ClientArgs {
     }
 }
 
-async fn list(tenant: &TenantClient, format: Format, max: usize) -> anyhow::Result<()> {
-    let mut listing = tenant.clients();
-    let mut clients = Vec::new();
+async fn list(client: &Client, format: Format, wanted: ListArgs) -> anyhow::Result<()> {
+    let mut listing = client.api().list_clients(&wanted.tenant);
+    if let Some(username) = &wanted.username {
+        listing = listing.username(username);
+    }
+    if let Some(prefix) = &wanted.prefix {
+        listing = listing.prefix(prefix);
+    }
+    if let Some(online) = wanted.online {
+        listing = listing.online(online);
+    }
+    let (mut clients, max) = (Vec::new(), wanted.max);
     let mut next = listing.next().await.context("listing clients")?;
     while let Some(client) = next {
         if clients.len() >= max {

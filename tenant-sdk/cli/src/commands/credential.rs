@@ -6,11 +6,13 @@ use anyhow::Context as _;
 use tessera_api_types::{
     CreatedCredential, CredentialChange, CredentialDetails, CredentialImport, NewCredential, Secret,
 };
-use tessera_sdk::rest::{Client, TenantClient};
+use tessera_sdk::rest::{Client, TenantClient, Wait};
 use tessera_tenancy::ObjectName;
 
+use super::client::time_text;
 use super::login_args::{LoginArgs, SecretFormArgs};
 use super::policy_args::{PolicyArgs, policy_text};
+use super::tenant::key_value;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print};
@@ -31,10 +33,7 @@ pub(crate) struct CredentialArgs {
 #[derive(Debug, clap::Subcommand)]
 enum Action {
     /// Lists a tenant's credentials.
-    List {
-        /// The tenant's id or slug.
-        tenant: String,
-    },
+    List(ListArgs),
     /// Shows one credential.
     Get {
         /// The tenant's id or slug.
@@ -64,6 +63,8 @@ enum Action {
     },
     /// Changes how the devices of a credential log in. After a new password the previous one stays valid until the next.
     Login(Box<ChangeLoginArgs>),
+    /// Sets labels of a credential, or removes them.
+    Label(LabelArgs),
     /// Creates credentials with the hashes of their passwords, from a file with the JSON that the REST API takes.
     Import {
         /// The tenant's id or slug.
@@ -101,6 +102,24 @@ enum Action {
 }
 
 #[derive(Debug, clap::Args)]
+struct ListArgs {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// Only the one with this user name.
+    #[arg(long, value_name = "NAME")]
+    username: Option<String>,
+    /// Only those whose user name begins with this.
+    #[arg(long, value_name = "TEXT")]
+    prefix: Option<String>,
+    /// Only those with this label.
+    #[arg(long, value_name = "KEY[=VALUE]")]
+    label: Option<String>,
+    /// Only those with which a device is connected; with `=false`, only the others.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    online: Option<bool>,
+}
+
+#[derive(Debug, clap::Args)]
 struct CreateArgs {
     /// The tenant's id or slug.
     tenant: String,
@@ -113,6 +132,9 @@ struct CreateArgs {
     /// Generates a secret although there is a password or a certificate.
     #[arg(long)]
     with_secret: bool,
+    /// A label that you choose. May be given several times.
+    #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
+    labels: Vec<(String, String)>,
     #[command(flatten)]
     policy: PolicyArgs,
     #[command(flatten)]
@@ -140,21 +162,26 @@ struct ChangeLoginArgs {
     wait: WaitArgs,
 }
 
+#[derive(Debug, clap::Args)]
+struct LabelArgs {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// The credential's id or user name.
+    credential: String,
+    /// A label and its value.
+    #[arg(value_name = "KEY=VALUE", value_parser = key_value, required_unless_present = "remove")]
+    labels: Vec<(String, String)>,
+    /// A label to remove. May be given several times.
+    #[arg(long, value_name = "KEY")]
+    remove: Vec<String>,
+}
+
 impl CredentialArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
         let format = self.api.output;
         match self.action {
-            Action::List { tenant } => {
-                let listing = client
-                    .tenant(&tenant)
-                    .credentials_in_detail()
-                    .collect(CREDENTIALS_MAX);
-                let found = listing
-                    .await
-                    .with_context(|| format!("listing credentials of {tenant}"))?;
-                print(format, &found, || table(&found))
-            }
+            Action::List(list) => list.run(&client, format).await,
             Action::Get { tenant, credential } => {
                 let found = client
                     .tenant(tenant)
@@ -181,6 +208,7 @@ impl CredentialArgs {
                 change(&tenant, format, &credential, &to, wait).await
             }
             Action::Login(login) => login.run(&client, format).await,
+            Action::Label(label) => label.run(&client, format).await,
             Action::Import { tenant, file, wait } => {
                 import(&client.tenant(tenant), format, &file, wait).await
             }
@@ -210,6 +238,28 @@ impl CredentialArgs {
     }
 }
 
+impl ListArgs {
+    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let tenant = &self.tenant;
+        let mut listing = client.api().list_credentials(tenant);
+        if let Some(username) = &self.username {
+            listing = listing.username(username);
+        }
+        if let Some(prefix) = &self.prefix {
+            listing = listing.prefix(prefix);
+        }
+        if let Some(label) = &self.label {
+            listing = listing.label(label);
+        }
+        if let Some(online) = self.online {
+            listing = listing.online(online);
+        }
+        let found = listing.collect(CREDENTIALS_MAX).await;
+        let found = found.with_context(|| format!("listing credentials of {tenant}"))?;
+        print(format, &found, || table(&found))
+    }
+}
+
 impl CreateArgs {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let username = &self.username;
@@ -218,6 +268,7 @@ impl CreateArgs {
         self.login.add_to(&mut new)?;
         new.secret_form = self.secret_form.form();
         new.secret = self.with_secret.then_some(true);
+        new.labels = self.labels.into_iter().collect();
         let tenant = client.tenant(&self.tenant);
         let made = tenant.add_credential(&new, self.wait.wait()).await;
         let made = made.with_context(|| format!("creating credential {username}"))?;
@@ -242,6 +293,28 @@ impl ChangeLoginArgs {
         to.secret = self.end_secrets.then_some(false);
         let tenant = client.tenant(&self.tenant);
         change(&tenant, format, &self.credential, &to, self.wait).await
+    }
+}
+
+impl LabelArgs {
+    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let set = self
+            .labels
+            .into_iter()
+            .map(|(key, value)| (key, Some(value)));
+        let removed = self.remove.into_iter().map(|key| (key, None));
+        let mut to = CredentialChange::default();
+        to.labels = Some(Some(set.chain(removed).collect()));
+        // Nodes do not know labels, so there is nothing to wait for.
+        let wait = WaitArgs { no_wait: true };
+        change(
+            &client.tenant(self.tenant),
+            format,
+            &self.credential,
+            &to,
+            wait,
+        )
+        .await
     }
 }
 
@@ -308,11 +381,14 @@ async fn import(
     let import: CredentialImport =
         serde_json::from_slice(&text).with_context(|| format!("reading {}", file.display()))?;
     let (mut created, mut refused) = (0, Vec::new());
-    for credentials in import.credentials.chunks(IMPORT_MAX) {
+    let mut parts = import.credentials.chunks(IMPORT_MAX).peekable();
+    while let Some(credentials) = parts.next() {
         let part = CredentialImport {
             credentials: credentials.to_vec(),
         };
-        let done = tenant.import_credentials(&part, wait.wait()).await;
+        // Only the last part is waited for: nodes apply changes in their order.
+        let wait = parts.peek().map_or(wait.wait(), |_| Wait::Committed);
+        let done = tenant.import_credentials(&part, wait).await;
         let done = done.context("importing credentials")?;
         created += done.created;
         for (credential, result) in credentials.iter().zip(done.results) {
@@ -332,15 +408,29 @@ async fn import(
 }
 
 fn table(credentials: &[CredentialDetails]) -> Table {
-    let mut table = Table::new(&["username", "mqtt user name", "policy", "secrets", "id"]);
+    let mut table = Table::new(&[
+        "username",
+        "mqtt user name",
+        "policy",
+        "secrets",
+        "id",
+        "last used",
+        "labels",
+    ]);
     for credential in credentials {
         let policy_name = credential.policy_name.as_ref().map(ObjectName::as_str);
+        let labels = credential.labels.iter();
+        let labels = labels.map(|(key, value)| format!("{key}={value}"));
         table.row([
             credential.username.to_string(),
             credential.mqtt_username.clone(),
             policy_text(credential.policy.as_ref(), policy_name),
             logins(credential),
             credential.id.to_string(),
+            credential
+                .last_used_at
+                .map_or_else(|| "-".to_owned(), time_text),
+            labels.collect::<Vec<_>>().join(","),
         ]);
     }
     table

@@ -14,8 +14,8 @@ use tessera_tenancy::Statements;
 use super::found::{Device, Found, Location, Password, Remark, Rights};
 use crate::output::note;
 
-/// Credentials of one request. The server takes 1,000; smaller ones show earlier that something happens.
-const BATCH_LEN: usize = 500;
+/// Credentials of one request: as many as the server takes.
+const BATCH_LEN: usize = 1_000;
 
 /// Lets devices subscribe to more than they may read, as mosquitto does.
 pub(super) async fn filter_wide_subscriptions(

@@ -46,7 +46,12 @@ impl ObjectResource for TokenIssuer {
         name: ObjectName,
         at: &WriteContext<'_>,
     ) -> Result<TenantObject, ApiError> {
-        let keys = keys_of(at.app, put.keys.as_ref(), put.keys_url)?;
+        let former = match at.former {
+            Some(TenantObject::TokenIssuer(former)) => Some(former),
+            Some(_) | None => None,
+        };
+        let keys = put.keys.map(|keys| with_former_secrets(keys, former));
+        let keys = keys_of(at.app, keys.as_ref(), put.keys_url)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         let issuer = stored::TokenIssuer {
             name,
@@ -59,10 +64,6 @@ impl ObjectResource for TokenIssuer {
             client_id_claim: put.client_id_claim,
             policy_claim: put.policy_claim,
             policy: at.policies.find(choice)?,
-        };
-        let former = match at.former {
-            Some(TenantObject::TokenIssuer(former)) => Some(former),
-            Some(_) | None => None,
         };
         let issuer = object::check_token_issuer(issuer, former)?;
         if let TokenKeys::Inline(keys) = &issuer.keys {
@@ -119,6 +120,25 @@ fn keys_of(app: &App, keys: Option<&Value>, url: Option<String>) -> Result<Token
             Err(Violation::new("/keys_url", "one_of_two", detail))
         }
     }
+}
+
+/// Puts back what [`public_keys`] has left out. So an issuer can be read, changed and written again by somebody who does not
+/// have its shared keys.
+fn with_former_secrets(mut keys: Value, former: Option<&stored::TokenIssuer>) -> Value {
+    let Some(TokenKeys::Inline(former)) = former.map(|former| &former.keys) else {
+        return keys;
+    };
+    let former: Value = serde_json::from_str(former).unwrap_or_default();
+    let each = keys.get_mut("keys").and_then(Value::as_array_mut);
+    for key in each.into_iter().flatten().filter_map(Value::as_object_mut) {
+        let id = key.get("kid").filter(|id| id.is_string());
+        let mut known = former["keys"].as_array().into_iter().flatten();
+        let known = id.and_then(|id| known.find(|known| known["kid"] == *id));
+        if let Some(secret) = known.and_then(|known| known.get("k")) {
+            key.entry("k").or_insert_with(|| secret.clone());
+        }
+    }
+    keys
 }
 
 /// A key set without the values of secret keys, which nobody needs to read.

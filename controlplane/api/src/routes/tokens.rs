@@ -1,0 +1,148 @@
+//! `/v1/tenants/{tenant}/tokens`
+
+use std::sync::Arc;
+
+use axum::response::Response;
+use tessera_api_types::{NewToken, Secret, Token, TokenIssuer};
+use tessera_domain::Scope;
+use tessera_domain::policy::check_statements;
+use tessera_domain::text::check_username;
+use tessera_domain::token::{Issuers, TokenClaims, check_lifetime};
+use tessera_store::{ObjectRow, TenantRow, Tx};
+use tessera_tenancy::{ObjectId, ObjectType, Statement, TenantObject};
+use time::OffsetDateTime;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::error::ApiError;
+use crate::extract::{At, Body};
+use crate::list::unix_now;
+use crate::outcome::{Audited, Outcome};
+use crate::random::random_bytes;
+use crate::resource::Resource;
+use crate::routes::credentials::check_nodes_read;
+use crate::routes::{collect, objects};
+use crate::write::Write;
+
+pub(crate) fn resource() -> Resource {
+    Resource::new(OpenApiRouter::new().routes(routes!(create_token)))
+}
+
+/// Signs a short-lived token, with which a browser or app connects.
+///
+/// The token allows what both its statements and the policy of its token issuer allow. The first call creates that issuer,
+/// named `tessera`. Each call waits up to five seconds until every live node has it. Nothing else is stored, so a repeated
+/// request gets a new token, whatever its `Idempotency-Key`.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/tokens", tag = "token issuers",
+    params(("tenant" = String, Path, description = "Its id or slug")),
+    request_body = NewToken,
+    responses((status = 200, body = Token, description = "Every live node accepts it"),
+    (status = 202, body = Token, description = "Some node does not accept it yet")))]
+async fn create_token(
+    write: Write,
+    At(tenant): At<String>,
+    body: Body<NewToken>,
+) -> Result<Response, ApiError> {
+    let claims = claims_of(body.value, unix_now())?;
+    let app = Arc::clone(&write.app);
+    write
+        .repeatably_in_tenant(Scope::TokensWrite, &tenant, |tx, tenant| {
+            Box::pin(async move {
+                check_nodes_read(&app, &claims.username)?;
+                match IssuerRows::read(tx, &tenant).await?.sign(&claims) {
+                    Some(token) => Ok(token.unaudited()),
+                    None => sign_first(tx, &tenant, &claims).await,
+                }
+            })
+        })
+        .await
+}
+
+fn claims_of(new: NewToken, now: u64) -> Result<TokenClaims, ApiError> {
+    let mut violations = Vec::new();
+    let username = collect(&mut violations, check_username("/username", &new.username));
+    let statements = new.statements.into_iter().map(Statement::from).collect();
+    let statements = collect(&mut violations, check_statements("/statements", statements));
+    let lifetime = check_lifetime("/expires_in_seconds", new.expires_in_seconds);
+    let lifetime = collect(&mut violations, lifetime);
+    let (Some(username), Some(statements), Some(lifetime)) = (username, statements, lifetime)
+    else {
+        return Err(ApiError::invalid(violations));
+    };
+    Ok(TokenClaims {
+        username,
+        statements,
+        issued_at: now,
+        expires_at: now + u64::from(lifetime),
+    })
+}
+
+/// Creates the issuer, unless another request has done so before this one got the tenant's lock.
+async fn sign_first(
+    tx: &mut Tx,
+    tenant: &TenantRow,
+    claims: &TokenClaims,
+) -> Result<Audited, ApiError> {
+    if tx.lock_tenant(tenant.id).await?.is_none() {
+        return Err(ApiError::no_such("tenant", tenant.slug.as_str()));
+    }
+    let before = IssuerRows::read(tx, tenant).await?;
+    if let Some(token) = before.sign(claims) {
+        return Ok(token.unaudited());
+    }
+    let id = ObjectId::from_bytes(random_bytes()?);
+    let issuer = before.issuers().new_issuer(id, &random_bytes()?);
+    let issuer = TenantObject::TokenIssuer(issuer.ok_or_else(cannot_sign)?);
+    let audit = objects::create::<TokenIssuer>(tx, tenant.id, id, &issuer).await?;
+    let token = IssuerRows::read(tx, tenant).await?.sign(claims);
+    Ok(token.ok_or_else(cannot_sign)?.audited(audit))
+}
+
+fn cannot_sign() -> ApiError {
+    tracing::error!("no token can be signed with a new issuer");
+    ApiError::internal()
+}
+
+/// All token issuers of a tenant, as they are stored.
+struct IssuerRows<'a> {
+    tenant: &'a TenantRow,
+    rows: Vec<ObjectRow>,
+}
+
+impl<'a> IssuerRows<'a> {
+    async fn read(tx: &mut Tx, tenant: &'a TenantRow) -> Result<Self, ApiError> {
+        let count_max = u32::try_from(TenantObject::COUNT_MAX).unwrap_or(u32::MAX);
+        let rows = tx.objects(tenant.id, ObjectType::TokenIssuer, "", count_max);
+        Ok(Self {
+            tenant,
+            rows: rows.await?,
+        })
+    }
+
+    fn issuers(&self) -> Issuers<'_> {
+        let all = self.rows.iter().filter_map(|row| {
+            let TenantObject::TokenIssuer(issuer) = &row.object else {
+                return None;
+            };
+            Some(issuer)
+        });
+        Issuers {
+            tenant: &self.tenant.slug,
+            all: all.collect(),
+        }
+    }
+
+    /// The response with a token. Its revision is that of the issuer, which is all that nodes must have.
+    fn sign(&self, claims: &TokenClaims) -> Option<Outcome> {
+        let (index, text) = self.issuers().sign(claims)?;
+        let issuer = self.rows.get(index)?;
+        let expires_at = OffsetDateTime::from_unix_timestamp(claims.expires_at.try_into().ok()?);
+        let token = Token::new(
+            Secret::new(text),
+            (self.tenant.slug.as_str(), claims.username.clone()),
+            expires_at.ok()?,
+            issuer.object.name().clone(),
+        );
+        Some(Outcome::shown(&token, issuer.config_revision))
+    }
+}
