@@ -14,6 +14,11 @@
 //! - [`connect_attempts`]: devices that could not connect. [`endpoints`]: where devices connect.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
 //! - [`tokens`]: short-lived tokens for browsers and apps.
+//! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
+//! - [`identity_providers`], [`sign_up`]: signing in at a provider, and getting an account without an invitation.
+//! - [`usage`]: what tenants have used.
+//! - [`prices`], [`invoices`], [`spend_limits`]: what that costs.
+//! - [`audit`]: who changed what.
 //! - [`operations`]: work that goes on after its request was answered.
 //! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
 //! - [`whoami`], [`health`]: about the caller, about the process.
@@ -38,6 +43,7 @@
 
 pub mod api_key_details;
 pub mod api_keys;
+pub mod audit;
 pub mod clients;
 pub mod cluster;
 pub mod connect_attempts;
@@ -48,7 +54,11 @@ pub mod credentials;
 pub mod endpoints;
 pub mod headers;
 pub mod health;
+pub mod identity_providers;
+pub mod invitations;
+pub mod invoices;
 pub mod logins;
+pub mod members;
 pub mod named;
 pub mod objects;
 pub mod operations;
@@ -59,19 +69,25 @@ pub mod plans;
 pub mod platform;
 pub mod policies;
 pub mod policy_tests;
+pub mod prices;
 pub mod problem;
 pub mod quota_details;
 pub mod quotas;
 pub mod secret;
+pub mod sign_up;
+pub mod spend_limits;
 pub mod tenant_details;
 pub mod tenants;
 pub mod tokens;
+pub mod usage;
+pub mod users;
 pub mod whoami;
 
 pub use api_key_details::{
     ApiKeyDetails, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
 };
 pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
+pub use audit::{AuditActor, AuditEntry};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,
@@ -83,10 +99,17 @@ pub use credentials::{
 };
 pub use endpoints::{Endpoint, Endpoints};
 pub use health::{Health, HealthStatus};
+pub use identity_providers::{
+    Identity, IdentityProvider, IdentityProviderPut, OfferedProvider, OidcBegin, OidcFinish,
+    OidcRedirect, SignInOptions,
+};
+pub use invitations::{Invitation, InvitationCreate, PlatformInvitationCreate};
+pub use invoices::{Invoice, InvoiceLine, InvoiceStatus};
 pub use logins::{
     AcceptedCertificate, CreatedCredential, CredentialChange, CredentialDetails, CredentialImport,
     ImportResult, ImportedCredential, ImportedCredentials, LivePassword, NewCredential, SecretForm,
 };
+pub use members::{Member, MemberPatch, MemberRole};
 pub use objects::{
     CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut, LoginWebhook,
     LoginWebhookPut, ObjectInfo, PolicyPut, SharedPolicy, TokenIssuer, TokenIssuerPut,
@@ -109,6 +132,7 @@ pub use policies::{
     PolicyStatement,
 };
 pub use policy_tests::{PolicyDecision, PolicyTest};
+pub use prices::{NewPlanVersion, PlanPrices, Price, Prices};
 pub use problem::{ErrorCode, FieldError, Problem};
 pub use quota_details::{
     NearLimit, NewOverride, OverridesPatch, OverridesPut, PlanChange, PlanMove, PlanVersion,
@@ -116,9 +140,18 @@ pub use quota_details::{
 };
 pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
 pub use secret::Secret;
-pub use tenant_details::{NewTenant, TenantChange, TenantDefinition, TenantDetails};
+pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};
+pub use spend_limits::{SpendAction, SpendLimit, SpendLimitPut};
+pub use tenant_details::{
+    NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails,
+};
 pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus};
 pub use tessera_tenancy::TenantSettings;
 pub use tessera_tenancy::registry::choices::*;
 pub use tokens::{NewToken, Token};
+pub use usage::Usage;
+pub use users::{
+    Link, LinkUse, Me, MePatch, Membership, PasswordResetRequest, PlatformRole, SignIn, User,
+    UserPatch, UserSession,
+};
 pub use whoami::{Whoami, WhoamiTenant};

@@ -23,6 +23,8 @@ use crate::request_rates::RequestRates;
 
 /// Passwords that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;
+/// CSV files that are sent at once.
+pub(crate) const EXPORTS_MAX: usize = 32;
 /// Streams to nodes at once.
 pub(crate) const STREAMS_MAX: usize = 1_024;
 /// Work on the database that fails for this time is logged. An outage of the whole database is noticed sooner.
@@ -46,6 +48,7 @@ pub(crate) struct App {
     pub(crate) requests: Arc<Semaphore>,
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
+    pub(crate) exports: Arc<Semaphore>,
     pub(crate) streams: Arc<Semaphore>,
     /// Streams that read from the database at once: a quarter of its connections. The others are left to requests.
     pub(crate) stream_reads: Arc<Semaphore>,
@@ -82,6 +85,7 @@ impl App {
                 connections,
             ),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
+            exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stream_reads: Arc::new(Semaphore::new((connections / 4).max(1))),
             tasks: TaskTracker::new(),

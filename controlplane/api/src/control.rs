@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::app::App;
+use crate::audit::{Audit, Auditor};
 use crate::document;
 use crate::edge::{edge, no_method, no_route};
 use crate::metrics::RequestTimes;
@@ -27,7 +28,7 @@ use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key,
 use crate::ports::Ports;
 use crate::push_source::head_of;
 use crate::random::random_bytes;
-use crate::{jobs, query_routes, routes, sharing};
+use crate::{jobs, query_routes, routes, shape, sharing};
 
 /// Connections to the database at most.
 const CONNECTIONS_MAX: u32 = 16;
@@ -207,7 +208,12 @@ async fn bootstrap_platform_key(
     };
     if store.api_key_by_key_id(new.key_id).await?.is_none() {
         match tx.create_api_key(&new).await {
-            Ok(_) => return Ok(tx.commit().await?),
+            Ok(row) => {
+                let audit = Audit::of("api-keys", row.id).after(&shape::api_key(row, None));
+                let auditor = Auditor::system("bootstrap_platform_key");
+                auditor.record(&mut tx, audit).await?;
+                return Ok(tx.commit().await?);
+            }
             // Another control plane starts with the same file.
             Err(CreateApiKeyError::Store(StoreError::Conflict(_))) => {}
             Err(error) => return Err(error).context("cannot make the platform key"),

@@ -22,7 +22,7 @@ use crate::permits::RequestPermits;
 use crate::query_routes::OriginalUri;
 use crate::quote::shortened;
 use crate::random::random_bytes;
-use crate::request_log::{RequestLog, RequestSubject};
+use crate::request_log::{RequestLog, RequestOrigin, RequestSubject};
 use crate::time_limits::Started;
 
 /// How long a request that only reads may take.
@@ -48,7 +48,15 @@ pub(crate) async fn edge(
         .take(INSTANCE_LEN_MAX)
         .collect();
     let started = Instant::now();
-    let about = RequestSubject::default();
+    let operation = app
+        .contract
+        .operation(request.extensions(), request.method());
+    let operation = operation.and_then(|operation| operation["operationId"].as_str());
+    let about = RequestSubject::new(RequestOrigin {
+        id: id.clone(),
+        operation: operation.unwrap_or_default().to_owned(),
+        address: None,
+    });
     if let Ok(parts) = &parts {
         about.path(parts);
     }

@@ -11,6 +11,7 @@ use tessera_store::{Store, StoreError, Tx};
 use tokio::time::sleep;
 
 use crate::app::{App, FAILURES_TOLERATED};
+use crate::audit::{Audit, Auditor};
 use crate::list::unix_now;
 
 /// How often a control plane asks whether a job is due.
@@ -49,11 +50,21 @@ impl Job {
     /// Returns whether more may be left to do.
     async fn step(self, tx: &mut Tx) -> Result<bool, StoreError> {
         match self {
-            Self::EndOverrides => tx.remove_ended_overrides(unix_now()).await,
+            Self::EndOverrides => end_overrides(tx).await,
             Self::PurgeDeletedTenants => tx.purge_deleted_tenant().await,
             Self::Prune => tx.prune().await,
         }
     }
+}
+
+/// Ends the overrides of one tenant whose time is over. Returns whether there was such a tenant.
+async fn end_overrides(tx: &mut Tx) -> Result<bool, StoreError> {
+    let Some(ended) = tx.remove_ended_overrides(unix_now()).await? else {
+        return Ok(false);
+    };
+    let audit = Audit::of_quotas(&ended.before, &ended.after).in_tenant(&ended.tenant);
+    Auditor::system("end_overrides").record(tx, audit).await?;
+    Ok(true)
 }
 
 /// Makes sure that the database has a row for each job.

@@ -12,6 +12,7 @@
 //! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
+//! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
 //!   such a file hands over.
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
@@ -27,6 +28,7 @@
 //! - A tenant or organization that the caller may not see is answered like one that does not exist: the transaction
 //!   sees no other one, and scopes are looked at only after it was found.
 //! - Only a platform role gets a transaction that sees everything, or an answer under `/v1/platform`.
+//! - A change and its entry in the audit log are committed together. An order to nodes has its entry before it is sent.
 //! - A write answers within [`time_limits::DATABASE_LIMIT`], plus [`time_limits::WAIT_LIMIT`] if it waits.
 //!
 //! # Decisions
@@ -43,8 +45,10 @@ pub mod options;
 pub mod time_limits;
 
 mod app;
+mod audit;
 mod caller;
 mod contract;
+mod csv;
 mod database_watch;
 mod edge;
 mod error;

@@ -56,6 +56,11 @@ impl<'a> Paging<'a> {
         })
     }
 
+    /// How many items the page holds at most.
+    pub(crate) const fn limit(&self) -> u32 {
+        self.limit
+    }
+
     /// How many rows to read: one more than the page holds, to know whether there is a next.
     pub(crate) const fn rows(&self) -> u32 {
         self.limit + 1

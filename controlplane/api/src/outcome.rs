@@ -7,6 +7,8 @@ use tessera_api_types::headers::{CONFIG_REVISION, etag};
 use tessera_api_types::{Applied, WriteAccepted};
 use tessera_tenancy::Revision;
 
+use crate::audit::Audit;
+
 /// The result of a write, from which its answer is made.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Outcome {
@@ -18,7 +20,35 @@ pub(crate) struct Outcome {
     pub(crate) config_revision: u64,
 }
 
+/// What the effect of a write returns. An [`Outcome`] alone is not enough, so that no route forgets the audit log.
+#[derive(Debug)]
+pub(crate) struct Audited {
+    pub(crate) outcome: Outcome,
+    pub(crate) audits: Vec<Audit>,
+}
+
+impl Audited {
+    /// The same with a further entry.
+    pub(crate) fn and(mut self, audit: Audit) -> Self {
+        self.audits.push(audit);
+        self
+    }
+}
+
 impl Outcome {
+    /// With the entry that tells what the write has changed.
+    pub(crate) fn audited(self, audit: Audit) -> Audited {
+        self.unaudited().and(audit)
+    }
+
+    /// For a POST that never changes anything.
+    pub(crate) const fn unaudited(self) -> Audited {
+        Audited {
+            outcome: self,
+            audits: Vec::new(),
+        }
+    }
+
     /// 200 with a resource.
     pub(crate) fn ok<T: Serialize>(revision: u64, resource: &T, config: Revision) -> Self {
         Self::with_body(StatusCode::OK, Some(revision), resource, config)

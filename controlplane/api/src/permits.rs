@@ -1,6 +1,6 @@
 //! The permits for requests that are handled at once: of all callers together, and of one customer.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tessera_api_types::ErrorCode;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -13,12 +13,22 @@ pub(crate) const REQUESTS_MAX: usize = 256;
 /// The permits that a request has. A request that only waits gives them back, so that waiting requests do not keep
 /// others out.
 #[derive(Debug, Clone)]
-pub(crate) struct RequestPermits(Arc<Mutex<Vec<OwnedSemaphorePermit>>>);
+pub(crate) struct RequestPermits(Arc<Mutex<Held>>);
+
+#[derive(Debug, Default)]
+struct Held {
+    _of_all: Option<OwnedSemaphorePermit>,
+    of_customer: Option<OwnedSemaphorePermit>,
+}
 
 impl RequestPermits {
     /// Takes one of the permits of all callers.
     pub(crate) fn try_acquire(of_all: &Arc<Semaphore>) -> Result<Self, ApiError> {
-        Ok(Self(Arc::new(Mutex::new(vec![free_permit(of_all)?]))))
+        let held = Held {
+            _of_all: Some(free_permit(of_all)?),
+            of_customer: None,
+        };
+        Ok(Self(Arc::new(Mutex::new(held))))
     }
 
     /// Waits for one of a customer's permits too.
@@ -30,16 +40,24 @@ impl RequestPermits {
         self.release();
         let permit = of_customer.acquire_owned().await;
         let permit = permit.map_err(|_closed| ApiError::unavailable())?;
-        self.replace(vec![permit, free_permit(of_all)?]);
+        *self.lock() = Held {
+            _of_all: Some(free_permit(of_all)?),
+            of_customer: Some(permit),
+        };
         Ok(())
     }
 
     pub(crate) fn release(&self) {
-        self.replace(Vec::new());
+        *self.lock() = Held::default();
     }
 
-    fn replace(&self, permits: Vec<OwnedSemaphorePermit>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = permits;
+    /// Hands the customer's permit to work that goes on after the route has returned.
+    pub(crate) fn take_of_customer(&self) -> Option<OwnedSemaphorePermit> {
+        self.lock().of_customer.take()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Held> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -12,8 +12,10 @@ use tessera_domain::{Reach, Scope};
 use tessera_store::{OrganizationRow, TenantRow, Tx, View};
 
 use crate::app::App;
+use crate::audit::{Audit, Auditor};
 use crate::caller::Caller;
 use crate::error::ApiError;
+use crate::time_limits::DATABASE_LIMIT;
 use crate::visible::{open_organization, open_tenant};
 
 /// A request that reads, its caller known.
@@ -78,6 +80,18 @@ impl Read {
         tenant: &str,
     ) -> Result<(Tx, TenantRow), ApiError> {
         open_tenant(&self.app, &self.caller, scope.into(), tenant).await
+    }
+
+    /// Writes the entry of an order to nodes. Call it before the order is sent: nodes cannot take part in a transaction, and
+    /// an entry for an order that fails is better than an order without an entry.
+    pub(crate) async fn record_order(&self, audit: Audit) -> Result<(), ApiError> {
+        let recording = async {
+            let mut tx = self.app.store.begin(self.caller.view()).await?;
+            Auditor::of(&self.caller).record(&mut tx, audit).await?;
+            Ok(tx.commit().await?)
+        };
+        let recorded = tokio::time::timeout(DATABASE_LIMIT, recording).await;
+        recorded.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }
 }
 

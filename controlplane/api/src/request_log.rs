@@ -1,6 +1,7 @@
 //! What operators learn of each request: a log line, its time in the metrics, and a span if traces are on.
 
 use std::collections::HashMap;
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use axum::extract::{MatchedPath, RawPathParams, Request};
@@ -32,10 +33,20 @@ pub(crate) struct RequestSubject(Arc<SubjectFields>);
 
 #[derive(Debug, Default)]
 struct SubjectFields {
+    origin: RequestOrigin,
     tenant: OnceLock<TenantId>,
     actor: OnceLock<Actor>,
     name_in_path: OnceLock<String>,
     answered: OnceLock<Object>,
+}
+
+/// What the audit log says of a request.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RequestOrigin {
+    pub(crate) id: String,
+    /// Its `operationId`; empty if the API document does not have it.
+    pub(crate) operation: String,
+    pub(crate) address: Option<IpAddr>,
 }
 
 /// What names the resource in an answer.
@@ -48,6 +59,17 @@ struct Object {
 }
 
 impl RequestSubject {
+    pub(crate) fn new(origin: RequestOrigin) -> Self {
+        Self(Arc::new(SubjectFields {
+            origin,
+            ..SubjectFields::default()
+        }))
+    }
+
+    pub(crate) fn origin(&self) -> RequestOrigin {
+        self.0.origin.clone()
+    }
+
     /// The tenant that the path or the body names, once it was found.
     pub(crate) fn tenant(&self, id: TenantId) {
         self.0.tenant.get_or_init(|| id);

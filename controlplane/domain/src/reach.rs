@@ -76,6 +76,16 @@ impl Reach {
         }
     }
 
+    /// The organizations that it belongs to, whatever its platform role is.
+    pub fn memberships(&self) -> Vec<OrganizationId> {
+        match self {
+            Self::Platform { memberships, .. } | Self::Organizations(memberships) => {
+                memberships.keys().copied().collect()
+            }
+            Self::Tenant(..) => Vec::new(),
+        }
+    }
+
     /// Its scopes in an organization; `None` if it does not see that one.
     pub fn in_organization(&self, id: OrganizationId) -> Option<Scopes> {
         match self {

@@ -9,6 +9,7 @@ impl Tx {
     pub async fn prune(&mut self) -> Result<bool, StoreError> {
         let steps = [
             self.prune_answers().await?,
+            self.prune_audit_entries().await?,
             self.prune_changes().await?,
             self.prune_unknown_tenants().await?,
             self.prune_refused_connections().await?,

@@ -37,6 +37,17 @@ impl QuotaRows {
     }
 }
 
+/// The quotas of a tenant before and after some of its overrides have ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EndedOverrides {
+    /// Whose they are.
+    pub tenant: TenantRow,
+    /// With those overrides.
+    pub before: QuotaRows,
+    /// Without them.
+    pub after: QuotaRows,
+}
+
 /// An override as it is stored.
 #[derive(Serialize, Deserialize)]
 struct StoredOverride {
@@ -50,25 +61,33 @@ struct StoredOverride {
 }
 
 impl Tx {
-    /// Removes the overrides of one tenant that have ended by this time, in Unix seconds. Returns whether there were any.
+    /// Removes the overrides of one tenant that have ended by this time, in Unix seconds. `None`: there were none.
     /// It needs [`View::Platform`], and leaves the view of that tenant.
-    pub async fn remove_ended_overrides(&mut self, now: u64) -> Result<bool, StoreError> {
+    pub async fn remove_ended_overrides(
+        &mut self,
+        now: u64,
+    ) -> Result<Option<EndedOverrides>, StoreError> {
         let found = sqlx::query_scalar!(
             "select tenant_id from tenants where override_ends_at <= $1 limit 1 for no key update skip locked",
             signed(now)?
         );
         let Some(id) = found.fetch_optional(&mut *self.sql).await? else {
-            return Ok(false);
+            return Ok(None);
         };
         let id = TenantId::from_bytes(id_bytes(&id)?);
         self.set_view(View::Tenant(id)).await?;
         let Some(tenant) = self.lock_tenant(id).await? else {
-            return Ok(false);
+            return Ok(None);
         };
-        let mut overrides = self.quotas(id).await?.overrides;
+        let before = self.quotas(id).await?;
+        let mut overrides = before.overrides.clone();
         overrides.remove_ended(now);
-        self.set_overrides(&tenant, &overrides).await?;
-        Ok(true)
+        let after = self.set_overrides(&tenant, &overrides).await?;
+        Ok(Some(EndedOverrides {
+            tenant,
+            before,
+            after,
+        }))
     }
 
     /// The quotas of a tenant. To change them, lock the tenant first.

@@ -8,12 +8,16 @@ use tessera_api_types::TenantStatus;
 use tessera_api_types::headers::{
     IDEMPOTENCY_KEY_LEN_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, PROBLEM_JSON,
 };
+use tessera_domain::audit::OPERATION_LEN_MAX;
 use tessera_domain::cursor::CURSOR_LEN_MAX;
 use tessera_domain::object::OVERLAP_SECONDS_MAX;
 use tessera_domain::precondition::IF_MATCH_LEN_MAX;
 use tessera_domain::text::{LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX};
-use tessera_domain::text_rule::{label_filter_pattern, prefix_pattern, username_pattern};
+use tessera_domain::text_rule::{
+    id_pattern, label_filter_pattern, prefix_pattern, username_pattern,
+};
 use tessera_tenancy::names::USERNAME_LEN_MAX;
+use tessera_tenancy::{ApiKeyId, UserId};
 
 use crate::resource::{named_schema, text_schema};
 
@@ -84,7 +88,8 @@ fn complete_parameters(method: &str, operation: &mut Value, path_parts: &BTreeMa
             continue;
         }
         let name = parameter["name"].as_str().unwrap_or_default();
-        if let Some(schema) = path_parts.get(name).cloned().or_else(|| schema_of(name)) {
+        let elsewhere = schema_of(name).filter(|_| parameter["in"] != "path");
+        if let Some(schema) = elsewhere.or_else(|| path_parts.get(name).cloned()) {
             parameter["schema"] = schema;
         }
     }
@@ -112,6 +117,11 @@ fn schema_of(name: &str) -> Option<Value> {
             LABEL_KEY_LEN_MAX + 1 + LABEL_VALUE_LEN_MAX,
             "env=prod",
         ),
+        "actor" => {
+            let ids = [ApiKeyId::PREFIX, UserId::PREFIX].map(id_pattern).join("|");
+            json!({"type": "string", "pattern": format!("^({ids}|platform|system)$"), "examples": ["platform"]})
+        }
+        "operation" => text_schema("[a-z_]+", OPERATION_LEN_MAX, "delete_credential"),
         "purge" => json!({"type": "string", "enum": ["messages"]}),
         "secret_form" => json!({"type": "string", "enum": ["long", "short"]}),
         "wait" => json!({"type": "string", "enum": ["applied"]}),

@@ -12,11 +12,12 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
 use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
+use crate::outcome::{Audited, Outcome};
 use crate::precondition::Precondition;
 use crate::random::{random_bytes, random_secret};
 use crate::read::{Read, with_etag};
@@ -290,7 +291,7 @@ impl KeyRequest {
         tx: &mut Tx,
         owner: KeyOwner,
         require: impl FnOnce(&Caller, Scopes) -> Result<(), ApiError>,
-    ) -> Result<Outcome, ApiError> {
+    ) -> Result<Audited, ApiError> {
         let (body, now) = (self.body, OffsetDateTime::now_utc());
         let (role, scopes) = (role_of(body.role), body.scopes.as_deref());
         let terms = KeyTerms::checked(owner, role, scopes, body.expires_at, now);
@@ -311,8 +312,9 @@ impl KeyRequest {
         let config = tx.config_revision().await?;
         let (location, revision) = (location(&row), row.revision);
         let secret = Secret::new(secret.expose().to_owned());
+        let audit = Audit::of("api-keys", row.id).after(&shape::api_key(row.clone(), None));
         let created = CreatedApiKey::new(shape::api_key(row, Some(config)), secret);
-        Ok(Outcome::created(location, revision, &created, config))
+        Ok(Outcome::created(location, revision, &created, config).audited(audit))
     }
 }
 
@@ -357,11 +359,12 @@ async fn delete(
     owner: KeyOwner,
     id: String,
     precondition: Precondition,
-) -> Result<Outcome, ApiError> {
+) -> Result<Audited, ApiError> {
     let row = found(tx, owner, &id).await?;
     precondition.check(row.revision)?;
     tx.delete_api_key(&row).await?;
-    Ok(Outcome::gone(tx.config_revision().await?))
+    let audit = Audit::of("api-keys", row.id).before(&shape::api_key(row, None));
+    Ok(Outcome::gone(tx.config_revision().await?).audited(audit))
 }
 
 async fn found(tx: &mut Tx, owner: KeyOwner, id: &str) -> Result<ApiKeyRow, ApiError> {

@@ -13,13 +13,14 @@ use axum::routing::post;
 use serde::Serialize;
 use tessera_api_types::ErrorCode;
 use tessera_domain::Scope;
-use tessera_domain::backup::SavedTenant;
+use tessera_domain::backup::{CredentialsAfter, SavedTenant};
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
-use tessera_store::View;
+use tessera_store::{TenantRef, View};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, CHUNK_BYTES_MAX};
 use tessera_tenancy::{NodeId, NodeRequestKind, NodeResponse, TenantId};
 
 use crate::app::App;
+use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::read::Read;
@@ -42,22 +43,39 @@ async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {
         let detail = format!("this version of the control plane cannot read the call: {error}");
         ApiError::new(ErrorCode::MalformedJson, crate::quote::shortened(&detail))
     })?;
-    let answer = tokio::time::timeout(CALL_LIMIT, answer(&read.app, call)).await;
+    let auditor = Auditor::of(&read.caller);
+    let answer = tokio::time::timeout(CALL_LIMIT, answer(&read.app, &auditor, call)).await;
     answer.unwrap_or_else(|_| Err(ApiError::unavailable()))
 }
 
-async fn answer(app: &App, call: BackupCall) -> Result<Response, ApiError> {
+async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Response, ApiError> {
     Ok(match call {
         BackupCall::Nodes(tenant) => json(nodes(app, tenant).await?),
         BackupCall::Forward(tenant, node, request) => {
+            check_request(app, tenant, node, &request).await?;
+            if let BackupRequest::Export { backup } = request {
+                let audit = Audit::of("backups", backup);
+                record(app, auditor.for_operation("back_up_data"), tenant, audit).await?;
+            }
             json(forward(app, tenant, node, request).await?)
         }
         BackupCall::ReadTenant(tenant) => json(read_tenant(app, tenant).await?),
         BackupCall::ReadCredentials(tenant, after) => {
+            // A backup of the configuration begins with this page.
+            if after == CredentialsAfter::Live(None) {
+                let audit = Audit::named("backups");
+                record(
+                    app,
+                    auditor.for_operation("back_up_configuration"),
+                    tenant,
+                    audit,
+                )
+                .await?;
+            }
             json(app.store.saved_credentials(tenant, &after).await?)
         }
         BackupCall::Plan(wanted) => json(restore::plan(app, &wanted).await?),
-        BackupCall::Begin(wanted, node) => json(restore::begin(app, &wanted, node).await?),
+        BackupCall::Begin(wanted, node) => json(restore::begin(app, auditor, &wanted, node).await?),
         BackupCall::Clear(attempt) => json(restore::clear(app, attempt).await?),
         BackupCall::SetTenant(attempt, saved) => {
             restore::set_tenant(app, attempt, &saved).await.map(json)?
@@ -65,9 +83,25 @@ async fn answer(app: &App, call: BackupCall) -> Result<Response, ApiError> {
         BackupCall::AddCredentials(attempt, page) => restore::add_credentials(app, attempt, &page)
             .await
             .map(json)?,
-        BackupCall::Finish(attempt) => restore::finish(app, attempt).await.map(json)?,
+        BackupCall::Finish(attempt) => restore::finish(app, auditor, attempt).await.map(json)?,
         BackupCall::End(backup, scope) => restore::end(app, backup, scope).await.map(json)?,
     })
+}
+
+/// Writes an entry before anything of the tenant is read. A node may also have data of a tenant that the database lacks.
+async fn record(
+    app: &App,
+    auditor: Auditor,
+    tenant: TenantId,
+    audit: Audit,
+) -> Result<(), ApiError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    let audit = match tx.tenant(&TenantRef::Id(tenant)).await? {
+        Some(row) => audit.in_tenant(&row),
+        None => Audit::of("unknown-tenants", tenant),
+    };
+    auditor.record(&mut tx, audit).await?;
+    Ok(tx.commit().await?)
 }
 
 async fn nodes(app: &App, tenant: TenantId) -> Result<BackupNodes, ApiError> {
@@ -98,7 +132,6 @@ async fn forward(
     node: NodeId,
     request: BackupRequest,
 ) -> Result<BackupResponse, ApiError> {
-    check_request(app, tenant, node, &request).await?;
     let response = app
         .request_node(Some(tenant), node, NodeRequestKind::Backup { request })
         .await?;

@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Json, Response};
+use serde_json::json;
 use tessera_api_types::{ClientSubscription, ErrorCode, Page, SubscriptionPut};
 use tessera_domain::{Scope, Violation};
 use tessera_tenancy::{
@@ -17,7 +18,7 @@ use crate::extract::{At, Body, Params};
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::{Resource, text_schema};
-use crate::routes::clients::{check_client_id, find_client, find_tenant};
+use crate::routes::clients::{begin_order, check_client_id, find_client, find_tenant};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -71,11 +72,7 @@ async fn put_subscription(
     if qos > 2 {
         return Err(Violation::new("/qos", "invalid_value", "must be 0, 1 or 2").into());
     }
-    change(&read, names, |filter| ClientRequest::Subscribe {
-        filter,
-        qos,
-    })
-    .await
+    change(&read, names, Some(qos)).await
 }
 
 /// Ends a subscription of a client, as if the device had asked for it. The client must be connected.
@@ -88,7 +85,7 @@ async fn delete_subscription(
     read: Read,
     At(names): At<(String, String, String)>,
 ) -> Result<StatusCode, ApiError> {
-    change(&read, names, |filter| ClientRequest::Unsubscribe { filter }).await
+    change(&read, names, None).await
 }
 
 /// Asks all nodes. The one with the connection knows all subscriptions, and the others the stored ones.
@@ -120,13 +117,13 @@ async fn subscriptions(
     best.ok_or_else(|| ApiError::no_such("client", client_id))
 }
 
-/// Has the node with the connection change a subscription.
+/// Has the node with the connection change a subscription. Without `qos`, it ends.
 async fn change(
     read: &Read,
     (tenant, client_id, filter): (String, String, String),
-    request: impl FnOnce(String) -> ClientRequest,
+    qos: Option<u8>,
 ) -> Result<StatusCode, ApiError> {
-    let tenant = find_tenant(read, Scope::CredentialsWrite, &tenant).await?;
+    let (tenant, audit) = begin_order(read, &tenant, &client_id).await?;
     if filter.len() > LISTED_FILTER_LEN_MAX {
         let detail = format!("the topic filter has over {LISTED_FILTER_LEN_MAX} bytes");
         return Err(ApiError::new(ErrorCode::SubscriptionRefused, detail));
@@ -137,9 +134,20 @@ async fn change(
         ApiError::new(ErrorCode::ClientOffline, detail)
     };
     let node = client.node.ok_or_else(offline)?;
+    let (audit, request) = match qos {
+        Some(qos) => (
+            audit.after(&ClientSubscription::new(filter.clone(), qos)),
+            ClientRequest::Subscribe { filter, qos },
+        ),
+        None => (
+            audit.before(&json!({"filter": filter})),
+            ClientRequest::Unsubscribe { filter },
+        ),
+    };
+    read.record_order(audit).await?;
     match read
         .app
-        .request_for_client(tenant, node, (client_id, request(filter)))
+        .request_for_client(tenant, node, (client_id, request))
         .await?
     {
         NodeResponse::Absent => Err(offline()),

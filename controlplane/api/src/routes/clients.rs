@@ -14,6 +14,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
 use crate::filters;
@@ -120,9 +121,10 @@ async fn delete_client(
     read: Read,
     At((tenant, client_id)): At<(String, String)>,
 ) -> Result<StatusCode, ApiError> {
-    let tenant = find_tenant(&read, Scope::CredentialsWrite, &tenant).await?;
+    let (tenant, audit) = begin_order(&read, &tenant, &client_id).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
     let node = client.node.unwrap_or(client.told_by);
+    read.record_order(audit.before(&shape(client))).await?;
     let request = (client_id, ClientRequest::DeleteSession);
     read.app.request_for_client(tenant, node, request).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -139,9 +141,11 @@ async fn disconnect_client(
     read: Read,
     At((tenant, client_id)): At<(String, String)>,
 ) -> Result<StatusCode, ApiError> {
-    let tenant = find_tenant(&read, Scope::CredentialsWrite, &tenant).await?;
+    let (tenant, audit) = begin_order(&read, &tenant, &client_id).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
-    if let Some(node) = client.node {
+    let node = client.node;
+    read.record_order(audit.before(&shape(client))).await?;
+    if let Some(node) = node {
         let request = (client_id, ClientRequest::Disconnect);
         read.app.request_for_client(tenant, node, request).await?;
     }
@@ -157,6 +161,20 @@ pub(super) async fn find_tenant(
     let (tx, tenant) = read.begin_tenant(scope, name).await?;
     tx.commit().await?;
     Ok(tenant.id)
+}
+
+/// Finds the tenant in which the caller may give an order about a client, and begins the entry of that order.
+pub(super) async fn begin_order(
+    read: &Read,
+    tenant: &str,
+    client_id: &str,
+) -> Result<(TenantId, Audit), ApiError> {
+    let (tx, tenant) = read.begin_tenant(Scope::CredentialsWrite, tenant).await?;
+    tx.commit().await?;
+    Ok((
+        tenant.id,
+        Audit::of("clients", client_id).in_tenant(&tenant),
+    ))
 }
 
 pub(super) async fn find_client(

@@ -10,6 +10,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
 use crate::read::Read;
@@ -34,7 +35,8 @@ pub(crate) fn resource() -> Resource {
     responses((status = 200, body = Cluster, description = "The cluster")))]
 async fn get_cluster(read: Read) -> Result<Json<Cluster>, ApiError> {
     read.caller.require_platform(Scope::PlatformRead)?;
-    let status = request_member(&read.app, ClusterRequest::Status).await?;
+    let member = find_member(&read.app).await?;
+    let status = request_member(&read.app, member, ClusterRequest::Status).await?;
     serde_json::from_value(status).map(Json).map_err(|error| {
         ApiError::new(
             ErrorCode::NodesUnavailable,
@@ -56,7 +58,8 @@ async fn put_member_state(
     body: Body<MemberStatePut>,
 ) -> Result<StatusCode, ApiError> {
     let request = node_named(&node).map(|node| body.value.state.order_for(node));
-    carry_out(&read, request).await
+    let audit = Audit::of("cluster/members", &node).after(&body.value);
+    carry_out(&read, request, audit).await
 }
 
 /// Lets another voter lead a range. It stays the leader while it runs and its disk is well.
@@ -68,6 +71,7 @@ async fn put_range_leader(
     At(range): At<String>,
     body: Body<RangeLeaderPut>,
 ) -> Result<StatusCode, ApiError> {
+    let audit = Audit::of("cluster/ranges", &range).after(&body.value);
     let range =
         u64::from_str_radix(&range, 16).map_err(|_no_id| ApiError::no_such("range", &range));
     let request = range.and_then(|range| {
@@ -76,7 +80,7 @@ async fn put_range_leader(
             node: node_named(&body.value.node)?,
         })
     });
-    carry_out(&read, request).await
+    carry_out(&read, request, audit).await
 }
 
 /// Raises the level of the cluster. Versions that do not know this level cannot be started any more.
@@ -86,13 +90,11 @@ async fn put_cluster_level(
     read: Read,
     body: Body<ClusterLevelPut>,
 ) -> Result<StatusCode, ApiError> {
-    carry_out(
-        &read,
-        Ok(ClusterRequest::RaiseLevel {
-            level: body.value.level,
-        }),
-    )
-    .await
+    let request = ClusterRequest::RaiseLevel {
+        level: body.value.level,
+    };
+    let audit = Audit::named("cluster/level").after(&body.value);
+    carry_out(&read, Ok(request), audit).await
 }
 
 /// Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
@@ -101,7 +103,12 @@ async fn put_cluster_level(
 #[utoipa::path(delete, path = "/v1/platform/cluster/key", tag = "cluster",
     responses((status = 204, description = "No member accepts the old key any more")))]
 async fn replace_cluster_key(read: Read) -> Result<StatusCode, ApiError> {
-    carry_out(&read, Ok(ClusterRequest::RotateKey)).await
+    carry_out(
+        &read,
+        Ok(ClusterRequest::RotateKey),
+        Audit::named("cluster/key"),
+    )
+    .await
 }
 
 fn node_named(id: &str) -> Result<NodeId, ApiError> {
@@ -114,14 +121,17 @@ fn node_named(id: &str) -> Result<NodeId, ApiError> {
 async fn carry_out(
     read: &Read,
     request: Result<ClusterRequest, ApiError>,
+    audit: Audit,
 ) -> Result<StatusCode, ApiError> {
     read.caller.require_platform(Scope::TenantsManage)?;
-    request_member(&read.app, request?).await?;
+    let (request, member) = (request?, find_member(&read.app).await?);
+    read.record_order(audit).await?;
+    request_member(&read.app, member, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Sends the request to the member that answers first.
-async fn request_member(app: &App, request: ClusterRequest) -> Result<Value, ApiError> {
+/// The member that answers first.
+async fn find_member(app: &App) -> Result<NodeId, ApiError> {
     let greet = NodeRequestKind::Cluster {
         request: ClusterRequest::Greet,
     };
@@ -131,13 +141,19 @@ async fn request_member(app: &App, request: ClusterRequest) -> Result<Value, Api
         .responses
         .into_iter();
     let member = greeted.find(|(_, answer)| matches!(answer, NodeResponse::Cluster { .. }));
-    let alone = || {
-        ApiError::new(
-            ErrorCode::NotFound,
-            "no node belongs to a cluster: start one with --cluster-listen",
-        )
-    };
-    let (node, _) = member.ok_or_else(alone)?;
+    member.map(|(node, _)| node).ok_or_else(alone)
+}
+
+fn alone() -> ApiError {
+    let detail = "no node belongs to a cluster: start one with --cluster-listen";
+    ApiError::new(ErrorCode::NotFound, detail)
+}
+
+async fn request_member(
+    app: &App,
+    node: NodeId,
+    request: ClusterRequest,
+) -> Result<Value, ApiError> {
     match app
         .request_node(None, node, NodeRequestKind::Cluster { request })
         .await?

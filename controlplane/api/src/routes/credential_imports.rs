@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use axum::response::Response;
+use serde_json::json;
 use tessera_api_types::{CredentialImport, ImportResult, ImportedCredential, ImportedCredentials};
 use tessera_domain::labels::violations_of_credential;
 use tessera_domain::login::{IMPORT_MAX, check_import_count, check_password_hash};
@@ -14,6 +15,7 @@ use tessera_tenancy::{CredentialId, Policy};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use crate::audit::Audit;
 use crate::error::{ApiError, field_error};
 use crate::extract::{At, Body};
 use crate::logins::{PolicyChoice, SharedPolicies};
@@ -71,7 +73,8 @@ async fn import_credentials(
                     }
                     let created = tx.import_credentials(tenant.id, &new).await?;
                     let config = tx.config_revision().await?;
-                    Ok(Outcome::shown(&report(imports, &created), config))
+                    let audit = audit_of(&new, &created);
+                    Ok(Outcome::shown(&report(imports, &created), config).audited(audit))
                 })
             },
         )
@@ -125,6 +128,13 @@ fn with_policy(
     let (new, choice) = import?;
     let policy = policies.find(choice).map_err(|unknown| vec![unknown])?;
     Ok(CredentialToImport { policy, ..new })
+}
+
+/// One entry for the whole request, with the user names that it has created.
+fn audit_of(new: &[&CredentialToImport], created: &HashSet<CredentialId>) -> Audit {
+    let new = new.iter().filter(|one| created.contains(&one.id));
+    let usernames: Vec<&str> = new.map(|one| one.username.as_str()).collect();
+    Audit::named("credentials").after(&json!({"created": usernames.len(), "usernames": usernames}))
 }
 
 /// Those that are neither refused nor created have a user name that is taken.

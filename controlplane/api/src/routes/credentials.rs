@@ -28,6 +28,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody};
 use crate::logins::{
@@ -76,8 +77,9 @@ async fn create_credential(
                     let row = tx.create_credential(tenant.id, &new).await?;
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
                     let (revision, config) = (row.revision, row.config_revision);
+                    let audit = audit_of(&row).after(&shape::credential(row.clone(), &tenant.slug));
                     let created = with_secret(row, &tenant, secret.as_ref());
-                    Ok(Outcome::created(location, revision, &created, config))
+                    Ok(Outcome::created(location, revision, &created, config).audited(audit))
                 })
             },
         )
@@ -192,6 +194,8 @@ async fn patch_credential(
                     let old = found(tx, tenant.id, &name).await?;
                     precondition.check(old.revision)?;
                     let update = change.update_of(&app, tx, tenant.id, &old).await?;
+                    let audit =
+                        audit_of(&old).before(&shape::credential(old.clone(), &tenant.slug));
                     let row = if update == CredentialUpdate::default() {
                         old
                     } else {
@@ -199,7 +203,7 @@ async fn patch_credential(
                     };
                     let (revision, config) = (row.revision, row.config_revision);
                     let changed = shape::credential(row, &tenant.slug);
-                    Ok(Outcome::ok(revision, &changed, config))
+                    Ok(Outcome::ok(revision, &changed, config).audited(audit.after(&changed)))
                 })
             },
         )
@@ -399,7 +403,8 @@ async fn delete_credential(
                     let row = found(tx, tenant.id, &name).await?;
                     precondition.check(row.revision)?;
                     let config = tx.delete_credential(tenant.id, &row, messages).await?;
-                    Ok(Outcome::gone(config))
+                    let audit = audit_of(&row).before(&shape::credential(row, &tenant.slug));
+                    Ok(Outcome::gone(config).audited(audit))
                 })
             },
         )
@@ -468,8 +473,11 @@ async fn rotate_credential(
                     let new = at_rest(&app, &secret, old.id).await?;
                     let row = tx.rotate_credential(tenant.id, &old, &new).await?;
                     let (revision, config) = (row.revision, row.config_revision);
+                    let audit = audit_of(&row)
+                        .before(&shape::credential(old, &tenant.slug))
+                        .after(&shape::credential(row.clone(), &tenant.slug));
                     let rotated = with_secret(row, &tenant, Some(&secret));
-                    Ok(Outcome::ok(revision, &rotated, config))
+                    Ok(Outcome::ok(revision, &rotated, config).audited(audit))
                 })
             },
         )
@@ -487,6 +495,10 @@ pub(crate) async fn found(
     let no_such = || ApiError::no_such("credential", name);
     let reference = reference.map_err(|_| no_such())?;
     tx.credential(tenant, &reference).await?.ok_or_else(no_such)
+}
+
+fn audit_of(row: &CredentialRow) -> Audit {
+    Audit::of("credentials", &row.username)
 }
 
 fn with_secret(

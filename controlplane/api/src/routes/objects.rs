@@ -21,11 +21,12 @@ use tessera_tenancy::names::LABEL_LEN_MAX;
 use tessera_tenancy::{ObjectId, ObjectName, ObjectType, Policy, TenantId, TenantObject};
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{Body, NoBody};
 use crate::list::{ListParams, Paging};
 use crate::logins::SharedPolicies;
-use crate::outcome::Outcome;
+use crate::outcome::{Audited, Outcome};
 use crate::random::random_bytes;
 use crate::read::{Read, with_etag};
 use crate::resource::text_schema;
@@ -179,7 +180,9 @@ pub(crate) async fn delete<T: ObjectResource>(
                 if T::TYPE == ObjectType::Policy {
                     refuse_if_used(tx, tenant.id, row.id).await?;
                 }
-                Ok(Outcome::gone(tx.delete_object(tenant.id, row.id).await?))
+                let policies = SharedPolicies::read(tx, tenant.id).await?;
+                let audit = audit_of::<T>(&name, Some(&row), None, &policies);
+                Ok(Outcome::gone(tx.delete_object(tenant.id, row.id).await?).audited(audit))
             })
         })
         .await
@@ -197,18 +200,19 @@ pub(crate) async fn change<T: ObjectResource>(
     write
         .in_tenant(&[T::WRITE], tenant, &body.bytes, |tx, tenant| {
             Box::pin(async move {
-                let row = found::<T>(tx, tenant.id, &name).await?;
-                precondition.check(row.revision)?;
-                let object = to(row.object)?;
+                let old = found::<T>(tx, tenant.id, &name).await?;
+                precondition.check(old.revision)?;
+                let object = to(old.object.clone())?;
                 check_size(&object)?;
-                let row = tx.replace_object(tenant.id, row.id, &object).await?;
+                let row = tx.replace_object(tenant.id, old.id, &object).await?;
                 let policies = SharedPolicies::read(tx, tenant.id).await?;
+                let audit = audit_of::<T>(&name, Some(&old), Some(&row), &policies);
                 let how = ShowContext {
                     policies: &policies,
                     has_new_secret: true,
                 };
                 let (revision, config) = (row.revision, row.config_revision);
-                Ok(Outcome::ok(revision, &show::<T>(row, &how), config))
+                Ok(Outcome::ok(revision, &show::<T>(row, &how), config).audited(audit))
             })
         })
         .await
@@ -236,10 +240,10 @@ async fn store<T: ObjectResource>(
     tenant: TenantId,
     former: Option<ObjectRow>,
     object: TenantObject,
-) -> Result<Outcome, ApiError> {
+) -> Result<Audited, ApiError> {
     let is_new = former.is_none();
-    let row = match former {
-        Some(former) if former.object == object => former,
+    let row = match &former {
+        Some(former) if former.object == object => former.clone(),
         Some(former) => tx.replace_object(tenant, former.id, &object).await?,
         None => {
             let id = ObjectId::from_bytes(random_bytes()?);
@@ -253,13 +257,31 @@ async fn store<T: ObjectResource>(
     };
     let (revision, config) = (row.revision, row.config_revision);
     let name = row.object.name().clone();
+    let audit = audit_of::<T>(name.as_str(), former.as_ref(), Some(&row), &policies);
     let shown = show::<T>(row, &how);
-    Ok(if is_new {
+    let outcome = if is_new {
         let location = format!("/v1/tenants/{tenant}/{}/{name}", path_of(T::TYPE));
         Outcome::created(location, revision, &shown, config)
     } else {
         Outcome::ok(revision, &shown, config)
-    })
+    };
+    Ok(outcome.audited(audit))
+}
+
+fn audit_of<T: ObjectResource>(
+    name: &str,
+    before: Option<&ObjectRow>,
+    after: Option<&ObjectRow>,
+    policies: &SharedPolicies,
+) -> Audit {
+    let how = ShowContext {
+        policies,
+        has_new_secret: false,
+    };
+    let shown = |row: &ObjectRow| show::<T>(row.clone(), &how);
+    Audit::of(path_of(T::TYPE), name)
+        .before(&before.and_then(shown))
+        .after(&after.and_then(shown))
 }
 
 async fn found<T: ObjectResource>(

@@ -10,6 +10,7 @@ use tessera_tenancy::PlanSlug;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
 use crate::outcome::Outcome;
@@ -69,8 +70,11 @@ async fn put_organization_limits(
                     };
                     let row = tx.update_organization(&old, new).await?;
                     let config = tx.config_revision().await?;
+                    let audit = Audit::named("limits")
+                        .before(&shape::organization_limits(old, None))
+                        .after(&shape::organization_limits(row.clone(), None));
                     let shown = shape::organization_limits(row, Some(config));
-                    Ok(Outcome::ok(shown.revision, &shown, config))
+                    Ok(Outcome::ok(shown.revision, &shown, config).audited(audit))
                 })
             },
         )

@@ -11,6 +11,7 @@ use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
 use crate::list::{ListParams, Paging};
@@ -50,8 +51,9 @@ async fn create_organization(
                 let config = tx.config_revision().await?;
                 let location = format!("/v1/organizations/{}", row.id);
                 let revision = row.revision;
+                let audit = audit_of(&row).after(&shape::organization(row.clone(), None));
                 let created = shape::organization(row, Some(config));
-                Ok(Outcome::created(location, revision, &created, config))
+                Ok(Outcome::created(location, revision, &created, config).audited(audit))
             })
         })
         .await
@@ -119,8 +121,11 @@ async fn patch_organization(
                     };
                     let row = tx.update_organization(&old, new).await?;
                     let config = tx.config_revision().await?;
+                    let audit = audit_of(&row)
+                        .before(&shape::organization(old, None))
+                        .after(&shape::organization(row.clone(), None));
                     let shown = shape::organization(row, Some(config));
-                    Ok(Outcome::ok(shown.revision, &shown, config))
+                    Ok(Outcome::ok(shown.revision, &shown, config).audited(audit))
                 })
             },
         )
@@ -153,11 +158,16 @@ async fn delete_organization(
                         return Err(ApiError::new(ErrorCode::OrganizationNotEmpty, detail));
                     }
                     tx.delete_organization(old.id).await?;
-                    Ok(Outcome::gone(tx.config_revision().await?))
+                    let audit = audit_of(&old).before(&shape::organization(old, None));
+                    Ok(Outcome::gone(tx.config_revision().await?).audited(audit))
                 })
             },
         )
         .await
+}
+
+fn audit_of(row: &OrganizationRow) -> Audit {
+    Audit::of("organizations", &row.slug).in_organization(row.id)
 }
 
 fn checked(body: &OrganizationCreate) -> Result<OrganizationNew, ApiError> {

@@ -12,6 +12,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
 use crate::list::{ListParams, Paging};
@@ -105,8 +106,10 @@ async fn create_plan_version(
     write
         .on_platform(Scope::QuotasWrite, &body.bytes, |tx| {
             Box::pin(async move {
+                let audit =
+                    Audit::of("plans", &slug).before(&tx.plan(&slug).await?.map(shape::plan));
                 let plan = shape::plan(tx.add_plan_version(&slug, &changes).await?);
-                Ok(Outcome::shown(&plan, tx.config_revision().await?))
+                Ok(Outcome::shown(&plan, tx.config_revision().await?).audited(audit.after(&plan)))
             })
         })
         .await

@@ -9,6 +9,7 @@ use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{NoBody, Params};
 use crate::outcome::Outcome;
@@ -45,9 +46,14 @@ async fn allow_empty_config(write: Write, body: NoBody) -> Result<Response, ApiE
     write
         .on_platform(Scope::TenantsManage, &body.bytes, |tx| {
             Box::pin(async move {
+                let before = shown(&tx.config_head().await?);
                 tx.allow_empty_configuration().await?;
                 let head = tx.config_head().await?;
-                Ok(Outcome::shown(&shown(&head), head.newest.revision))
+                let after = shown(&head);
+                let audit = Audit::named("config-revisions")
+                    .before(&before)
+                    .after(&after);
+                Ok(Outcome::shown(&after, head.newest.revision).audited(audit))
             })
         })
         .await

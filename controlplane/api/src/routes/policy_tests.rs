@@ -57,7 +57,7 @@ async fn test_policy(
                     decision.statement = explained.statement.map(PolicyRule::from);
                     decision.nearest = explained.nearest.map(PolicyRule::from);
                     let config = tx.config_revision().await?;
-                    Ok(Outcome::shown(&decision, config))
+                    Ok(Outcome::shown(&decision, config).unaudited())
                 })
             },
         )

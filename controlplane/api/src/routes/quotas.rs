@@ -14,10 +14,11 @@ use tessera_tenancy::{LimitCode, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
 use crate::list::{ListParams, Paging, unix_now};
-use crate::outcome::Outcome;
+use crate::outcome::{Audited, Outcome};
 use crate::read::{Read, with_etag};
 use crate::resource::Resource;
 use crate::routes::collect;
@@ -112,8 +113,9 @@ async fn put_plan_version(
                 if !(1..=newest).contains(&version) {
                     return Err(ApiError::no_such("plan version", &version.to_string()));
                 }
+                let old = tx.quotas(tenant.id).await?;
                 let rows = tx.set_plan_version(tenant.id, version).await?;
-                written(tx, tenant.id, &rows).await
+                written(tx, tenant.id, &old, &rows).await
             })
         })
         .await
@@ -151,9 +153,15 @@ async fn quotas_of(read: Read, scope: Scope, tenant: &str) -> Result<Response, A
     Ok(with_etag(rows.revision, shape::quotas(&rows, &usage)))
 }
 
-async fn written(tx: &mut Tx, tenant: TenantId, rows: &QuotaRows) -> Result<Outcome, ApiError> {
+async fn written(
+    tx: &mut Tx,
+    tenant: TenantId,
+    old: &QuotaRows,
+    rows: &QuotaRows,
+) -> Result<Audited, ApiError> {
     let quotas = shape::quotas(rows, &tx.usage(tenant).await?);
-    Ok(Outcome::ok(rows.revision, &quotas, rows.config_revision))
+    let outcome = Outcome::ok(rows.revision, &quotas, rows.config_revision);
+    Ok(outcome.audited(Audit::of_quotas(old, rows)))
 }
 
 /// Lays changes over what `base` makes of the present overrides.
@@ -178,11 +186,11 @@ async fn change(
                     }
                 }
                 let rows = if overrides == old.overrides {
-                    old
+                    old.clone()
                 } else {
                     tx.set_overrides(&tenant, &overrides).await?
                 };
-                written(tx, tenant.id, &rows).await
+                written(tx, tenant.id, &old, &rows).await
             })
         })
         .await

@@ -14,6 +14,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
+use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
 use crate::list::{ListParams, Paging};
@@ -69,7 +70,8 @@ async fn delete_unknown_tenant(
             Box::pin(async move {
                 let tenant = found(tx, &name).await?;
                 let config = tx.delete_unknown_tenant(tenant, operation).await?;
-                Ok(Outcome::gone(config).going_on(location))
+                let audit = Audit::of("unknown-tenants", tenant);
+                Ok(Outcome::gone(config).going_on(location).audited(audit))
             })
         })
         .await

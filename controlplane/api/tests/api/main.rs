@@ -11,6 +11,7 @@
 )]
 
 mod api_keys;
+mod audit;
 mod authority;
 mod check_ins;
 mod clients;

@@ -251,7 +251,7 @@ async fn a_tenant_is_deleted_with_a_policy_that_is_in_use() {
 }
 
 /// An authority, and a certificate that it issued for a common name.
-fn authority(code: &str) -> (String, String) {
+pub(crate) fn authority(code: &str) -> (String, String) {
     authority_until(code, 4_000)
 }
 

@@ -181,6 +181,14 @@ async fn an_override_may_end_or_only_observe() {
         assert_eq!(told.get(LimitCode::Sessions), None);
         assert_eq!(told.observed(LimitCode::Sessions), Some(5));
     }
+    let ended = rig
+        .get("/v1/tenants/acme/audit-log?actor=system")
+        .expect(200)
+        .await;
+    assert_eq!(ended.field("/data/0/operation"), "end_overrides");
+    let entry = &ended.json()["data"][0];
+    let overrides = |state: &str| entry[state]["data"].as_array().unwrap().len();
+    assert_eq!((overrides("before"), overrides("after")), (2, 1));
     for (quotas, code) in [
         (
             json!({"packet_bytes_max": {"limit": 5, "observe": true}}),

@@ -100,6 +100,7 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
         "quota_usage",
         "tenant_restores",
         "api_keys",
+        "audit_entries",
         "config_changes",
         "idempotent_answers",
     ] {
@@ -383,7 +384,7 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
 }
 
 /// As requests connect, without saying what to see.
-async fn restricted(rig: &Rig) -> PgConnection {
+pub(crate) async fn restricted(rig: &Rig) -> PgConnection {
     let options = PgConnectOptions::from_str(&rig.database.url()).unwrap();
     options
         .options([("role", "tessera_app")])
@@ -392,7 +393,7 @@ async fn restricted(rig: &Rig) -> PgConnection {
         .unwrap()
 }
 
-async fn say(app: &mut PgConnection, setting: &str, value: &str) {
+pub(crate) async fn say(app: &mut PgConnection, setting: &str, value: &str) {
     sqlx::query("select set_config($1, $2, false)")
         .bind(setting)
         .bind(value)

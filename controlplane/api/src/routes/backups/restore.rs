@@ -1,5 +1,6 @@
 //! The steps of a restore in the database. After the tenant is found, a transaction sees no other one.
 
+use serde_json::json;
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_of};
 use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
@@ -10,6 +11,7 @@ use tessera_store::{
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantObject, TenantStatus};
 
 use crate::app::App;
+use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::random::random_bytes;
 use crate::routes::credentials::check_nodes_read;
@@ -38,7 +40,12 @@ pub(super) async fn plan(app: &App, wanted: &Restore) -> Result<RestoreTarget, A
     })
 }
 
-pub(super) async fn begin(app: &App, wanted: &Restore, node: NodeId) -> Result<Attempt, ApiError> {
+pub(super) async fn begin(
+    app: &App,
+    auditor: &Auditor,
+    wanted: &Restore,
+    node: NodeId,
+) -> Result<Attempt, ApiError> {
     if wanted.scope == RestoreScope::Tenant {
         check_nodes_read_objects(app, &wanted.tenant)?;
     }
@@ -57,6 +64,10 @@ pub(super) async fn begin(app: &App, wanted: &Restore, node: NodeId) -> Result<A
     let row = next_attempt(former, wanted, node, status)?;
     tx.set_restore(id, row).await?;
     set_status(&mut tx, &tenant, TenantStatus::Suspended).await?;
+    if former.is_none_or(|former| !is_of(&former, wanted)) {
+        let auditor = auditor.for_operation("begin_restore");
+        auditor.record(&mut tx, audit_of(&tenant, &row)).await?;
+    }
     commit(app, tx).await?;
     tracing::info!(tenant = %id, backup = %row.backup, %node, "a restore begins or continues");
     Ok(Attempt {
@@ -125,13 +136,15 @@ pub(super) async fn check_load(
     may_load.then_some(()).ok_or_else(replaced)
 }
 
-pub(super) async fn finish(app: &App, attempt: Attempt) -> Result<(), ApiError> {
+pub(super) async fn finish(app: &App, auditor: &Auditor, attempt: Attempt) -> Result<(), ApiError> {
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage == RestoreStage::Loading {
         let stage = RestoreStage::Finished;
         tx.set_restore(tenant.id, RestoreRow { stage, ..row })
             .await?;
         set_status(&mut tx, &tenant, row.status_after).await?;
+        let auditor = auditor.for_operation("finish_restore");
+        auditor.record(&mut tx, audit_of(&tenant, &row)).await?;
         tracing::info!(tenant = %tenant.id, backup = %row.backup, "a restore is finished");
     }
     commit(app, tx).await
@@ -237,6 +250,11 @@ fn next_attempt(
             status_after: former.map_or(status, |row| row.status_after),
         },
     })
+}
+
+fn audit_of(tenant: &TenantRow, restore: &RestoreRow) -> Audit {
+    let audit = Audit::of("backups", restore.backup).in_tenant(tenant);
+    audit.after(&json!({"scope": restore.scope}))
 }
 
 fn is_of(row: &RestoreRow, wanted: &Restore) -> bool {

@@ -163,7 +163,7 @@ async fn create_verification_code(
                         expires_at: expires_at.unwrap_or(OffsetDateTime::UNIX_EPOCH),
                     };
                     let config = tx.config_revision().await?;
-                    Ok(Outcome::shown(&code, config))
+                    Ok(Outcome::shown(&code, config).unaudited())
                 })
             },
         )

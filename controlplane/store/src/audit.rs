@@ -1,0 +1,111 @@
+//! The entries of the audit log: adding them, and deleting those that have expired. [`crate::audit_pages`] reads them.
+
+use tessera_domain::Actor;
+use tessera_domain::audit::States;
+use tessera_tenancy::{OrganizationId, TenantId, TenantSlug};
+
+use crate::error::StoreError;
+use crate::store::{STEP_ROWS_MAX, Tx};
+use crate::tenants::TenantRow;
+
+/// What the column `actor` has for a job.
+pub(crate) const SYSTEM: &str = "system";
+
+/// The logs that have an entry. That of the platform has every entry.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct AuditLogs {
+    /// The tenant in which it happened.
+    pub tenant: Option<(TenantId, TenantSlug)>,
+    /// The organization in which it happened, or that owns the tenant now.
+    pub organization: Option<OrganizationId>,
+}
+
+impl AuditLogs {
+    /// The logs of a tenant and of its organization.
+    pub fn of_tenant(tenant: &TenantRow) -> Self {
+        Self {
+            tenant: Some((tenant.id, tenant.slug.clone())),
+            organization: tenant.organization,
+        }
+    }
+
+    /// The log of an organization.
+    pub const fn of_organization(id: OrganizationId) -> Self {
+        Self {
+            tenant: None,
+            organization: Some(id),
+        }
+    }
+}
+
+/// Who did something, and by which request. The default is a job.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct AuditOrigin {
+    /// The key or the user.
+    pub actor: Option<Actor>,
+    /// The name of the key, or the mail address of the user.
+    pub actor_name: Option<String>,
+    /// Whether the actor has a role of the platform.
+    pub is_staff: bool,
+    /// The IP address from which the request came.
+    pub address: Option<String>,
+    /// The id of the request.
+    pub request_id: Option<String>,
+}
+
+/// What an entry says.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AuditRecord {
+    /// Who did it.
+    pub origin: AuditOrigin,
+    /// Where it happened.
+    pub logs: AuditLogs,
+    /// What was done.
+    pub operation: String,
+    /// What it was done to.
+    pub resource: String,
+    /// The resource before and after.
+    pub states: States,
+}
+
+impl Tx {
+    /// Adds an entry. The database gives it its time. The view of a tenant can add only entries of that tenant.
+    pub async fn add_audit_entry(&mut self, record: &AuditRecord) -> Result<(), StoreError> {
+        let AuditRecord {
+            origin,
+            logs,
+            states,
+            ..
+        } = record;
+        let actor = origin.actor.map(|actor| actor.to_string());
+        self.run(sqlx::query!(
+            r#"insert into audit_entries (tenant_id, tenant_slug, organization_id, actor, actor_name, is_staff,
+                address, request_id, operation, resource, before, after)
+            values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)"#,
+            logs.tenant.as_ref().map(|(id, _)| id.as_bytes().as_slice()),
+            logs.tenant.as_ref().map(|(_, slug)| slug.as_str()),
+            logs.organization.as_ref().map(|id| id.as_bytes().as_slice()),
+            actor.as_deref().unwrap_or(SYSTEM),
+            origin.actor_name.as_deref(),
+            origin.is_staff,
+            origin.address.as_deref(),
+            origin.request_id.as_deref(),
+            record.operation.as_str(),
+            record.resource.as_str(),
+            states.before.as_deref(),
+            states.after.as_deref()
+        ))
+        .await?;
+        Ok(())
+    }
+
+    /// Deletes some of the entries that are older than 400 days. Row security refuses to delete younger ones.
+    pub async fn prune_audit_entries(&mut self) -> Result<u64, StoreError> {
+        let statement = sqlx::query!(
+            r#"delete from audit_entries where ctid = any(array(
+                select ctid from audit_entries where at < now() - interval '400 days' order by at limit $1))"#,
+            i64::from(STEP_ROWS_MAX)
+        );
+        self.run(statement).await
+    }
+}
