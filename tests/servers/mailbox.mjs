@@ -1,0 +1,55 @@
+// An SMTP server on loopback. It prints its port, and then each mail that it accepts, as lines of JSON.
+// It ends when its standard input does.
+// usage: node mailbox.mjs PORT
+
+import PostalMime from "postal-mime";
+import { SMTPServer } from "smtp-server";
+
+const USER = "tessera";
+const PASSWORD = "p@ss word";
+/** Mail to this address is refused for good. */
+const UNKNOWN = "nobody@example.com";
+
+/** @param {object} line */
+const print = (line) => console.log(JSON.stringify(line));
+
+const server = new SMTPServer({
+  disabledCommands: ["STARTTLS"],
+  allowInsecureAuth: true,
+  disableReverseLookup: true,
+
+  /**
+   * @param {{username: string, password: string}} login
+   * @param {object} _session
+   * @param {(error: Error | null, result?: {user: string}) => void} reply
+   */
+  onAuth({ username, password }, _session, reply) {
+    if (username === USER && password === PASSWORD) reply(null, { user: username });
+    else reply(new Error("wrong user name or password"));
+  },
+
+  /**
+   * @param {{address: string}} recipient
+   * @param {object} _session
+   * @param {(error: Error | null) => void} reply
+   */
+  onRcptTo({ address }, _session, reply) {
+    reply(address === UNKNOWN ? new Error("no such mailbox") : null);
+  },
+
+  /**
+   * @param {import("node:stream").Readable} stream
+   * @param {{envelope: {rcptTo: {address: string}[]}}} session
+   * @param {() => void} reply
+   */
+  async onData(stream, { envelope }, reply) {
+    const { from, subject, text } = await PostalMime.parse(Buffer.concat(await stream.toArray()));
+    for (const { address } of envelope.rcptTo) print({ from: from.address, to: address, subject, text });
+    reply();
+  },
+});
+
+// A control plane may be killed while it sends.
+server.on("error", (/** @type {Error} */ error) => console.error(error.message));
+server.listen(Number(process.argv[2]), "127.0.0.1", () => print({ port: server.server.address().port }));
+process.stdin.on("end", () => process.exit()).resume();
