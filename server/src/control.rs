@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use tessera_api::{CertificateFiles, ControlOptions, TENANT_IN_HOST, TlsOptions};
-use tessera_api_types::Endpoint;
+use tessera_api::{CertificateFiles, ControlOptions, MailOptions, TENANT_IN_HOST, TlsOptions};
+use tessera_api_types::{Endpoint, Secret};
 use tessera_node::IpNet;
 use tessera_sdk::mqtt::ServerUrl;
 
@@ -52,6 +52,18 @@ pub struct ControlArgs {
     /// Every tenant can then have requests sent there. May be given several times. The nodes need the same list.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     egress_allow: Vec<IpNet>,
+    /// The SMTP server through which mail is sent: `smtps://USER:PASSWORD@HOST`, or with STARTTLS
+    /// `smtp://USER:PASSWORD@HOST?tls=required`. Use the variable, so that the list of processes does not show the password.
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "TESSERA_SMTP_URL",
+        hide_env_values = true
+    )]
+    smtp_url: Option<String>,
+    /// The sender of mail, such as `cloud@example.com`. Default: `tessera@` and the host of --public-url.
+    #[arg(long, value_name = "ADDRESS")]
+    mail_from: Option<String>,
     #[command(flatten)]
     process: ProcessArgs,
 }
@@ -66,6 +78,12 @@ impl ControlArgs {
             |named: Option<PathBuf>, usual| named.unwrap_or_else(|| data_dir.join(usual));
         let certificate = self.tls_certificate_file.zip(self.tls_key_file);
         let tls = self.tls_listen.zip(certificate);
+        let mail = self.smtp_url.map(|url| MailOptions {
+            smtp_url: Secret::new(url),
+            from: self
+                .mail_from
+                .unwrap_or_else(|| default_sender(self.public_url.as_ref())),
+        });
         let options = ControlOptions {
             listen: self.listen,
             tls: tls.map(|(listen, (chain, key))| TlsOptions {
@@ -77,10 +95,19 @@ impl ControlArgs {
             server_key_file: key_file(self.server_key_file, "server.key"),
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
             endpoints: self.device_url,
+            mail,
             allowed_networks: self.egress_allow.into_iter().collect(),
         };
         tessera_api::run(options, notify_ready, Box::pin(shutdown)).await
     }
+}
+
+fn default_sender(public_url: Option<&PublicUrl>) -> String {
+    let domain = public_url.and_then(PublicUrl::domain);
+    format!(
+        "Tessera <tessera@{}>",
+        domain.as_deref().unwrap_or("localhost")
+    )
 }
 
 fn endpoint(text: &str) -> anyhow::Result<Endpoint> {
@@ -112,6 +139,19 @@ mod tests {
             let line = format!("control --database-url u {options}");
             let parsed = command.try_get_matches_from(line.split(' '));
             assert_eq!(parsed.is_ok(), is_accepted, "{options}");
+        }
+    }
+
+    #[test]
+    fn the_default_sender_has_the_domain_of_the_public_url() {
+        for (url, sender) in [
+            (
+                "https://cloud.example.com:8443",
+                "Tessera <tessera@cloud.example.com>",
+            ),
+            ("http://127.0.0.1:7880", "Tessera <tessera@localhost>"),
+        ] {
+            assert_eq!(default_sender(Some(&url.parse().unwrap())), sender);
         }
     }
 

@@ -30,11 +30,12 @@ const NOT_FOR_NODE: [&str; 5] = [
     "exit-with-parent",
     "dev-ca-key-file",
 ];
-/// The unit or `DATABASE_URL` gives these, or they are not for a service.
-const NOT_FOR_CONTROL: [&str; 4] = [
+/// The unit or a variable gives these, or they are not for a service.
+const NOT_FOR_CONTROL: [&str; 5] = [
     "data-dir",
     "bootstrap-platform-key-file",
     "database-url",
+    "smtp-url",
     "exit-with-parent",
 ];
 
@@ -48,6 +49,9 @@ const CONTROL_FILE_BEGIN: &str = r#"# The configuration of tessera-control.servi
 # PostgreSQL on this machine, which needs no password. For another one:
 # postgres://USER:PASSWORD@HOST/DATABASE?sslmode=verify-full&sslrootcert=/etc/tessera/ca.pem
 DATABASE_URL="postgres:///tessera?host=/run/postgresql&user=tessera-control"
+
+# The SMTP server through which mail is sent. Without it, none is.
+#TESSERA_SMTP_URL="smtps://USER:PASSWORD@HOST"
 
 # Any of the options below.
 OPTIONS=""
@@ -165,6 +169,7 @@ fn key(option: &Arg) -> String {
     let numbers = [
         TypeId::of::<u8>(),
         TypeId::of::<u16>(),
+        TypeId::of::<u64>(),
         TypeId::of::<usize>(),
     ];
     if numbers

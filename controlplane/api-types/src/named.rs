@@ -42,6 +42,12 @@ named! {
     CertificateField;
     /// A password that a customer chooses.
     Password;
+    /// The password of a user.
+    UserPassword;
+    /// A mail address.
+    EmailAddress;
+    /// The domain of mail addresses.
+    MailDomain;
     /// A name for people.
     DisplayName;
     /// Why a quota is overridden.

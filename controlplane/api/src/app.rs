@@ -16,7 +16,10 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::contract::Contract;
+use crate::mail::Mailer;
 use crate::metrics::PropagationTimes;
+use crate::oidc::OidcClient;
+use crate::options::ControlOptions;
 use crate::permits::REQUESTS_MAX;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
@@ -42,6 +45,8 @@ pub(crate) struct App {
     pub(crate) server_key: ServerKey,
     pub(crate) push_key: FrameKey,
     pub(crate) allowed_networks: AllowedNetworks,
+    pub(crate) mailer: Mailer,
+    pub(crate) oidc: OidcClient,
     pub(crate) cursors: CursorKey,
     pub(crate) document: String,
     pub(crate) contract: Contract,
@@ -62,12 +67,17 @@ impl App {
         hub: Hub,
         server_key: ServerKey,
         push_key: FrameKey,
-        allowed_networks: AllowedNetworks,
+        options: &ControlOptions,
         document: Value,
     ) -> Result<Self, prometheus::Error> {
         let connections = store.connections_max();
         Ok(Self {
             cursors: CursorKey::new(&server_key),
+            mailer: match options.mail {
+                Some(_) => Mailer::On(Arc::new(server_key.clone())),
+                None => Mailer::Off,
+            },
+            oidc: OidcClient::new(options.allowed_networks.clone()),
             store,
             database_outage: Outage::default(),
             check_in_outage: Outage::after(FAILURES_TOLERATED),
@@ -76,7 +86,7 @@ impl App {
             node_requests: NodeRequests::default(),
             server_key,
             push_key,
-            allowed_networks,
+            allowed_networks: options.allowed_networks.clone(),
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),

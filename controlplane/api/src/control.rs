@@ -23,6 +23,7 @@ use crate::app::App;
 use crate::audit::{Audit, Auditor};
 use crate::document;
 use crate::edge::{edge, no_method, no_route};
+use crate::mail::smtp::SmtpServer;
 use crate::metrics::RequestTimes;
 use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key, read_server_key};
 use crate::ports::Ports;
@@ -51,6 +52,7 @@ pub struct Control {
     app: Arc<App>,
     ports: Ports,
     router: Router,
+    smtp_server: Option<SmtpServer>,
 }
 
 /// Runs a control plane until `shutdown`: migrates the database, calls `on_ready`, then serves.
@@ -78,6 +80,7 @@ impl Control {
         let server_key = read_server_key(&options.server_key_file)?;
         tracing::info!(server_key = ?server_key.short_fingerprints(), push_key = ?push_key.short_fingerprints(),
             "the fingerprints of the keys");
+        let smtp_server = options.mail.as_ref().map(SmtpServer::new).transpose()?;
         let ports = Ports::open(&options).await?;
         let store = open_when_it_answers(&options.database_url).await?;
         if let Some(path) = &options.bootstrap_platform_key_file {
@@ -85,9 +88,8 @@ impl Control {
         }
         let hub = Hub::new(head_of(store.config_head().await?));
         let (router, document) = document::parts();
-        let networks = options.allowed_networks;
         let app = Arc::new(App::new(
-            store, hub, server_key, push_key, networks, document,
+            store, hub, server_key, push_key, &options, document,
         )?);
         sharing::expect_nodes(&app).await?;
         app.read_gone_nodes().await?;
@@ -95,7 +97,12 @@ impl Control {
             .layer(Extension(RequestTimes::new()?))
             .layer(Extension(Endpoints::new(options.endpoints)));
         let router = query_routes::in_front_of(router);
-        Ok(Self { app, ports, router })
+        Ok(Self {
+            app,
+            ports,
+            router,
+            smtp_server,
+        })
     }
 
     /// Where it listens for plain HTTP.
@@ -105,8 +112,13 @@ impl Control {
 
     /// Serves until `shutdown`, then lets requests end.
     pub async fn serve(self, shutdown: impl Future<Output = ()> + Send) {
-        let Self { app, ports, router } = self;
-        jobs::start(&app);
+        let Self {
+            app,
+            ports,
+            router,
+            smtp_server,
+        } = self;
+        jobs::start(&app, smtp_server);
         // It outlives the requests: their nodes go on at another control plane when this one stops.
         let sharing = AbortOnDropHandle::new(tokio::spawn(sharing::run(app.clone())));
         let connections = app.tasks.clone();

@@ -1,4 +1,4 @@
-//! Background jobs: ending overrides, and deleting expired rows and those of deleted tenants.
+//! Background jobs: ending overrides, deleting expired rows and those of deleted tenants, and billing.
 //!
 //! Every control plane offers to do every job, without a leader. The database lets one of them do each step
 //! ([`tessera_store::jobs`]). A new job is a variant of [`Job`]; it needs no migration.
@@ -13,6 +13,9 @@ use tokio::time::sleep;
 use crate::app::{App, FAILURES_TOLERATED};
 use crate::audit::{Audit, Auditor};
 use crate::list::unix_now;
+use crate::mail::smtp::SmtpServer;
+use crate::mail_delivery;
+use crate::spend_job::enforce_spend_limits;
 
 /// How often a control plane asks whether a job is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);
@@ -25,10 +28,18 @@ enum Job {
     EndOverrides,
     PurgeDeletedTenants,
     Prune,
+    EnforceSpendLimits,
+    CloseInvoices,
 }
 
 impl Job {
-    const ALL: [Self; 3] = [Self::EndOverrides, Self::PurgeDeletedTenants, Self::Prune];
+    const ALL: [Self; 5] = [
+        Self::EndOverrides,
+        Self::PurgeDeletedTenants,
+        Self::Prune,
+        Self::EnforceSpendLimits,
+        Self::CloseInvoices,
+    ];
 
     /// The name of its row. Control planes of different versions must agree on it.
     const fn name(self) -> &'static str {
@@ -36,23 +47,29 @@ impl Job {
             Self::EndOverrides => "end_overrides",
             Self::PurgeDeletedTenants => "purge_deleted_tenants",
             Self::Prune => "prune",
+            Self::EnforceSpendLimits => "enforce_spend_limits",
+            Self::CloseInvoices => "close_invoices",
         }
     }
 
     /// The pause after a step that has left nothing to do.
     const fn interval(self) -> Duration {
         match self {
-            Self::EndOverrides | Self::PurgeDeletedTenants => Duration::from_secs(1),
-            Self::Prune => Duration::from_secs(60),
+            Self::EndOverrides | Self::PurgeDeletedTenants | Self::EnforceSpendLimits => {
+                Duration::from_secs(1)
+            }
+            Self::Prune | Self::CloseInvoices => Duration::from_secs(60),
         }
     }
 
     /// Returns whether more may be left to do.
-    async fn step(self, tx: &mut Tx) -> Result<bool, StoreError> {
+    async fn step(self, app: &App, tx: &mut Tx) -> Result<bool, StoreError> {
         match self {
             Self::EndOverrides => end_overrides(tx).await,
             Self::PurgeDeletedTenants => tx.purge_deleted_tenant().await,
             Self::Prune => tx.prune().await,
+            Self::EnforceSpendLimits => enforce_spend_limits(tx, &app.mailer).await,
+            Self::CloseInvoices => tx.close_invoices().await,
         }
     }
 }
@@ -76,7 +93,10 @@ pub(crate) async fn seed(store: &Store) -> Result<(), StoreError> {
 }
 
 /// Starts the jobs; they end when the process stops.
-pub(crate) fn start(app: &Arc<App>) {
+pub(crate) fn start(app: &Arc<App>, smtp_server: Option<SmtpServer>) {
+    if let Some(server) = smtp_server {
+        spawn(app, mail_delivery::run(app.clone(), server));
+    }
     spawn(app, app.clone().watch_database());
     for job in Job::ALL {
         spawn(app, run(app.clone(), job));
@@ -107,7 +127,7 @@ async fn step_if_due(app: &App, job: Job) -> Result<Duration, StoreError> {
     let Some(mut claimed) = app.store.claim_job(job.name()).await? else {
         return Ok(CLAIM_EVERY);
     };
-    let has_more = job.step(&mut claimed.tx).await?;
+    let has_more = job.step(app, &mut claimed.tx).await?;
     // So a long job leaves the database alone for half of the time.
     let next_in = if has_more {
         began.elapsed()

@@ -9,6 +9,9 @@
 //! - `permits`, `request_rates`: how many requests are handled at once, and how many a customer may make.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do. `visible`: the tenant or organization that its path names.
+//! - `user_session`: the user of a cookie. `visitor`: a request without a caller, such as a sign-in. `public_url`: the origin
+//!   and the cookies of both. `client_address`: where a request comes from.
+//! - `passwords`, `password_hashing`, `links`, `members`: what the routes of people share.
 //! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
@@ -19,12 +22,15 @@
 //! - [`time_limits`]: how long a request may take.
 //! - `sharing`: what several control planes learn from each other through the database.
 //! - `jobs`: ending overrides, pruning, purging deleted tenants; each step in one control plane only.
+//! - `spend_job`: the job that enforces spend limits, and its notices.
+//! - `oidc`: talks to identity providers. `sign_up`: what signing up by mail and through a provider share.
+//! - `mail`: queues mail in the transaction of a change. `mail_delivery` sends it.
 //! - `database_watch`: which nodes are gone, and whether the database answers.
 //! - `ports`: where the API is served.
 //!
 //! # Invariants
 //! - Every refusal is a problem (RFC 9457) with a stable code, the path and the request's id.
-//! - Nothing is read of a body before the caller is known, nor more of it than its bound.
+//! - Nothing is read of a body before the caller is known or a visitor's origin is checked, nor more of it than its bound.
 //! - A tenant or organization that the caller may not see is answered like one that does not exist: the transaction
 //!   sees no other one, and scopes are looked at only after it was found.
 //! - Only a platform role gets a transaction that sees everything, or an answer under `/v1/platform`.
@@ -47,6 +53,7 @@ pub mod time_limits;
 mod app;
 mod audit;
 mod caller;
+mod client_address;
 mod contract;
 mod csv;
 mod database_watch;
@@ -57,14 +64,22 @@ mod filters;
 mod forwarding;
 mod jobs;
 mod json;
+mod links;
 mod list;
 mod logins;
+mod mail;
+mod mail_delivery;
+mod members;
 mod metrics;
 mod node_requests;
+mod oidc;
 mod outcome;
+mod password_hashing;
+mod passwords;
 mod permits;
 mod ports;
 mod precondition;
+mod public_url;
 mod push_source;
 mod query_routes;
 mod quote;
@@ -76,10 +91,15 @@ mod resource;
 mod routes;
 mod shape;
 mod sharing;
+mod sign_up;
+mod spend_job;
 mod upgrade;
+mod user_session;
 mod visible;
+mod visitor;
 mod write;
 
 pub use control::{Control, run};
-pub use options::{ControlOptions, TENANT_IN_HOST, TlsOptions};
+pub use options::{ControlOptions, MailOptions, TENANT_IN_HOST, TlsOptions};
+pub use public_url::{InvalidPublicUrl, PublicUrl};
 pub use tessera_http_server::CertificateFiles;

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use anyhow::Context as _;
-use tessera_api_types::Endpoint;
+use tessera_api_types::{Endpoint, Secret};
 use tessera_egress::AllowedNetworks;
 use tessera_http_server::CertificateFiles;
 use tessera_tenancy::{FrameKey, GeneratedSecret, KeyFileError, SecretKind, ServerKey};
@@ -40,6 +40,17 @@ pub struct ControlOptions {
     pub endpoints: Vec<Endpoint>,
     /// Private networks in which webhooks and the key addresses of token issuers may be.
     pub allowed_networks: AllowedNetworks,
+    /// How mail is sent. Without it, none is.
+    pub mail: Option<MailOptions>,
+}
+
+/// The operator's SMTP server.
+#[derive(Debug, Clone)]
+pub struct MailOptions {
+    /// Such as `smtps://USER:PASSWORD@HOST`.
+    pub smtp_url: Secret,
+    /// The sender, such as `Tessera <tessera@example.com>`.
+    pub from: String,
 }
 
 /// A port for HTTPS.

@@ -5,11 +5,15 @@ use tessera_tenancy::{CredentialId, OrganizationId};
 
 use crate::object::TEXT_LEN_MAX;
 use crate::policy::check_topic;
+use crate::sign_up::{MAIL_DOMAIN_LEN_MAX, check_mail_domain};
 use crate::text::{
     ADDRESS_LEN_MAX, LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX, NAME_LEN_MAX, PASSWORD_LEN_MAX,
     PASSWORD_LEN_MIN, REASON_LEN_MAX, RESERVED, Violation, check_address, check_display,
     check_label_key, check_label_value, check_organization, check_password, check_plan, check_slug,
     check_username,
+};
+use crate::user::{
+    EMAIL_LEN_MAX, EmailAddress, USER_PASSWORD_LEN_MIN, check_email, check_user_password,
 };
 
 /// What a slug matches: a DNS label.
@@ -40,14 +44,7 @@ pub struct TextRule {
 /// Texts of bodies.
 pub fn text_rules() -> Vec<TextRule> {
     vec![
-        TextRule {
-            description: "A DNS label that is not reserved: a-z, 0-9 and -, a letter first, no - last.",
-            example: "acme",
-            except: Some(format!("^({})$", RESERVED.join("|"))),
-            ..rule("Slug", LABEL_LEN_MAX, SLUG, |at, text| {
-                check_slug(at, text).map(drop)
-            })
-        },
+        slug(),
         TextRule {
             description: "The slug of a plan.",
             example: "free",
@@ -57,6 +54,9 @@ pub fn text_rules() -> Vec<TextRule> {
         },
         organization_name(),
         username(),
+        email_address(),
+        mail_domain(),
+        user_password(),
         TextRule {
             description: "A password, without invisible characters.",
             example: "correct horse 7",
@@ -161,6 +161,17 @@ pub fn label_filter_pattern() -> String {
     format!("[a-z][a-z0-9._-]{{0,{rest_len}}}(=[^{invisible}]{{0,{LABEL_VALUE_LEN_MAX}}})?")
 }
 
+fn slug() -> TextRule {
+    TextRule {
+        description: "A DNS label that is not reserved: a-z, 0-9 and -, a letter first, no - last.",
+        example: "acme",
+        except: Some(format!("^({})$", RESERVED.join("|"))),
+        ..rule("Slug", LABEL_LEN_MAX, SLUG, |at, text| {
+            check_slug(at, text).map(drop)
+        })
+    }
+}
+
 fn organization_name() -> TextRule {
     let pattern = format!("{}|{SLUG}", id_pattern(OrganizationId::PREFIX));
     TextRule {
@@ -200,6 +211,47 @@ fn username() -> TextRule {
             USERNAME_LEN_MAX,
             &username_pattern(),
             |at, text| check_username(at, text).map(drop),
+        )
+    }
+}
+
+fn email_address() -> TextRule {
+    let (pattern, except) = EmailAddress::patterns();
+    TextRule {
+        description: "A mail address. Upper and lower case mean the same.",
+        example: "ada@example.com",
+        except: Some(except),
+        ..rule("EmailAddress", EMAIL_LEN_MAX, &pattern, |at, text| {
+            check_email(at, text).map(drop)
+        })
+    }
+}
+
+fn mail_domain() -> TextRule {
+    let pattern = "[a-z0-9]([a-z0-9.-]*[a-z0-9])?";
+    TextRule {
+        description: "The domain of mail addresses, in lower case.",
+        example: "example.com",
+        ..rule(
+            "MailDomain",
+            MAIL_DOMAIN_LEN_MAX,
+            pattern,
+            check_mail_domain,
+        )
+    }
+}
+
+fn user_password() -> TextRule {
+    let pattern = format!("[^{}]*", invisible());
+    TextRule {
+        description: "The password of a user, without invisible characters.",
+        example: "correct horse battery",
+        len_min: USER_PASSWORD_LEN_MIN,
+        ..rule(
+            "UserPassword",
+            PASSWORD_LEN_MAX,
+            &pattern,
+            check_user_password,
         )
     }
 }
@@ -316,10 +368,17 @@ mod tests {
             "$oshare/g/a",
             "$share",
             "$SYS/#",
+            "a@b",
+            "a.b@c-d.e",
+            "a.@b",
+            "a@b-",
+            "a@b@c",
         ] {
             agrees(text);
         }
-        for len in [7, 8, 63, 64, 128, 129, 256, 257] {
+        for len in [7, 8, 11, 12, 63, 64, 65, 128, 129, 256, 257] {
+            agrees(&format!("{}@b", "a".repeat(len)));
+            agrees(&format!("a@b.{}", "c".repeat(len)));
             agrees(&"a".repeat(len));
             agrees(&"ä".repeat(len));
         }

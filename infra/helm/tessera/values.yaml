@@ -13,6 +13,8 @@ secrets:
   # Has platform.key, the first API key, from `tessera api-key generate`. If it is empty, each control plane gets a
   # volume, and creates a key of its own there.
   platformKey: ""
+  # Has url, the address of an SMTP server, such as smtps://USER:PASSWORD@HOST. If it is empty, no mail is sent.
+  smtp: ""
   # Has tls.crt and tls.key for devices. Leave it empty if no listener uses TLS.
   tls: tessera-tls
   # Has token. Needed only while nodes join.
@@ -23,7 +25,8 @@ control:
   replicas: 2
   # If possible, no two run where this label has the same value.
   topologyKey: kubernetes.io/hostname
-  # Further options of `tessera control`, for example --log-format=json.
+  # Further options of `tessera control`, for example --log-format=json. People can sign in only with --public-url. Behind
+  # an ingress, add --trusted-proxy.
   options: []
   # Further volumes of the pod and their mounts, for example for the certificate authority of PostgreSQL.
   extraVolumes: []

@@ -4,6 +4,7 @@
 //! keys (`jku`, `x5u`, `jwk`) is ignored; its `kid` only selects one of them.
 
 mod claims;
+pub mod id_token;
 mod keys;
 
 #[cfg(test)]

@@ -257,6 +257,12 @@ impl ServerKey {
         digest_under(&self.current, secret)
     }
 
+    /// The digest under each key: the current one first, then the former ones.
+    pub fn digests(&self, secret: &[u8]) -> impl Iterator<Item = SecretDigest> {
+        let keys = std::iter::once(&self.current).chain(&self.former);
+        keys.map(move |key| digest_under(key, secret))
+    }
+
     /// A name for each key, from which the key cannot be computed. Installations compare them to find out whether one
     /// knows the secrets of the other.
     pub fn fingerprints(&self) -> Vec<Checksum> {
@@ -273,8 +279,7 @@ impl ServerKey {
     }
 
     fn fingerprinted(&self) -> impl Iterator<Item = SecretDigest> {
-        let keys = std::iter::once(&self.current).chain(&self.former);
-        keys.map(|key| digest_under(key, b"fingerprint of a server key"))
+        self.digests(b"fingerprint of a server key")
     }
 
     /// Whether a secret is the one that is stored as `known`. All keys are tried, whichever fits.

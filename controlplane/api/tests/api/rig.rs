@@ -209,6 +209,7 @@ pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
         server_key_file: folder.join("server.key"),
         bootstrap_platform_key_file: Some(folder.join("platform.key")),
         endpoints: vec![endpoint],
+        mail: None,
         allowed_networks: AllowedNetworks::default(),
     }
 }

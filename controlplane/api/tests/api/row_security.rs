@@ -377,6 +377,10 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
         "insert into credential_passwords select tenant_id, credential_id, 1, '$' from credentials",
         "insert into credential_certificates select tenant_id, decode(repeat('03', 32), 'hex'), credential_id
             from credentials",
+        "insert into waiting_mail (sealed, expires_at) values ('', now())",
+        "insert into identity_providers select slug, name, 'https://sso.example.com', 'c', 's', organization_id
+            from organizations",
+        "insert into user_identities select 'https://sso.example.com', email, user_id from users",
     ] {
         sqlx::query(row).execute(&mut owner).await.unwrap();
     }

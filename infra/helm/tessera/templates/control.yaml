@@ -51,6 +51,11 @@ spec:
             - name: DATABASE_URL
               valueFrom:
                 secretKeyRef: { name: {{ quote .Values.secrets.database }}, key: url }
+            {{- with .Values.secrets.smtp }}
+            - name: TESSERA_SMTP_URL
+              valueFrom:
+                secretKeyRef: { name: {{ quote . }}, key: url }
+            {{- end }}
           ports:
             - { name: http, containerPort: 7880 }
           volumeMounts:

@@ -34,6 +34,25 @@ pub fn shared_key_set(id: &str, key: &[u8; SHARED_KEY_LEN_MIN]) -> String {
 
 impl KeySet {
     pub(super) fn read(issuer: &TokenIssuer, jwks: &str) -> Result<Self, InvalidKeys> {
+        let algorithms = issuer.algorithms.iter().copied().map(algorithm).collect();
+        let is_inline = matches!(issuer.keys, TokenKeys::Inline(_));
+        Self::read_for(algorithms, is_inline, jwks)
+    }
+
+    /// Keys that were read from an address, for every algorithm with a public key.
+    pub(super) fn read_public(jwks: &str) -> Result<Self, InvalidKeys> {
+        use Algorithm::{ES256, ES384, EdDSA, PS256, PS384, PS512, RS256, RS384, RS512};
+        let algorithms = vec![
+            RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, EdDSA,
+        ];
+        Self::read_for(algorithms, false, jwks)
+    }
+
+    fn read_for(
+        algorithms: Vec<Algorithm>,
+        is_inline: bool,
+        jwks: &str,
+    ) -> Result<Self, InvalidKeys> {
         #[derive(Deserialize)]
         struct Text {
             keys: Vec<serde_json::Value>,
@@ -42,8 +61,6 @@ impl KeySet {
             return Err(InvalidKeys::Form);
         }
         let text: Text = serde_json::from_str(jwks).map_err(|_| InvalidKeys::Form)?;
-        let algorithms: Vec<_> = issuer.algorithms.iter().copied().map(algorithm).collect();
-        let is_inline = matches!(issuer.keys, TokenKeys::Inline(_));
         let count = text.keys.len();
         let read = text.keys.into_iter();
         let read = read.map(|key| Key::read(key, &algorithms, is_inline));

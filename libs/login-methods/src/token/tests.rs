@@ -541,3 +541,101 @@ fn json_text() -> impl Strategy<Value = String> {
         format!("{{{}}}", entries.join(","))
     })
 }
+
+fn verify_id_token(token: &str, key: &Value) -> Result<id_token::Identity, id_token::IdTokenError> {
+    let expected = id_token::Expected {
+        issuer: "https://login.example.com",
+        client_id: "tessera",
+        nonce: "n-1",
+    };
+    id_token::verify(token, &json!({"keys": [key]}).to_string(), expected, NOW)
+}
+
+fn id_claims(changes: &Value) -> Value {
+    let mut claims = json!({"iss": "https://login.example.com", "aud": "tessera", "nonce": "n-1", "sub": "ada",
+        "exp": NOW + 60, "email": "ada@example.com", "email_verified": true});
+    let members = claims.as_object_mut().unwrap();
+    members.extend(changes.as_object().unwrap().clone());
+    members.retain(|_, value| !value.is_null());
+    claims
+}
+
+#[test]
+fn an_id_token_must_be_of_this_issuer_client_and_sign_in() {
+    let signer = Signer::es256();
+    let verify =
+        |changes: &Value| verify_id_token(&signer.sign(&id_claims(changes)), &signer.jwk());
+    for accepted in [
+        json!({}),
+        json!({"aud": ["tessera"]}),
+        json!({"aud": ["tessera", "other"], "azp": "tessera"}),
+    ] {
+        assert_eq!(verify(&accepted).unwrap().subject, "ada");
+    }
+    for (changes, named) in [
+        (json!({"iss": "https://login.example.com/"}), "`iss`"),
+        (json!({"aud": "other"}), "`aud`"),
+        (json!({"aud": null}), "`aud`"),
+        (json!({"aud": ["tessera", "other"]}), "`azp`"),
+        (json!({"azp": "other"}), "`azp`"),
+        (json!({"nonce": "n-2"}), "`nonce`"),
+        (json!({"nonce": null}), "`nonce`"),
+        (json!({"exp": NOW - LEEWAY_SECONDS}), "expired"),
+        (json!({"exp": null}), "`exp`"),
+        (json!({"sub": ""}), "`sub`"),
+        (json!({"sub": "a\u{0}"}), "`sub`"),
+        (json!({"sub": "a".repeat(256)}), "`sub`"),
+    ] {
+        let refusal = verify(&changes).unwrap_err().to_string();
+        assert!(refusal.contains(named), "{changes}: {refusal}");
+    }
+}
+
+#[test]
+fn an_id_token_needs_a_signature_by_a_public_key_of_the_provider() {
+    let (provider, shared, claims) = (
+        Signer::es256(),
+        Signer::shared(SECRET),
+        id_claims(&json!({})),
+    );
+    let unsigned = format!(
+        "{}.{}.",
+        base64_url(r#"{"alg":"none"}"#),
+        base64_url(&claims.to_string())
+    );
+    for (token, key, named) in [
+        (Signer::es256().sign(&claims), provider.jwk(), "signature"),
+        (unsigned, provider.jwk(), "`alg`"),
+        (shared.sign(&claims), provider.jwk(), "`alg`"),
+        (shared.sign(&claims), shared.jwk(), "shared key"),
+        ("nonsense".to_owned(), provider.jwk(), "not a signed JWT"),
+    ] {
+        let refusal = verify_id_token(&token, &key).unwrap_err().to_string();
+        assert!(refusal.contains(named), "{refusal}");
+    }
+}
+
+#[test]
+fn a_mail_address_counts_only_if_it_is_verified_and_of_the_same_subject() {
+    let signer = Signer::es256();
+    let identity = |verified: Value| {
+        let token = signer.sign(&id_claims(&json!({"email_verified": verified})));
+        verify_id_token(&token, &signer.jwk()).unwrap()
+    };
+    for (verified, counts) in [
+        (json!(true), true),
+        (json!("true"), true),
+        (json!(false), false),
+        (json!("false"), false),
+        (Value::Null, false),
+    ] {
+        assert_eq!(identity(verified).profile.verified_email.is_some(), counts);
+    }
+    let ada = identity(json!(true));
+    let user_info = |subject: &str| id_claims(&json!({"sub": subject})).to_string();
+    assert_eq!(
+        ada.profile_in(user_info("ada").as_bytes()).as_ref(),
+        Some(&ada.profile)
+    );
+    assert_eq!(ada.profile_in(user_info("eve").as_bytes()), None);
+}

@@ -1,0 +1,361 @@
+//! The client side of the authorization code flow of `OpenID` Connect, with PKCE (RFC 7636).
+//!
+//! ```text
+//! begin ─> cookie, and the provider's page ─> the provider redirects with a code ─> finish ─> ID token verified
+//! ```
+//!
+//! Between the two requests nothing is stored: the browser keeps the [`pending`] sign-in in a cookie. The provider's
+//! endpoints and keys are read for each sign-in, so a change of them needs no cache to expire.
+
+pub(crate) mod pending;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use tessera_api_types::ErrorCode;
+use tessera_egress::{
+    AllowedNetworks, AuthoritiesError, Destination, HttpsClient, Response, SystemResolver,
+};
+use tessera_login_methods::token::id_token::{self, Expected, IdTokenError, Identity, Profile};
+use tessera_store::ProviderSettings;
+use tessera_tenancy::ObjectName;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use url::Url;
+use url::form_urlencoded::{Serializer, byte_serialize};
+
+use crate::error::ApiError;
+use crate::public_url::PublicUrl;
+use crate::quote::shortened;
+use pending::PendingSignIn;
+
+/// Requests that wait for one provider at once. So a slow provider keeps only its own users out.
+const WAITING_MAX: usize = 16;
+const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
+
+/// Sends the requests to all identity providers.
+#[derive(Debug)]
+pub(crate) struct OidcClient {
+    networks: AllowedNetworks,
+    /// Built at the first sign-in, because that reads the certificate authorities of the system.
+    https: OnceLock<Result<HttpsClient, AuthoritiesError>>,
+    /// Only providers that the operator has entered get an entry.
+    waiting: Mutex<BTreeMap<ObjectName, Arc<Semaphore>>>,
+}
+
+/// A provider whose endpoints were just read.
+pub(crate) struct Discovered<'a> {
+    https: &'a HttpsClient,
+    provider: &'a ProviderSettings,
+    metadata: Metadata,
+    _permit: OwnedSemaphorePermit,
+}
+
+/// Why a provider has not vouched for somebody.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum OidcError {
+    #[error("{WAITING_MAX} requests are waiting for this identity provider already")]
+    Busy,
+    /// The text may name addresses of the operator's network, so only the log gets it.
+    #[error("the identity provider cannot be used now; the log of the control plane says why")]
+    Unusable(String),
+    #[error(
+        "the identity provider refuses the code: it was used already, is too old, or is of another sign-in"
+    )]
+    CodeRefused,
+    #[error(transparent)]
+    Token(#[from] IdTokenError),
+}
+
+/// What a provider says of itself (`OpenID` Connect Discovery 1.0, 3).
+#[derive(Deserialize)]
+struct Metadata {
+    issuer: String,
+    authorization_endpoint: String,
+    token_endpoint: String,
+    jwks_uri: String,
+    userinfo_endpoint: Option<String>,
+    token_endpoint_auth_methods_supported: Option<Vec<String>>,
+}
+
+#[derive(Deserialize)]
+struct Tokens {
+    id_token: String,
+    access_token: Option<String>,
+}
+
+/// RFC 6749, 5.2.
+#[derive(Deserialize)]
+struct TokenRefusal {
+    error: String,
+}
+
+impl OidcClient {
+    pub(crate) fn new(networks: AllowedNetworks) -> Self {
+        Self {
+            networks,
+            https: OnceLock::new(),
+            waiting: Mutex::default(),
+        }
+    }
+
+    /// Reads the endpoints of a provider.
+    pub(crate) async fn discover<'a>(
+        &'a self,
+        provider: &'a ProviderSettings,
+    ) -> Result<Discovered<'a>, OidcError> {
+        let permit = self.permit(&provider.name)?;
+        let https = self.https()?;
+        let url = format!(
+            "{}/.well-known/openid-configuration",
+            provider.issuer.trim_end_matches('/')
+        );
+        let metadata: Metadata = read_json("the discovery document", &get(https, &url).await?)?;
+        if metadata.issuer != provider.issuer {
+            let named = shortened(&metadata.issuer);
+            return Err(OidcError::Unusable(format!(
+                "the discovery document names another issuer: {named:?}"
+            )));
+        }
+        Ok(Discovered {
+            https,
+            provider,
+            metadata,
+            _permit: permit,
+        })
+    }
+
+    fn permit(&self, provider: &ObjectName) -> Result<OwnedSemaphorePermit, OidcError> {
+        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let permits = waiting
+            .entry(provider.clone())
+            .or_insert_with(|| Arc::new(Semaphore::new(WAITING_MAX)));
+        Arc::clone(permits)
+            .try_acquire_owned()
+            .map_err(|_none| OidcError::Busy)
+    }
+
+    fn https(&self) -> Result<&HttpsClient, OidcError> {
+        let build = || {
+            let no_further_authorities: [&[u8]; 0] = [];
+            HttpsClient::allowing(
+                Arc::new(SystemResolver::default()),
+                self.networks.clone(),
+                &no_further_authorities,
+            )
+        };
+        self.https.get_or_init(build).as_ref().map_err(unusable)
+    }
+}
+
+impl Discovered<'_> {
+    /// The provider's page at which this sign-in goes on.
+    pub(crate) fn authorization_url(
+        &self,
+        pending: &PendingSignIn,
+        redirect_uri: &str,
+    ) -> Result<String, OidcError> {
+        // A page of ours sends the browser there, so it must not be a script.
+        let endpoint = &self.metadata.authorization_endpoint;
+        destination(self.https, endpoint)?;
+        let mut url = Url::parse(endpoint).map_err(unusable)?;
+        url.query_pairs_mut().extend_pairs([
+            ("response_type", "code"),
+            ("scope", "openid email profile"),
+            ("client_id", &self.provider.client_id),
+            ("redirect_uri", redirect_uri),
+            ("state", &pending.state),
+            ("nonce", &pending.nonce),
+            ("code_challenge", &pending.code_challenge()),
+            ("code_challenge_method", "S256"),
+        ]);
+        Ok(url.into())
+    }
+
+    /// Exchanges the code for an ID token, and verifies that.
+    pub(crate) async fn identify(
+        &self,
+        pending: &PendingSignIn,
+        code: &str,
+        redirect_uri: &str,
+        now: u64,
+    ) -> Result<Identity, OidcError> {
+        let tokens = self
+            .redeem(code, &pending.code_verifier, redirect_uri)
+            .await?;
+        let keys = get(self.https, &self.metadata.jwks_uri).await?;
+        let keys = String::from_utf8_lossy(successful("the key set", &keys)?);
+        let expected = Expected {
+            issuer: &self.provider.issuer,
+            client_id: &self.provider.client_id,
+            nonce: &pending.nonce,
+        };
+        let mut identity = id_token::verify(&tokens.id_token, &keys, expected, now)?;
+        // Some providers name the address only at their `UserInfo` endpoint. A user who is known needs none.
+        if identity.profile.verified_email.is_none() {
+            match self.user_info(&identity, &tokens).await {
+                Ok(profile) => identity.profile = profile,
+                Err(error) => tracing::debug!(?error, "an identity provider gives no UserInfo"),
+            }
+        }
+        Ok(identity)
+    }
+
+    async fn redeem(
+        &self,
+        code: &str,
+        code_verifier: &str,
+        redirect_uri: &str,
+    ) -> Result<Tokens, OidcError> {
+        let (client_id, client_secret) = (
+            self.provider.client_id.as_str(),
+            self.provider.client_secret.as_str(),
+        );
+        let basic = basic_authorization(client_id, client_secret);
+        let mut headers = vec![FORM];
+        let mut form = vec![
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("code_verifier", code_verifier),
+            ("redirect_uri", redirect_uri),
+        ];
+        if self.metadata.takes_basic_authentication() {
+            headers.push(("authorization", &basic));
+        } else {
+            form.extend([("client_id", client_id), ("client_secret", client_secret)]);
+        }
+        let body = Serializer::new(String::new()).extend_pairs(form).finish();
+        let endpoint = destination(self.https, &self.metadata.token_endpoint)?;
+        let response = self
+            .https
+            .post(&endpoint, &headers, body.into())
+            .await
+            .map_err(unusable)?;
+        match serde_json::from_slice(&response.body) {
+            Ok(TokenRefusal { error }) if error == "invalid_grant" => Err(OidcError::CodeRefused),
+            Ok(TokenRefusal { error }) => Err(unusable(format!(
+                "the token endpoint refuses with {:?}",
+                shortened(&error)
+            ))),
+            Err(_) => read_json("the token endpoint", &response),
+        }
+    }
+
+    async fn user_info(&self, identity: &Identity, tokens: &Tokens) -> Result<Profile, OidcError> {
+        let both = self
+            .metadata
+            .userinfo_endpoint
+            .as_ref()
+            .zip(tokens.access_token.as_ref());
+        let (endpoint, token) =
+            both.ok_or_else(|| unusable("there is no endpoint or no access token"))?;
+        let (endpoint, bearer) = (
+            destination(self.https, endpoint)?,
+            format!("Bearer {token}"),
+        );
+        let headers = [FORM, ("authorization", &bearer), ("content-length", "0")];
+        let response = self
+            .https
+            .post(&endpoint, &headers, Vec::new().into())
+            .await
+            .map_err(unusable)?;
+        let profile = identity.profile_in(successful("the endpoint", &response)?);
+        profile.ok_or_else(|| unusable("the response is not JSON about this subject"))
+    }
+}
+
+impl Metadata {
+    /// That is the default, if a provider names no method.
+    fn takes_basic_authentication(&self) -> bool {
+        let methods = self.token_endpoint_auth_methods_supported.as_ref();
+        methods.is_none_or(|methods| methods.iter().any(|method| method == "client_secret_basic"))
+    }
+}
+
+impl OidcError {
+    /// The refusal for the visitor. What only the operator can mend is logged.
+    pub(crate) fn into_refusal(self, provider: &ObjectName) -> ApiError {
+        match &self {
+            Self::Busy => return ApiError::new(ErrorCode::Overloaded, self.to_string()),
+            Self::Unusable(error) => {
+                tracing::warn!(%provider, error, "an identity provider cannot be used")
+            }
+            Self::CodeRefused | Self::Token(_) => {}
+        }
+        ApiError::unauthenticated(self.to_string())
+    }
+}
+
+/// Where a provider sends the browser back to. Each has an address of its own, so that one provider cannot get the code of
+/// another by sending its users there (RFC 9700, 4.4.2.2).
+pub(crate) fn redirect_uri(public_url: &PublicUrl, provider: &ObjectName) -> String {
+    format!("{public_url}/console/login/oidc/{provider}")
+}
+
+pub(crate) fn no_such_provider(name: &str) -> ApiError {
+    ApiError::no_such("identity provider", name)
+}
+
+/// Both parts are encoded as in a form first (RFC 6749, 2.3.1).
+fn basic_authorization(client_id: &str, client_secret: &str) -> String {
+    let [id, secret] =
+        [client_id, client_secret].map(|part| byte_serialize(part.as_bytes()).collect::<String>());
+    format!("Basic {}", BASE64_STANDARD.encode(format!("{id}:{secret}")))
+}
+
+async fn get(https: &HttpsClient, url: &str) -> Result<Response, OidcError> {
+    https.get(&destination(https, url)?).await.map_err(unusable)
+}
+
+/// A provider names its endpoints itself, so each is checked like an address that a customer has entered.
+fn destination(https: &HttpsClient, url: &str) -> Result<Destination, OidcError> {
+    https
+        .check_url(url)
+        .map_err(|error| unusable(format!("an endpoint is refused: {error}")))
+}
+
+fn successful<'a>(what: &str, response: &'a Response) -> Result<&'a [u8], OidcError> {
+    if response.is_success() {
+        Ok(&response.body)
+    } else {
+        Err(unusable(format!(
+            "{what} has the status {}",
+            response.status
+        )))
+    }
+}
+
+fn read_json<T: DeserializeOwned>(what: &str, response: &Response) -> Result<T, OidcError> {
+    let read = serde_json::from_slice(successful(what, response)?);
+    read.map_err(|error| {
+        unusable(format!(
+            "{what} cannot be read: {}",
+            shortened(&error.to_string())
+        ))
+    })
+}
+
+fn unusable(cause: impl std::fmt::Display) -> OidcError {
+    OidcError::Unusable(cause.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_provider_keeps_only_its_own_users_out() {
+        let client = OidcClient::new(AllowedNetworks::default());
+        let (slow, other) = ("slow".parse().unwrap(), "other".parse().unwrap());
+        let mut permits: Vec<_> = (0..WAITING_MAX)
+            .map(|_| client.permit(&slow).unwrap())
+            .collect();
+        assert!(matches!(client.permit(&slow), Err(OidcError::Busy)));
+        assert!(client.permit(&other).is_ok());
+        permits.pop();
+        assert!(client.permit(&slow).is_ok());
+    }
+}

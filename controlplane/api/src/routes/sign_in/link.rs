@@ -1,0 +1,261 @@
+//! `/v1/login/link`: uses a link up.
+//!
+//! The inviter may have seen the link of an invitation, and has chosen its address freely. So an invitation never opens an
+//! account that exists: that takes the account's own password or cookie. And only a link that was mailed verifies the
+//! address.
+
+use tessera_api_types::{ErrorCode, LinkUse, Me, Secret};
+use tessera_domain::{Role, Violation};
+use tessera_store::{InvitedRole, LinkPurpose, LinkRow, Tx, UserNew, UserRow};
+use tessera_tenancy::{GeneratedSecret, PasswordHash, SecretKind, UserId};
+
+use crate::audit::Audit;
+use crate::error::ApiError;
+use crate::extract::Body;
+use crate::members::{self, Bound};
+use crate::passwords;
+use crate::random::random_bytes;
+use crate::shape::people as shape;
+use crate::sign_up;
+use crate::user_session::{SignedIn, session_ended};
+use crate::visitor::{OpenedSession, Visitor};
+
+/// Uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+///
+/// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too old
+/// gets 410. A request that is refused does not use the link up.
+#[utoipa::path(post, path = "/v1/login/link", tag = "sign-in", security(()), request_body = LinkUse,
+    extensions(("x-repeatable" = json!(false))),
+    responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
+pub(super) async fn use_link(
+    visitor: Visitor,
+    body: Body<LinkUse>,
+) -> Result<OpenedSession, ApiError> {
+    let body = body.value;
+    let (link, account) = find(&visitor, &body.token).await?;
+    let proof = match (&link.purpose, account) {
+        (LinkPurpose::PasswordReset(user), _) => {
+            Proof::Reset(*user, new_password(&visitor, &body).await?)
+        }
+        (LinkPurpose::Invitation(_), Some(account)) => {
+            prove_account(&visitor, &account, &body).await?
+        }
+        (LinkPurpose::SignUp { .. }, Some(_)) => return Err(email_taken()),
+        (LinkPurpose::Invitation(_) | LinkPurpose::SignUp { .. }, None) => {
+            Proof::NewAccount(UserNew {
+                id: UserId::from_bytes(random_bytes()?),
+                email: link.email.clone(),
+                is_email_verified: link.is_mailed,
+                password: Some(new_password(&visitor, &body).await?),
+                name: body
+                    .name
+                    .unwrap_or_else(|| link.email.local_part().to_owned()),
+            })
+        }
+    };
+    let using = visitor.clone();
+    visitor
+        .transaction(|tx| Box::pin(async move { apply(tx, &using, &link, proof).await }))
+        .await
+}
+
+/// Why the visitor may act for the account with the link's address. Passwords are hashed to find that out, so it is known
+/// before the transaction begins.
+enum Proof {
+    /// There is no such account yet.
+    NewAccount(UserNew),
+    /// The link is for setting its password.
+    Reset(UserId, PasswordHash),
+    /// The visitor knows its password.
+    Password(UserRow),
+    /// The visitor has its cookie.
+    Session(SignedIn),
+}
+
+/// The link of a token, and the account that has its address.
+async fn find(visitor: &Visitor, token: &Secret) -> Result<(LinkRow, Option<UserRow>), ApiError> {
+    let token =
+        GeneratedSecret::parse(SecretKind::Link, token.expose().trim()).map_err(|error| {
+            ApiError::new(
+                ErrorCode::LinkExpired,
+                format!("this is not the token of a link, which begins with tsl_: {error}"),
+            )
+        })?;
+    let app = visitor.app.clone();
+    visitor
+        .transaction(|tx| {
+            Box::pin(async move {
+                let found = tx.link_by_key_id(token.key_id()).await?;
+                let link = found.filter(|link| {
+                    app.server_key
+                        .is_digest_of(&link.digest, token.expose().as_bytes())
+                });
+                let link = link.ok_or_else(expired)?;
+                let account = tx.user_by_email(&link.email).await?;
+                Ok((link, account))
+            })
+        })
+        .await
+}
+
+async fn new_password(visitor: &Visitor, body: &LinkUse) -> Result<PasswordHash, ApiError> {
+    let missing = || {
+        Violation::new(
+            "/password",
+            "missing",
+            "is required: this link sets a password",
+        )
+    };
+    let password = body.password.as_ref().ok_or_else(missing)?;
+    passwords::hash(&visitor.app, visitor.address, password).await
+}
+
+async fn prove_account(
+    visitor: &Visitor,
+    account: &UserRow,
+    body: &LinkUse,
+) -> Result<Proof, ApiError> {
+    let is_its_own =
+        |session: &SignedIn| session.user.id == account.id && session.only_organization.is_none();
+    if let Some(signed_in) = visitor.signed_in().await?.filter(is_its_own) {
+        return Ok(Proof::Session(signed_in));
+    }
+    let password = body.password.as_ref().ok_or_else(account_exists)?;
+    let checked = passwords::check(&visitor.app, visitor.address, &account.email, password).await?;
+    checked.map(Proof::Password).ok_or_else(account_exists)
+}
+
+async fn apply(
+    tx: &mut Tx,
+    visitor: &Visitor,
+    link: &LinkRow,
+    proof: Proof,
+) -> Result<OpenedSession, ApiError> {
+    let (before, session) = match &proof {
+        Proof::NewAccount(new) => (create_account(tx, visitor, link, new).await?, None),
+        Proof::Reset(user, _) => (tx.lock_user(*user).await?.ok_or_else(expired)?, None),
+        Proof::Password(checked) => (
+            passwords::lock_checked(tx, checked)
+                .await?
+                .ok_or_else(account_exists)?,
+            None,
+        ),
+        Proof::Session(signed_in) => {
+            let user = tx
+                .lock_user(signed_in.user.id)
+                .await?
+                .filter(|user| !user.is_blocked);
+            (user.ok_or_else(session_ended)?, Some(signed_in.session))
+        }
+    };
+    let mut user = before.clone();
+    user.is_email_verified |= link.is_mailed;
+    match &link.purpose {
+        LinkPurpose::Invitation(role) => accept(tx, visitor, link, *role, &mut user).await?,
+        LinkPurpose::SignUp { organization_name } => {
+            let rules = sign_up::admit(tx, &user.email).await?;
+            sign_up::create_organization(tx, visitor, rules, &user, organization_name).await?;
+        }
+        // Somebody else may have made an account with this address, and must not keep a way into it.
+        LinkPurpose::PasswordReset(_) if !before.is_email_verified => {
+            tx.delete_identities(user.id).await?;
+        }
+        LinkPurpose::PasswordReset(_) => {}
+    }
+    // After the organization is locked: whoever removes a member deletes links in this order too.
+    use_up(tx, link).await?;
+    if let Proof::Reset(_, hash) = proof {
+        user.password = Some(hash);
+        passwords::revoke_former(tx, &visitor.app, &user, None).await?;
+        visitor
+            .record(tx, &user, Audit::of("passwords", &user.email))
+            .await?;
+    }
+    if user != before {
+        user = tx.save_user(&user).await?;
+        tx.shorten_user_sessions(&user).await?;
+        let audit = Audit::of("users", &user.email)
+            .before(&shape::user(&before))
+            .after(&shape::user(&user));
+        visitor.record(tx, &user, audit).await?;
+    }
+    match session {
+        // A new session would let a cookie outlive the sign-in that it came from.
+        Some(session) => Ok(OpenedSession::existing(
+            SignedIn::read(tx, session, user, None).await?,
+        )),
+        None => visitor.open_session(tx, user.id, None).await,
+    }
+}
+
+async fn create_account(
+    tx: &mut Tx,
+    visitor: &Visitor,
+    link: &LinkRow,
+    new: &UserNew,
+) -> Result<UserRow, ApiError> {
+    let Some(user) = tx.create_user(new).await? else {
+        // Another request has just created it, perhaps with this link.
+        use_up(tx, link).await?;
+        return Err(email_taken());
+    };
+    let audit = Audit::of("users", &user.email).after(&shape::user(&user));
+    visitor.record(tx, &user, audit).await?;
+    Ok(user)
+}
+
+/// Gives a user the role of an invitation. A higher role stays.
+async fn accept(
+    tx: &mut Tx,
+    visitor: &Visitor,
+    link: &LinkRow,
+    role: InvitedRole,
+    user: &mut UserRow,
+) -> Result<(), ApiError> {
+    match role {
+        InvitedRole::Platform(_) if user.platform_role == Some(Role::PlatformAdmin) => {}
+        InvitedRole::Platform(role) => user.platform_role = Some(role),
+        InvitedRole::Member(organization, role) => {
+            let bound = if link.is_from_platform {
+                Bound::Unlimited
+            } else {
+                Bound::ByLimit
+            };
+            if let Some(mut member) = members::join(tx, organization, user.id, role, bound).await? {
+                member.is_email_verified = user.is_email_verified;
+                let audit = Audit::of("members", &user.email).after(&shape::member(&member));
+                visitor
+                    .record(tx, user, audit.in_organization(organization))
+                    .await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn use_up(tx: &mut Tx, link: &LinkRow) -> Result<(), ApiError> {
+    tx.delete_link(link.id)
+        .await?
+        .then_some(())
+        .ok_or_else(expired)
+}
+
+fn expired() -> ApiError {
+    ApiError::new(
+        ErrorCode::LinkExpired,
+        "this link was used, was withdrawn or is too old",
+    )
+}
+
+fn account_exists() -> ApiError {
+    ApiError::unauthenticated(
+        "an account with the invited address exists: send the password that it has, or sign in as that user first",
+    )
+}
+
+fn email_taken() -> ApiError {
+    ApiError::new(
+        ErrorCode::EmailTaken,
+        "an account with this address exists: sign in, or reset its password",
+    )
+}
