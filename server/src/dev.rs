@@ -5,7 +5,7 @@
 //!   folder, its files, and the ports.
 //! - [`postgres`]: the private database.
 //! - [`launch`], [`child`], [`process`], [`backoff`], [`supervise`]: start, restart and stop the child processes.
-//! - [`seed`]: creates tenants and secrets through the API. [`ready`]: the file for scripts. [`banner`]: the text for
+//! - [`seed`]: creates tenants, secrets and a user through the API. [`ready`]: the file for scripts. [`banner`]: the text for
 //!   people.
 //! - [`session`]: runs these steps in order.
 //!
@@ -101,6 +101,15 @@ pub struct DevArgs {
     /// Uses this database instead of starting a PostgreSQL server.
     #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
     database_url: Option<String>,
+    /// Sends mail through this SMTP server, such as `smtp://127.0.0.1:1025`. Without it, the links of invitations are shown
+    /// to whoever invites.
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "TESSERA_SMTP_URL",
+        hide_env_values = true
+    )]
+    smtp_url: Option<String>,
     /// The folders in which programs are looked up.
     #[arg(long, env = "PATH", hide = true, default_value = "")]
     search_path: OsString,

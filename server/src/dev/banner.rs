@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use tessera_tenancy::LimitCode;
 
+use super::seed::ORGANIZATION;
+use super::seed::user::User;
 use tessera_api_types::context::{Context, Login, OtherPorts, TenantContext};
 
 /// The values that the banner shows.
 #[derive(Debug)]
 pub(crate) struct Banner<'a> {
     pub(crate) context: &'a Context,
+    pub(crate) user: &'a User,
     /// The data folder, as the user wrote it.
     pub(crate) data: &'a Path,
     /// The command that starts this program from the working folder.
@@ -51,6 +54,7 @@ impl Banner<'_> {
         self.write_addresses(out)?;
         self.write_first_message(out)?;
         self.write_limits(out)?;
+        self.write_sign_in(out)?;
         writeln!(
             out,
             "  Logs are in {}/logs. Ctrl-C stops everything.",
@@ -215,6 +219,19 @@ impl Banner<'_> {
         writeln!(out, "    {tessera} quota{option} set {slug} {quota}=5000")?;
         writeln!(out, "    {tessera} quota{option} reset {slug} {quota}\n")
     }
+
+    fn write_sign_in(&self, out: &mut String) -> std::fmt::Result {
+        let (tessera, option) = (self.tessera, self.context_option);
+        let (email, password) = (self.user.email, self.user.password.expose());
+        writeln!(
+            out,
+            "  Sign in as the owner of the organization {ORGANIZATION}, which has both tenants. `logout` goes back to the platform key:"
+        )?;
+        writeln!(
+            out,
+            "    TESSERA_USER_PASSWORD={password} {tessera} login{option} {email}\n"
+        )
+    }
 }
 
 fn seconds(duration: Duration) -> String {
@@ -250,6 +267,7 @@ mod tests {
         let context = tessera_api_types::context::example();
         let text = Banner {
             context: &context,
+            user: &User::new(tessera_api_types::Secret::new("0123".into())),
             data: Path::new(".tessera/dev"),
             tessera: "target/release/tessera",
             context_option: "",
@@ -269,6 +287,7 @@ mod tests {
             "    target/release/tessera pub --as demo.device-2 sensors/1/temp 21.5",
             "    curl -s http://127.0.0.1:7880/v1/tenants/demo/quotas -H 'Authorization: Bearer tsk_demo'",
             "    target/release/tessera quota set tiny publishes_per_second=5000",
+            "    TESSERA_USER_PASSWORD=0123 target/release/tessera login demo@example.com",
         ] {
             assert!(
                 text.lines().any(|found| found == line),

@@ -108,7 +108,12 @@ impl Launch<'_> {
         }
     }
 
-    pub(crate) fn control(&self, database_url: &str, probe: Client) -> Program {
+    pub(crate) fn control(
+        &self,
+        database_url: &str,
+        smtp_url: Option<&str>,
+        probe: Client,
+    ) -> Program {
         // The control plane stores nothing on disk. It only reads its keys there.
         let mut own = self.own("control", &self.folder.path("keys"), probe);
         own.option("--listen", local(self.ports.api).to_string());
@@ -129,7 +134,10 @@ impl Launch<'_> {
         for (scheme, port) in [("mqtt", mqtt), ("mqtts", mqtts), ("ws", ws), ("wss", wss)] {
             own.option("--device-url", format!("{scheme}://{}", local(port)));
         }
+        own.option("--public-url", self.ports.api_url());
         own.environment.push(("DATABASE_URL", database_url.into()));
+        own.environment
+            .extend(smtp_url.map(|url| ("TESSERA_SMTP_URL", url.into())));
         self.program(Role::Control, own)
     }
 
@@ -230,7 +238,7 @@ mod tests {
         for program in [
             launch.node(probe.clone()),
             launch.further_node(2, further, probe.clone()),
-            launch.control(&url, probe),
+            launch.control(&url, Some("smtp://u:hunter2@localhost"), probe),
         ] {
             let Kind::Own(own) = program.kind else {
                 panic!("node and control plane are programs of Tessera")
@@ -245,7 +253,11 @@ mod tests {
             assert!(parsed.is_ok(), "{}", parsed.unwrap_err());
             let text = format!("{:?}", own.arguments);
             assert!(text.contains(folder.root().to_str().unwrap()), "{text}");
-            for secret in [&keys.postgres_password, keys.platform_key.expose()] {
+            for secret in [
+                &keys.postgres_password,
+                keys.platform_key.expose(),
+                "hunter2",
+            ] {
                 assert!(!text.contains(secret), "{text}");
             }
         }

@@ -7,6 +7,8 @@ use serde::Serialize;
 use tessera_api_types::Secret;
 
 use super::private_file;
+use super::seed::ORGANIZATION;
+use super::seed::user::User;
 use tessera_api_types::context::{Context, Login, OtherPorts};
 
 /// The content of the ready file. Scripts rely on its members: new ones may be added, existing ones never change.
@@ -26,6 +28,10 @@ pub(crate) struct Ready {
     credentials: Vec<Login>,
     tenant_api_key: Option<Secret>,
     platform_api_key: Secret,
+    /// The slug of the organization that owns the tenants.
+    organization: &'static str,
+    /// Its owner.
+    user: User,
     /// The ports for MQTT over plain TCP of all nodes, in the order of `node_pids`.
     mqtt_ports: Vec<u16>,
     node_pids: Vec<u32>,
@@ -45,7 +51,7 @@ pub(crate) struct Pids {
 
 impl Ready {
     /// Creates the content for the first tenant of the context. Returns `None` if there is no tenant.
-    pub(crate) fn new(context: &Context, pids: Pids) -> Option<Self> {
+    pub(crate) fn new(context: &Context, user: &User, pids: Pids) -> Option<Self> {
         let tenant = context.tenant(None)?;
         Some(Self {
             api_url: context.api_url.clone(),
@@ -57,6 +63,8 @@ impl Ready {
             credentials: tenant.credentials.clone(),
             tenant_api_key: tenant.api_key.clone(),
             platform_api_key: context.platform_api_key.clone(),
+            organization: ORGANIZATION,
+            user: user.clone(),
             mqtt_ports: context.mqtt_ports().collect(),
             node_pids: pids.nodes,
             control_pid: pids.control,
@@ -117,7 +125,8 @@ mod tests {
             control: 2,
             postgres: None,
         };
-        file.write(&Ready::new(&tessera_api_types::context::example(), pids).unwrap())
+        let user = User::new(Secret::new("0123".into()));
+        file.write(&Ready::new(&tessera_api_types::context::example(), &user, pids).unwrap())
             .unwrap();
         assert_eq!(
             fs::metadata(&path).unwrap().permissions().mode() & 0o777,
@@ -140,6 +149,8 @@ mod tests {
             ],
             "tenant_api_key": "tsk_demo",
             "platform_api_key": "tsk_platform",
+            "organization": "demo",
+            "user": {"email": "demo@example.com", "password": "0123"},
             "mqtt_ports": [1883],
             "node_pids": [3],
             "control_pid": 2,

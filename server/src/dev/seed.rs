@@ -1,8 +1,10 @@
 //! Creates the first data of a new installation through the public API: an organization, a tenant with high limits, a
-//! tenant with low limits, their credentials, and an API key.
+//! tenant with low limits, their credentials, an API key, and a [`user`].
 //!
 //! Later starts keep this data. If a start was killed after it created a secret and before it stored it, the next start
 //! replaces the secret.
+
+pub(crate) mod user;
 
 use std::path::Path;
 use std::time::Duration;
@@ -18,7 +20,8 @@ use tokio::time::{Instant, sleep};
 use super::private_file;
 use tessera_api_types::context::{Context, Login, TenantContext};
 
-const ORGANIZATION: &str = "demo";
+/// The slug of the organization that owns the tenants.
+pub(crate) const ORGANIZATION: &str = "demo";
 /// The name of the tenant's key among its API keys.
 const API_KEY_NAME: &str = "tessera dev";
 /// How long a node may take to apply the new configuration.
@@ -60,6 +63,8 @@ pub(crate) enum SeedError {
         path: String,
         source: std::io::Error,
     },
+    #[error("the API did not show the link of the user's invitation")]
+    NoLink,
     #[error("no node has applied configuration revision {revision} after {} s", APPLY_TIMEOUT.as_secs())]
     NotApplied { revision: u64 },
 }
@@ -69,7 +74,7 @@ impl SeedError {
     pub(crate) fn is_unauthenticated(&self) -> bool {
         match self {
             Self::Api { source, .. } => source.code() == Some(ErrorCode::Unauthenticated),
-            Self::Write { .. } | Self::NotApplied { .. } => false,
+            Self::Write { .. } | Self::NoLink | Self::NotApplied { .. } => false,
         }
     }
 }

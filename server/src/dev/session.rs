@@ -28,6 +28,7 @@ use super::ports::ChosenPorts;
 use super::postgres;
 use super::process::{ProcessFile, Role};
 use super::ready::{Pids, Ready, ReadyFile};
+use super::seed::user::{User, ensure_user};
 use super::seed::{self, SeedError};
 use super::signals::Signals;
 use super::state::State;
@@ -101,7 +102,7 @@ impl<'a> Session<'a> {
     /// Starts everything and keeps it running. Returns when a signal stops `dev`, or with an error that a restart of a
     /// process cannot solve.
     pub(crate) async fn run(&mut self, signals: &mut Signals) -> anyhow::Result<()> {
-        let (context, probes) = tokio::select! {
+        let (context, user, probes) = tokio::select! {
             started = self.start_all() => started?,
             () = signals.next() => return Ok(()),
         };
@@ -115,7 +116,7 @@ impl<'a> Session<'a> {
                     self.handle_event(event)?;
                 },
                 () = all_ready(&probes), if !is_ready_file_current && are_all_ready.is_some() => {
-                    self.write_ready_file(&context)?;
+                    self.write_ready_file(&context, &user)?;
                     is_ready_file_current = true;
                     say("everything is ready again");
                 }
@@ -159,7 +160,7 @@ impl<'a> Session<'a> {
         removed
     }
 
-    async fn start_all(&mut self) -> anyhow::Result<(Context, Vec<Client>)> {
+    async fn start_all(&mut self) -> anyhow::Result<(Context, User, Vec<Client>)> {
         let start_time = Instant::now();
         self.end_remaining().await?;
         let ports = self.chosen_ports.choose_all(self.args, &mut self.state)?;
@@ -189,14 +190,14 @@ impl<'a> Session<'a> {
             further => format!("{} nodes, one cluster", 1 + further),
         };
         self.step(&what, started);
-        let context = self.seed(ports, &platform).await?;
-        self.write_ready_file(&context)?;
-        self.print_banner(&context, start_time.elapsed());
+        let (context, user) = self.seed(ports, &platform).await?;
+        self.write_ready_file(&context, &user)?;
+        self.print_banner(&context, &user, start_time.elapsed());
         let mut probes = vec![control];
         for url in self.admin_urls(ports) {
             probes.push(probe(&url)?);
         }
-        Ok((context, probes))
+        Ok((context, user, probes))
     }
 
     async fn end_remaining(&mut self) -> anyhow::Result<()> {
@@ -238,7 +239,9 @@ impl<'a> Session<'a> {
         probe: Client,
     ) -> anyhow::Result<()> {
         let start_time = Instant::now();
-        let program = self.launch(ports).control(database_url, probe);
+        let program =
+            self.launch(ports)
+                .control(database_url, self.args.smtp_url.as_deref(), probe);
         self.supervise(program);
         self.until_ready(Role::Control).await?;
         // The control plane has started, so this database can be used. Only now is it stored as the one of this folder.
@@ -249,7 +252,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    async fn seed(&mut self, ports: Ports, platform: &Client) -> anyhow::Result<Context> {
+    async fn seed(&mut self, ports: Ports, platform: &Client) -> anyhow::Result<(Context, User)> {
         let start_time = Instant::now();
         let mut context = Context {
             api_url: ports.api_url(),
@@ -275,11 +278,13 @@ impl<'a> Session<'a> {
             );
         }
         let revision = seeded?;
+        let visitor = Client::builder(ports.api_url()).build()?;
+        let user = ensure_user(platform, &visitor, &self.folder.key("user.key")).await?;
         let nodes = self.node_roles().count();
         let applied = seed::until_applied(platform, revision, nodes).await?;
         let what = format!("tenants and secrets, applied on {applied} of {nodes} nodes");
         self.step(&what, start_time);
-        Ok(context)
+        Ok((context, user))
     }
 
     fn launch(&self, ports: Ports) -> Launch<'_> {
@@ -344,8 +349,10 @@ impl<'a> Session<'a> {
         })
     }
 
-    fn write_ready_file(&self, context: &Context) -> anyhow::Result<()> {
-        let ready = self.all_pids().and_then(|pids| Ready::new(context, pids));
+    fn write_ready_file(&self, context: &Context, user: &User) -> anyhow::Result<()> {
+        let ready = self
+            .all_pids()
+            .and_then(|pids| Ready::new(context, user, pids));
         // If a process has ended in the meantime, the file is written after its restart.
         ready
             .map_or(Ok(()), |ready| self.ready_file.write(&ready))
@@ -356,10 +363,11 @@ impl<'a> Session<'a> {
         self.steps.push((what.to_owned(), start_time.elapsed()));
     }
 
-    fn print_banner(&self, context: &Context, total: Duration) {
+    fn print_banner(&self, context: &Context, user: &User, total: Duration) {
         let here = std::env::current_dir().unwrap_or_default();
         let banner = Banner {
             context,
+            user,
             data: &self.data_dir,
             tessera: &path_from(&self.executable, &here),
             context_option: &self.context_option(&here),
