@@ -130,6 +130,22 @@ impl Postgres {
         self.run("psql", &command)
     }
 
+    /// Runs several statements in one transaction, in the database of the control plane.
+    pub(crate) fn script(&self, statements: &str) {
+        self.run(
+            "psql",
+            &["-v", "ON_ERROR_STOP=1", "-d", &self.url(), "-c", statements],
+        );
+    }
+
+    /// The URL of the database of the control plane.
+    pub(crate) fn url(&self) -> String {
+        format!(
+            "postgres://tess@localhost/{DATABASE}?host={}",
+            self.socket()
+        )
+    }
+
     /// Writes a backup.
     pub(crate) fn dump(&self, name: &str) {
         let (socket, file) = (self.socket(), self.file(name));

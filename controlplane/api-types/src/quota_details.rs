@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 use crate::named::{PlanQuotas, QuotaOverrides, QuotaOverridesPatch, Reason};
 use crate::page::Applied;
 use crate::plans::{Plan, PlanLimit};
+use crate::prices::Prices;
 use crate::quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas};
 
 /// Every quota of a tenant.
@@ -153,9 +154,12 @@ pub struct PlanVersion {
     pub version: u64,
     /// What it grants: one row for every quota.
     pub limits: Vec<PlanLimit>,
+    /// Its prices, if it has any. Only the routes under `/v1/platform` show them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prices: Option<Prices>,
 }
 
-/// `POST /v1/platform/plans/{plan}/versions`
+/// `POST /v1/platform/plans/{plan}/versions`. [`NewPlanVersion`](crate::NewPlanVersion) can also set prices.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({"quotas": {"connections": {"limit": 25000}}})))]
@@ -208,6 +212,7 @@ impl From<Plan> for PlanVersion {
             slug: plan.slug,
             version: first_version(),
             limits: plan.limits,
+            prices: None,
         }
     }
 }

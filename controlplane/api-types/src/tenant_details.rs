@@ -31,6 +31,9 @@ pub struct TenantDetails {
     pub slug: TenantSlug,
     /// Whether it serves devices.
     pub status: TenantStatus,
+    /// Why it is suspended; absent while it is active. If there are several causes, this is the first that its type lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suspended_for: Option<SuspensionCause>,
     /// The plan that grants its quotas.
     #[schema(value_type = String)]
     pub plan: PlanSlug,
@@ -59,6 +62,22 @@ pub struct TenantDetails {
     /// After a write with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
+}
+
+/// Why a tenant is suspended. More causes may come in v1.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum SuspensionCause {
+    /// An operator has suspended it, or is restoring it.
+    Operator,
+    /// It has reached its own spend limit.
+    SpendLimit,
+    /// Its organization has reached its spend limit.
+    OrganizationSpendLimit,
+    /// A cause that this version of the library does not know. The server never sends it.
+    #[serde(other)]
+    Unknown,
 }
 
 /// `POST /v1/tenants`
@@ -167,6 +186,7 @@ impl From<Tenant> for TenantDetails {
             id: tenant.id,
             slug: tenant.slug,
             status: tenant.status,
+            suspended_for: None,
             plan: tenant.plan,
             organization: tenant.organization,
             labels: tenant.labels,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use tessera_api_types as shape;
+use tessera_domain::billing::SpendStop;
 use tessera_domain::{Role, Scopes};
 use tessera_store::{
     ApiKeyRow, CredentialRow, OrganizationRow, PlanRow, QuotaRows, TenantRow, UsageRow,
@@ -57,10 +58,11 @@ pub(crate) fn plan(row: PlanRow) -> shape::PlanVersion {
 }
 
 pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
+    let status = row.effective_status();
     let mut tenant = shape::TenantDetails::from(shape::Tenant {
         id: row.id,
         slug: row.slug,
-        status: match row.status {
+        status: match status {
             TenantStatus::Active => shape::TenantStatus::Active,
             TenantStatus::Suspended => shape::TenantStatus::Suspended,
         },
@@ -75,6 +77,14 @@ pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
         applied: None,
     });
     tenant.deletion_protection = row.deletion_protection;
+    tenant.suspended_for = match (row.status, row.stop) {
+        (TenantStatus::Suspended, _) => Some(shape::SuspensionCause::Operator),
+        (_, Some(SpendStop::OwnLimit)) => Some(shape::SuspensionCause::SpendLimit),
+        (_, Some(SpendStop::OrganizationLimit)) => {
+            Some(shape::SuspensionCause::OrganizationSpendLimit)
+        }
+        (_, None) => None,
+    };
     tenant
 }
 

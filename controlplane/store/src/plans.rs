@@ -1,6 +1,7 @@
 //! Plans and what they grant.
 
 use tessera_domain::PLANS;
+use tessera_domain::billing::Prices;
 use tessera_tenancy::{LimitCode, LimitValues, PlanSlug};
 
 use crate::convert::{from_json, parsed, signed, to_json, unsigned};
@@ -73,23 +74,26 @@ impl Tx {
     }
 
     /// Adds a version that differs from the newest by these values, or creates the plan with them. If nothing differs, the
-    /// newest version stays. No tenant is changed.
+    /// newest version stays. No tenant is changed. With `None` for `prices` they stay, and `Some(None)` removes them.
     pub async fn add_plan_version(
         &mut self,
         slug: &PlanSlug,
         changes: &[(LimitCode, Option<u64>)],
+        prices: Option<Option<Prices>>,
     ) -> Result<PlanRow, StoreError> {
         let changed = |limits: LimitValues| {
             changes
                 .iter()
                 .fold(limits, |limits, (code, to)| limits.with(*code, *to))
         };
-        self.run(sqlx::query!(
+        let create = sqlx::query!(
             "insert into plans (slug, limits) values ($1, $2) on conflict do nothing",
             slug.as_str(),
             to_json(&changed(LimitValues::UNSET))?
-        ))
-        .await?;
+        );
+        if self.run(create).await? > 0 {
+            self.set_prices(slug, 1, prices.flatten().as_ref()).await?;
+        }
         let newest = sqlx::query_as!(
             Row,
             "select slug, version, limits from plans where slug = $1 for no key update",
@@ -97,9 +101,13 @@ impl Tx {
         );
         let newest = PlanRow::try_from(newest.fetch_one(&mut *self.sql).await?)?;
         let limits = changed(newest.limits.clone());
-        if limits == newest.limits {
+        let old_prices = self.prices(slug, newest.version).await?;
+        let prices = prices.unwrap_or(old_prices);
+        if limits == newest.limits && prices == old_prices {
             return Ok(newest);
         }
+        self.set_prices(slug, newest.version + 1, prices.as_ref())
+            .await?;
         self.run(sqlx::query!(
             r#"with kept as (
                 insert into former_plan_versions select slug, version, limits from plans where slug = $1)

@@ -12,7 +12,7 @@ use crate::credentials::CredentialKeys;
 use crate::error::StoreError;
 use crate::quotas::overrides_of;
 use crate::store::{Store, Tx, View};
-use crate::tenants::status_of;
+use crate::tenants::{effective_status, status_of};
 
 /// Sorts after every id, since ids have 16 bytes.
 const AFTER_EVERY_ID: [u8; 17] = [u8::MAX; 17];
@@ -92,6 +92,7 @@ impl SnapshotReader {
     async fn tenants(&mut self, after: &[u8], limit: u32) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
             r#"select tenant_id, t.slug, status, t.plan, t.limits, settings,
+                stopped_by_own_limit or stopped_by_organization as "is_stopped!",
                 coalesce(f.limits, p.limits) as "granted!"
             from tenants t join plans p on p.slug = t.plan
             left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
@@ -114,7 +115,7 @@ impl SnapshotReader {
                 let granted = from_json(row.granted, "limits of a plan")?;
                 let record = TenantRecord {
                     slug: parsed(&row.slug, "slug")?,
-                    status: status_of(&row.status)?,
+                    status: effective_status(status_of(&row.status)?, row.is_stopped),
                     limits: overrides_of(row.limits)?.effective(&granted),
                     plan: parsed(&row.plan, "plan")?,
                     settings: from_json(row.settings, "settings")?,

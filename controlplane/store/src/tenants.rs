@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tessera_domain::billing::SpendStop;
 use tessera_domain::labels::LabelFilter;
 use tessera_tenancy::{
     ChangeBody, OrganizationId, PlanSlug, Revision, SettingValues, TenantId, TenantRecord,
@@ -24,8 +25,10 @@ pub struct TenantRow {
     pub id: TenantId,
     /// Its slug.
     pub slug: TenantSlug,
-    /// What it may do now.
+    /// What the operator lets it do. Nodes and callers get [`effective_status`](Self::effective_status).
     pub status: TenantStatus,
+    /// The spend limit that stops it, if one does.
+    pub stop: Option<SpendStop>,
     /// Its plan.
     pub plan: PlanSlug,
     /// Who owns it.
@@ -79,7 +82,7 @@ pub struct TenantFilter {
     pub id: Option<TenantId>,
     /// It belongs to one of these.
     pub organizations: Option<Vec<OrganizationId>>,
-    /// It has this status.
+    /// It has this effective status.
     pub status: Option<TenantStatus>,
     /// Its slug contains this text.
     pub slug_part: Option<String>,
@@ -114,6 +117,11 @@ pub enum CreateTenantError {
 }
 
 impl TenantRow {
+    /// What it may do now.
+    pub const fn effective_status(&self) -> TenantStatus {
+        effective_status(self.status, self.stop.is_some())
+    }
+
     /// The update that leaves it as it is.
     pub fn as_update(&self) -> TenantUpdate {
         TenantUpdate {
@@ -130,6 +138,8 @@ struct Row {
     tenant_id: Vec<u8>,
     slug: String,
     status: String,
+    stopped_by_own_limit: bool,
+    stopped_by_organization: bool,
     plan: String,
     organization_id: Option<Vec<u8>>,
     labels: serde_json::Value,
@@ -151,7 +161,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
-                deletion_protection, config_revision, created_at, updated_at
+                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
             from tenants where tenant_id = $1 or slug = $2"#,
             id,
             slug
@@ -166,7 +176,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
-                deletion_protection, config_revision, created_at, updated_at
+                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
             from tenants where tenant_id = $1 for update"#,
             id.as_bytes()
         )
@@ -187,8 +197,9 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
-                deletion_protection, config_revision, created_at, updated_at
-            from tenants where slug > $1 and ($3::text is null or status = $3)
+                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
+            from tenants where slug > $1 and ($3::text is null
+                    or $3 = case when stopped_by_own_limit or stopped_by_organization then 'suspended' else status end)
                 and ($4::bytea is null or tenant_id = $4) and ($5::bytea[] is null or organization_id = any($5))
                 and ($6::text is null or strpos(slug, $6) > 0)
                 and ($7::text is null or labels ? $7) and ($8::text is null or labels ->> $7 = $8)
@@ -225,6 +236,7 @@ impl Tx {
             return Err(CreateTenantError::SlugTaken);
         }
         self.create_policy(new.id).await?;
+        self.store_stops(new.id).await?;
         self.quotas_changed(new.id).await?;
         Ok(self.known_tenant(new.id).await?)
     }
@@ -260,7 +272,8 @@ impl Tx {
         self.known_tenant(old.id).await
     }
 
-    /// Gives a tenant that this transaction has locked to an organization, or to none. Nodes do not know organizations.
+    /// Gives a tenant that this transaction has locked to an organization, or to none. Nodes do not know organizations,
+    /// so they get a change only if the move stops or resumes the tenant.
     pub async fn move_tenant(
         &mut self,
         old: &TenantRow,
@@ -273,6 +286,9 @@ impl Tx {
             organization.as_ref().map(|id| id.as_bytes().as_slice())
         ))
         .await?;
+        if old.organization != organization {
+            self.after_tenant_moved(old.id).await?;
+        }
         self.known_tenant(old.id).await
     }
 
@@ -281,8 +297,8 @@ impl Tx {
         let tenant = self.known_tenant(id).await?;
         let limits = self.quotas(id).await?.effective();
         let record = TenantRecord {
+            status: tenant.effective_status(),
             slug: tenant.slug,
-            status: tenant.status,
             plan: tenant.plan,
             limits,
             settings: tenant.settings,
@@ -319,6 +335,15 @@ impl Tx {
     }
 }
 
+/// A stop by a spend limit suspends a tenant, whatever the operator has set.
+pub(crate) const fn effective_status(status: TenantStatus, is_stopped: bool) -> TenantStatus {
+    if is_stopped {
+        TenantStatus::Suspended
+    } else {
+        status
+    }
+}
+
 pub(crate) fn status_of(text: &str) -> Result<TenantStatus, StoreError> {
     match text {
         "active" => Ok(TenantStatus::Active),
@@ -343,6 +368,11 @@ impl TryFrom<Row> for TenantRow {
             id: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
             slug: parsed(&row.slug, "slug")?,
             status: status_of(&row.status)?,
+            stop: match (row.stopped_by_own_limit, row.stopped_by_organization) {
+                (true, _) => Some(SpendStop::OwnLimit),
+                (false, true) => Some(SpendStop::OrganizationLimit),
+                (false, false) => None,
+            },
             plan: parsed(&row.plan, "plan")?,
             organization: organization.map(OrganizationId::from_bytes),
             labels: from_json(row.labels, "labels")?,

@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use tessera_api_types::headers::PAGE_LIMIT_MAX;
 use tessera_domain::api_key::organization_key_scopes;
+use tessera_domain::billing::{INCLUDED_MAX, Money, PER_MAX};
 use tessera_domain::login::IMPORT_MAX;
 use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
 use tessera_domain::organization::{LIMIT_MAX, PLANS_MAX};
@@ -87,6 +88,7 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         schemas.insert(row.type_name.to_owned(), schema);
     }
     add_bounds(schemas);
+    add_bounds_of_money(schemas);
     name_items_of_pages(schemas);
     owners_of_keys(schemas);
 }
@@ -176,6 +178,27 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     let pem = json!({"maxLength": PEM_BYTES_MAX, "pattern": PEM});
     for certificate in ["certificate", "verification"] {
         bound(schemas, "CertificateAuthorityPut", certificate, &pem);
+    }
+}
+
+fn add_bounds_of_money(schemas: &mut Map<String, Value>) {
+    for (schema, member, least, most) in [
+        ("Prices", "base", 0, Money::INPUT_MAX),
+        ("Price", "price", 0, Money::INPUT_MAX),
+        ("Price", "included", 0, INCLUDED_MAX),
+        ("Price", "per", 1, PER_MAX),
+        ("SpendLimitPut", "amount", 0, Money::INPUT_MAX),
+    ] {
+        bound(
+            schemas,
+            schema,
+            member,
+            &json!({"minimum": least, "maximum": most}),
+        );
+    }
+    // Their types also read responses, and so ignore unknown members. In a request, a misspelt price would make usage free.
+    for schema in ["Prices", "Price"] {
+        schemas[schema]["additionalProperties"] = false.into();
     }
 }
 

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::{Page, PlanChange, PlanVersion};
+use tessera_api_types::{NewPlanVersion, Page, PlanVersion};
 use tessera_domain::Scope;
 use tessera_domain::quota::{check_name, check_value};
 use tessera_domain::text::check_plan;
+use tessera_store::{PlanRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -19,6 +20,7 @@ use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::{Resource, named_schema};
+use crate::routes::prices;
 use crate::shape;
 use crate::write::Write;
 
@@ -75,25 +77,27 @@ async fn list_plan_versions(
     let paging = Paging::new(&read.app, format!("plans/{name}/versions"), params)?;
     let from = paging.after.parse::<u64>().unwrap_or(0) + 1;
     let rows = tx.plan_versions(&slug, from, paging.rows()).await?;
+    let rows = with_prices(&mut tx, rows).await?;
     tx.commit().await?;
     if rows.is_empty() {
         return Err(no_such());
     }
-    let page = paging.page(rows, |row| row.version.to_string(), shape::plan);
+    let page = paging.page(rows, |row| row.version.to_string(), |row| row);
     Ok(Json(page).into_response())
 }
 
 /// Adds a version to a plan, or creates the plan.
 ///
 /// Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is as in
-/// the plan `dev`. Every tenant can read every plan.
+/// the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if earlier prices have
+/// another currency.
 #[utoipa::path(post, path = "/v1/platform/plans/{plan}/versions", tag = "plans",
-    params(("plan" = String, Path, description = "Its slug")), request_body = PlanChange,
+    params(("plan" = String, Path, description = "Its slug")), request_body = NewPlanVersion,
     responses((status = 200, body = PlanVersion, description = "The newest version")))]
 async fn create_plan_version(
     write: Write,
     At(name): At<String>,
-    body: Body<PlanChange>,
+    body: Body<NewPlanVersion>,
 ) -> Result<Response, ApiError> {
     write.caller.require_platform(Scope::QuotasWrite)?;
     let slug = check_plan("/plan", &name)?;
@@ -103,14 +107,37 @@ async fn create_plan_version(
         check_value(code, to.limit)?;
         changes.push((code, to.limit));
     }
+    let given = body.value.prices.as_ref().map(Option::as_ref);
+    let currency = given.flatten().map(|given| given.currency.clone());
+    let new_prices = given
+        .map(|given| given.map(prices::checked).transpose())
+        .transpose()?;
     write
-        .on_platform(Scope::QuotasWrite, &body.bytes, |tx| {
+        .on_platform(Scope::QuotasWrite, &body.bytes, move |tx| {
             Box::pin(async move {
-                let audit =
-                    Audit::of("plans", &slug).before(&tx.plan(&slug).await?.map(shape::plan));
-                let plan = shape::plan(tx.add_plan_version(&slug, &changes).await?);
+                if let Some(currency) = currency {
+                    prices::require_currency(tx, &currency).await?;
+                }
+                let old = Vec::from_iter(tx.plan(&slug).await?);
+                let audit = Audit::of("plans", &slug).before(&with_prices(tx, old).await?.pop());
+                let new = tx.add_plan_version(&slug, &changes, new_prices).await?;
+                let plan = with_prices(tx, vec![new]).await?.pop();
                 Ok(Outcome::shown(&plan, tx.config_revision().await?).audited(audit.after(&plan)))
             })
         })
         .await
+}
+
+/// Versions as the platform sees them.
+async fn with_prices(tx: &mut Tx, rows: Vec<PlanRow>) -> Result<Vec<PlanVersion>, ApiError> {
+    let key = |row: &PlanRow| (row.slug.clone(), row.version);
+    let all = tx.prices_of(&rows.iter().map(key).collect()).await?;
+    let currency = tx.currency().await?;
+    let shown = |row: PlanRow| {
+        let prices = prices::shown(all.get(&key(&row)), currency.as_deref());
+        let mut plan = shape::plan(row);
+        plan.prices = prices;
+        plan
+    };
+    Ok(rows.into_iter().map(shown).collect())
 }

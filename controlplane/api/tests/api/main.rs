@@ -13,6 +13,7 @@
 mod api_keys;
 mod audit;
 mod authority;
+mod billing;
 mod check_ins;
 mod clients;
 mod connect_attempts;

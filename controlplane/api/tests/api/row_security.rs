@@ -14,11 +14,24 @@ const OPEN: [&str; 3] = ["_sqlx_migrations", "config_head", "plans"];
 /// The tables in which the view of an organization has rows.
 const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "api_keys",
+    "audit_entries",
+    "currency",
     "deleted_tenants",
     "former_plan_versions",
+    "former_tenants",
     "idempotent_answers",
+    "invoices",
+    "links",
+    "members",
     "organizations",
+    "plan_prices",
+    "spend_caps",
+    "spend_limits",
+    "tenant_invoices",
     "tenants",
+    "usage",
+    "usage_totals",
+    "users",
 ];
 
 #[tokio::test]
@@ -98,6 +111,9 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
         "tenant_objects",
         "refused_connections",
         "quota_usage",
+        "tenant_invoices",
+        "spend_limits",
+        "spend_caps",
         "tenant_restores",
         "api_keys",
         "audit_entries",
@@ -179,6 +195,11 @@ async fn an_organizations_transaction_sees_its_rows_and_nothing_inside_a_tenant(
     seen.sort();
     assert_eq!(seen, SEEN_BY_ORGANIZATIONS);
 
+    assert_eq!(count(&mut app, "users").await, 1);
+    let taken_over = sqlx::query("update users set password_hash = null")
+        .execute(&mut app)
+        .await;
+    assert_eq!(taken_over.unwrap().rows_affected(), 0);
     for foreign in [
         "update tenants set organization_id = null",
         "insert into tenants (tenant_id, slug, plan) values ('', 'new', 'free')",
@@ -253,6 +274,9 @@ async fn the_role_cannot_lift_its_restriction() {
         "update config_head set timeline = timeline",
         "update plans set slug = slug",
         "update api_keys set scopes = null",
+        "update invoices set waived = 0",
+        "delete from tenant_invoices",
+        "update plan_prices set prices = null",
         "truncate tenants",
     ] {
         let refused = sqlx::query(attempt).execute(&mut app).await;
@@ -324,6 +348,14 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
     for (organization, slug) in [("corp", "acme"), ("rival", "other")] {
         let organization = rig.organization(organization).await;
         rig.tenant_of(&organization, slug).await;
+        rig.member(&organization.slug, "owner").await;
+        let invitation = serde_json::json!({"email": "bob@example.com", "role": "viewer"});
+        rig.post(
+            &format!("/v1/organizations/{}/invitations", organization.id),
+            &invitation,
+        )
+        .expect(201)
+        .await;
         let former = format!("former-{slug}");
         let former =
             serde_json::json!({"slug": former, "plan": "free", "organization": organization.id});
@@ -354,9 +386,15 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
     rig.delete(&format!("/v1/platform/api-keys/{}", key.field("/id")))
         .expect(204)
         .await;
+    insert_other_rows(&rig).await;
+    rig
+}
+
+async fn insert_other_rows(rig: &Rig) {
     let mut owner = rig.database.owner().await;
     for row in [
         "insert into nodes (node_id, incarnation) values ('1', 1)",
+        "insert into attempts values ('kind', '', '{}', now() + interval '1 hour')",
         "insert into node_check_ins (node_id, incarnation, profile) values ('1', 1, '{}')",
         "insert into node_reports (node_id, incarnation, number) values ('1', 1, 1)",
         "insert into node_requests values ('1', decode(repeat('04', 16), 'hex'), '', now() + interval '1 hour')",
@@ -366,6 +404,25 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
         "insert into unknown_tenants values (decode(repeat('01', 16), 'hex'), '1', 0, 0, 0)",
         "insert into deleted_tenants select decode(repeat('02', 16), 'hex'), tenant_id, 1
             from tenants where slug = 'acme'",
+        "insert into usage_sources values (decode(repeat('05', 16), 'hex'), 1)",
+        "insert into usage (tenant_id, step, start, organization_id, slug, plan, plan_version, revision)
+            select tenant_id, '1d', now(), organization_id, slug, plan, 1, 1 from tenants",
+        "insert into usage_totals (step, start, organization_id) select '1d', now(), organization_id from organizations",
+        "insert into former_tenants select tenant_id, organization_id, slug, plan, 1 from tenants",
+        "insert into currency (code) values ('EUR')",
+        "insert into plan_prices values ('free', 1)",
+        "insert into invoice_runs (month, due_at, finished_at) values ('2020-01-01Z', now(), now())",
+        "insert into tenant_invoices select now(), organization_id, tenant_id, organization_id, slug, plan, 1, '[]', 0, 0, 0
+            from tenants",
+        "insert into invoices (month, organization_id, base_charges, usage_charges, waived)
+            select now(), organization_id, 0, 0, 0 from organizations",
+        "insert into spend_limits (tenant_id, organization_id, amount, action, month)
+            select tenant_id, organization_id, 1, 'stop', now() from tenants",
+        "insert into spend_caps (tenant_id, organization_id, month) select tenant_id, organization_id, now() from tenants",
+        // The job would empty its queues.
+        "update jobs set due_at = 'infinity' where name = 'enforce_spend_limits'",
+        "insert into spend_checks (subject_id) select tenant_id from tenants",
+        "insert into pending_stops (subject_id) select tenant_id from tenants",
         "insert into tenant_erasures select tenant_id, '1' from deleted_tenants",
         "insert into former_credentials select tenant_id, credential_id, username, '[]'
             from credentials",
@@ -384,7 +441,6 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
     ] {
         sqlx::query(row).execute(&mut owner).await.unwrap();
     }
-    rig
 }
 
 /// As requests connect, without saying what to see.

@@ -212,6 +212,9 @@ impl TenantArgs {
                     .set_status(TenantStatus::Active, wait.wait())
                     .await;
                 let done = done.with_context(|| format!("resuming tenant {tenant}"))?;
+                if done.value.status == TenantStatus::Suspended {
+                    note("a spend limit keeps the tenant suspended: raise or remove that limit");
+                }
                 changed(format, "resumed", &done.value)
             }
             Action::Protect { tenant, wait } => {

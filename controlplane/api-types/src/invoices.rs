@@ -1,0 +1,108 @@
+//! Invoices. Money is in whole millionths of the installation's currency.
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
+use utoipa::ToSchema;
+
+/// What an organization or a tenant is charged for one month.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Invoice {
+    /// A calendar month in UTC, such as `2027-01`.
+    pub month: String,
+    /// Whether it can still change.
+    pub status: InvoiceStatus,
+    /// A code of ISO 4217; null while no plan has had prices.
+    pub currency: Option<String>,
+    /// The organization that pays; null for a tenant without one.
+    #[schema(value_type = Option<String>)]
+    pub organization: Option<OrganizationId>,
+    /// Null in the invoice of a whole organization.
+    #[schema(value_type = Option<String>)]
+    pub tenant: Option<TenantId>,
+    /// The slug of the tenant, or else of the organization; null if the organization was deleted before the invoice was closed.
+    pub slug: Option<String>,
+    /// The sum of the base prices, in millionths.
+    pub base_charges: u64,
+    /// The sum of all other lines, in millionths.
+    pub usage_charges: u64,
+    /// The part of `usage_charges` that is not charged, because it lies above a spend limit with `stop`.
+    pub waived: u64,
+    /// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`.
+    pub total: u64,
+    /// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
+    pub forecast: Option<u64>,
+    /// Five for each tenant. Lists of payers and of months leave them out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lines: Option<Vec<InvoiceLine>>,
+    /// The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_cursor: Option<String>,
+}
+
+/// Whether an invoice can still change.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum InvoiceStatus {
+    /// It is computed from the usage so far.
+    #[default]
+    Preview,
+    /// It never changes.
+    Closed,
+}
+
+/// What one tenant is charged for one item.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct InvoiceLine {
+    /// `ten_…`
+    #[schema(value_type = String)]
+    pub tenant: TenantId,
+    /// Its slug in that month.
+    #[schema(value_type = String)]
+    pub tenant_slug: TenantSlug,
+    /// The plan whose prices apply.
+    #[schema(value_type = String)]
+    pub plan: PlanSlug,
+    /// The version of that plan.
+    pub plan_version: u64,
+    /// `base`, `messages`, `traffic`, `connection_time` or `storage`.
+    pub item: String,
+    /// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`.
+    pub unit: String,
+    /// What was used.
+    pub used: u64,
+    /// What is free.
+    pub included: u64,
+    /// Millionths for `per` further units.
+    pub price: u64,
+    /// How many units the price is for.
+    pub per: u64,
+    /// (`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is included.
+    pub charge: u64,
+}
+
+impl InvoiceLine {
+    /// A line of this tenant, without an item and its figures.
+    pub const fn new(
+        tenant: TenantId,
+        tenant_slug: TenantSlug,
+        plan: PlanSlug,
+        plan_version: u64,
+    ) -> Self {
+        Self {
+            tenant,
+            tenant_slug,
+            plan,
+            plan_version,
+            item: String::new(),
+            unit: String::new(),
+            used: 0,
+            included: 0,
+            price: 0,
+            per: 1,
+            charge: 0,
+        }
+    }
+}

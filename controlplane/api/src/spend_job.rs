@@ -1,0 +1,82 @@
+//! One step of the job that enforces spend limits, with the notices that it sends.
+
+use serde_json::json;
+use tessera_domain::billing::SpendAction;
+use tessera_store::billing::{BillingSubject, SpendNotice};
+use tessera_store::{OrganizationRef, StoreError, TenantRef, Tx};
+
+use crate::audit::{Audit, Auditor};
+use crate::mail::{Mail, Mailer};
+
+/// The operation of a notice in the audit log.
+const OPERATION: &str = "spend_limit_reached";
+
+/// Checks some limits, and stops or resumes some tenants. Returns whether more may be left to do.
+pub(crate) async fn enforce_spend_limits(tx: &mut Tx, mailer: &Mailer) -> Result<bool, StoreError> {
+    let checks = tx.check_spend_limits().await?;
+    for notice in &checks.notices {
+        send(tx, mailer, notice).await?;
+    }
+    Ok(tx.apply_pending_stops().await? || checks.has_more)
+}
+
+/// Writes the notice to the audit log, and queues a mail for each owner.
+async fn send(tx: &mut Tx, mailer: &Mailer, notice: &SpendNotice) -> Result<(), StoreError> {
+    let SpendNotice { row, percent } = notice;
+    let currency = tx.currency().await?.unwrap_or_default();
+    let audit = Audit::named("spend-limit").after(&json!({
+        "percent": percent,
+        "month": row.month.to_string(),
+        "amount": row.limit.amount,
+        "spent": row.state.spent,
+        "currency": currency,
+        "stopped": row.is_stopping,
+    }));
+    // The limit is locked, so its subject cannot have been deleted.
+    let gone = StoreError::Corrupt("subject of a spend limit");
+    let (whose, audit) = match row.subject {
+        BillingSubject::Tenant(id, _) => {
+            let tenant = tx.tenant(&TenantRef::Id(id)).await?.ok_or(gone)?;
+            (format!("tenant {}", tenant.slug), audit.in_tenant(&tenant))
+        }
+        BillingSubject::Organization(id) => {
+            let found = tx.organization(&OrganizationRef::Id(id)).await?;
+            let slug = found.ok_or(gone)?.slug;
+            (format!("organization {slug}"), audit.in_organization(id))
+        }
+    };
+    Auditor::system(OPERATION).record(tx, audit).await?;
+    let Some(organization) = row.subject.organization() else {
+        return Ok(());
+    };
+    for owner in tx.owner_addresses(organization).await? {
+        let mail = Mail {
+            to: owner.to_string(),
+            subject: format!("The {whose} has reached {percent}% of its spend limit"),
+            text: text(notice, &whose, &currency),
+            keep_for: Mail::KEEP_FOR,
+        };
+        mailer.queue(tx, mail).await?;
+    }
+    Ok(())
+}
+
+fn text(SpendNotice { row, .. }: &SpendNotice, whose: &str, currency: &str) -> String {
+    let consequence = match (row.limit.action, row.is_stopping) {
+        (SpendAction::Notify, _) => {
+            "This limit only notifies you. Devices stay connected, and all usage is charged."
+        }
+        (SpendAction::Stop, false) => {
+            "When the limit is reached, its devices will be disconnected."
+        }
+        (SpendAction::Stop, true) => {
+            "Its devices are being disconnected. Their sessions and messages are kept.\n\
+             They can connect again when you raise or remove the limit, or when the next month begins (UTC)."
+        }
+    };
+    format!(
+        "In {}, the usage of the {whose} amounts to {} {currency} so far.\n\
+         Its spend limit is {} {currency}.\n\n{consequence}\n",
+        row.month, row.state.spent, row.limit.amount
+    )
+}

@@ -1,0 +1,90 @@
+//! Prices, invoices and spend limits. These tests begin on 2100-04-11, and move that date themselves.
+
+mod invoices;
+mod prices;
+mod spend_limits;
+
+use serde_json::{Value, json};
+use tessera_tenancy::Meters;
+use time::OffsetDateTime;
+
+use crate::postgres::wait_until;
+use crate::rig::{Rig, Tenant};
+use crate::usage::report;
+
+/// The base price of the plan `free` in these tests.
+const BASE: u64 = 1_000;
+
+/// A control plane whose plan `free` costs [`BASE`], and one millionth for each message.
+async fn priced_rig() -> Rig {
+    let rig = Rig::start().await;
+    run(&rig, include_str!("billing/calendar.sql")).await;
+    set_prices(&rig, "free", 1).await;
+    rig
+}
+
+async fn set_prices(rig: &Rig, plan: &str, per_message: u64) {
+    let prices = json!({"currency": "EUR", "base": BASE, "messages": {"price": per_message}});
+    let path = format!("/v1/platform/plans/{plan}/versions");
+    rig.post(&path, &json!({"prices": prices}))
+        .expect(200)
+        .await;
+}
+
+async fn run(rig: &Rig, statements: &str) {
+    let statements = sqlx::raw_sql(sqlx::AssertSqlSafe(statements.to_owned()));
+    let mut owner = rig.database.owner().await;
+    statements.execute(&mut owner).await.unwrap();
+}
+
+async fn set_date(rig: &Rig, date: &str) {
+    run(rig, &format!("select set_billing_time('{date}Z')")).await;
+}
+
+/// A node reports that a tenant has used so many messages.
+async fn use_messages(rig: &Rig, tenant: &Tenant, messages_in: u64) {
+    let meters = Meters {
+        messages_in,
+        ..Meters::default()
+    };
+    use_meters(rig, tenant, meters).await;
+}
+
+async fn use_meters(rig: &Rig, tenant: &Tenant, meters: Meters) {
+    let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
+    report(rig, now, &[(tenant.id.parse().unwrap(), meters)]).await;
+}
+
+/// Waits until the job has checked all limits, and has stopped and resumed all tenants.
+async fn until_enforced(rig: &Rig) {
+    let is_done = "select not exists (select from spend_checks) and not exists (select from pending_stops)
+        and not exists (select from spend_limits where month <> date_trunc('month', tessera_billing_time(), 'UTC'))";
+    wait_until(&mut rig.database.owner().await, is_done).await;
+}
+
+/// Sets the date, and waits until the job that closes invoices has nothing more to do on it.
+async fn close_invoices_on(rig: &Rig, date: &str) {
+    set_date(rig, date).await;
+    run(
+        rig,
+        "update jobs set due_at = now() where name = 'close_invoices'",
+    )
+    .await;
+    let pauses = "select due_at = scheduled_at + interval '60 seconds' from jobs where name = 'close_invoices'";
+    wait_until(&mut rig.database.owner().await, pauses).await;
+}
+
+async fn get(rig: &Rig, path: &str) -> Value {
+    rig.get(path).expect(200).await.json()
+}
+
+/// An invoice's charges for usage, what is waived of them, and its total.
+fn sums(invoice: &Value) -> [u64; 3] {
+    ["usage_charges", "waived", "total"].map(|name| invoice[name].as_u64().unwrap())
+}
+
+async fn move_tenant(rig: &Rig, tenant: &str, organization: &str) {
+    let path = format!("/v1/platform/tenants/{tenant}/organization");
+    let body = json!({"organization": organization});
+    rig.put(&path, &body).expect(200).await;
+}

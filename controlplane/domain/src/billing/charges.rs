@@ -1,0 +1,59 @@
+//! The sums of an invoice.
+
+use super::{Item, Line, Money};
+
+/// The sums of an invoice.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Charges {
+    /// The base prices.
+    pub base: Money,
+    /// All other lines.
+    pub usage: Money,
+    /// The part of `usage` that is not charged, because it lies above a cap.
+    pub waived: Money,
+}
+
+impl Charges {
+    /// The sums of these lines.
+    pub fn of(lines: &[Line]) -> Self {
+        let mut charges = Self::default();
+        for line in lines {
+            if line.item == Item::Base {
+                charges.base = charges.base.plus(line.charge);
+            } else {
+                charges.usage = charges.usage.plus(line.charge);
+            }
+        }
+        charges
+    }
+
+    /// The sums of both.
+    #[must_use]
+    pub fn plus(self, other: Self) -> Self {
+        Self {
+            base: self.base.plus(other.base),
+            usage: self.usage.plus(other.usage),
+            waived: self.waived.plus(other.waived),
+        }
+    }
+
+    /// The same, with all charges for usage above `cap` waived.
+    #[must_use]
+    pub fn capped(self, cap: Option<Money>) -> Self {
+        let above = cap.map_or(Money::ZERO, |cap| self.spent().minus(cap));
+        Self {
+            waived: self.waived.plus(above),
+            ..self
+        }
+    }
+
+    /// What is charged for usage. Spend limits count this.
+    pub const fn spent(self) -> Money {
+        self.usage.minus(self.waived)
+    }
+
+    /// What is to be paid.
+    pub fn total(self) -> Money {
+        self.base.plus(self.spent())
+    }
+}

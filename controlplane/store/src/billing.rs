@@ -1,0 +1,59 @@
+//! Prices, invoices and spend limits.
+//!
+//! - `prices`: the currency, and the prices of plans' versions.
+//! - `previews`: invoices as they follow from the usage so far. `invoices`: reads closed ones and previews alike.
+//!   `closing`: the job that writes the closed ones.
+//! - `spend_limits`: setting and removing limits. `spend_checks` and `stops`: the job that enforces them.
+//! - `subject`: whose invoice or limit it is.
+
+mod closing;
+mod invoices;
+mod previews;
+mod prices;
+mod spend_checks;
+mod spend_limits;
+mod stops;
+mod subject;
+
+pub use previews::{BilledMonth, InvoiceRow, Pricing, TenantInvoiceRow};
+pub use spend_checks::{SpendChecks, SpendNotice};
+pub use spend_limits::SpendLimitRow;
+pub use subject::{BillingSubject, InvoiceRange};
+
+use tessera_domain::billing::{Charges, Money, Month};
+use time::OffsetDateTime;
+
+use crate::convert::{signed, unsigned};
+use crate::error::StoreError;
+use crate::store::Tx;
+
+/// Tenants whose usage one statement, or one step of a job, reads at most.
+pub const TENANTS_PER_STEP: u32 = 500;
+
+impl Tx {
+    /// The month that is running, by the clock of the database.
+    pub async fn running_month(&mut self) -> Result<Month, StoreError> {
+        Ok(Month::of(self.billing_time().await?))
+    }
+
+    async fn billing_time(&mut self) -> Result<OffsetDateTime, StoreError> {
+        let now = sqlx::query_scalar!(r#"select tessera_billing_time() as "now!""#);
+        Ok(now.fetch_one(&mut *self.sql).await?)
+    }
+}
+
+fn money(millionths: i64) -> Result<Money, StoreError> {
+    unsigned(millionths).map(Money::from_millionths)
+}
+
+fn millionths(money: Money) -> Result<i64, StoreError> {
+    signed(money.millionths())
+}
+
+fn charges(base: i64, usage: i64, waived: i64) -> Result<Charges, StoreError> {
+    Ok(Charges {
+        base: money(base)?,
+        usage: money(usage)?,
+        waived: money(waived)?,
+    })
+}

@@ -1,0 +1,291 @@
+//! Invoices as they follow from the usage so far. Closed invoices and spend limits are computed here too.
+
+use tessera_domain::billing::{BilledUsage, Charges, Line, Money, Month, Prices};
+use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
+use time::OffsetDateTime;
+
+use super::subject::{BillingSubject, InvoiceRange};
+use super::{TENANTS_PER_STEP, money};
+use crate::convert::{id_bytes, parsed, unsigned};
+use crate::error::StoreError;
+use crate::store::Tx;
+
+/// A month, and where the charges of its invoices come from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BilledMonth {
+    /// Which one.
+    pub month: Month,
+    /// The time for forecasts.
+    pub now: OffsetDateTime,
+    /// Where its charges come from.
+    pub pricing: Pricing,
+}
+
+/// Where the charges of an invoice come from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Pricing {
+    /// They were stored when the month was closed.
+    Closed,
+    /// From the usage, at the prices of each tenant's plan, and capped by spend limits.
+    OwnPlans,
+    /// From the usage, at the prices of this version of a plan, and without caps.
+    Plan(PlanSlug, u64),
+}
+
+/// What one tenant is charged under one payer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TenantInvoiceRow {
+    /// Which one.
+    pub tenant: TenantId,
+    /// Its owner during this usage.
+    pub organization: Option<OrganizationId>,
+    /// Its slug.
+    pub slug: TenantSlug,
+    /// The plan whose prices apply.
+    pub plan: PlanSlug,
+    /// The version of that plan.
+    pub plan_version: u64,
+    /// One for each item.
+    pub lines: Vec<Line>,
+    /// Their sums, under the tenant's own cap.
+    pub charges: Charges,
+    /// The same at the end of the month.
+    pub forecast: Charges,
+}
+
+/// The sums of an invoice.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct InvoiceRow {
+    /// Whose it is.
+    pub subject: BillingSubject,
+    /// The subject's slug; `None` for a deleted organization.
+    pub slug: Option<String>,
+    /// Under the caps of the subject and of its tenants.
+    pub charges: Charges,
+    /// The same at the end of the month.
+    pub forecast: Charges,
+}
+
+/// The usage of one tenant under one payer.
+struct UsedRow {
+    tenant_id: Vec<u8>,
+    organization_id: Option<Vec<u8>>,
+    slug: String,
+    plan: String,
+    plan_version: i64,
+    messages: i64,
+    bytes: i64,
+    connection_seconds: i64,
+    stored_byte_days: i64,
+    /// `None` if the tenant was deleted or has another owner now.
+    created_at: Option<OffsetDateTime>,
+    cap: Option<i64>,
+}
+
+impl BilledMonth {
+    /// The month of this moment.
+    pub(super) fn running(now: OffsetDateTime) -> Self {
+        Self {
+            month: Month::of(now),
+            now,
+            pricing: Pricing::OwnPlans,
+        }
+    }
+
+    /// Whether it has begun and not ended.
+    pub fn is_running(&self) -> bool {
+        self.month == Month::of(self.now)
+    }
+
+    fn cap(&self, stored: Option<i64>) -> Result<Option<Money>, StoreError> {
+        let applies = self.pricing == Pricing::OwnPlans;
+        stored.filter(|_| applies).map(money).transpose()
+    }
+
+    fn plan_of(&self, row: &UsedRow) -> Result<(PlanSlug, u64), StoreError> {
+        match &self.pricing {
+            Pricing::Plan(plan, version) => Ok((plan.clone(), *version)),
+            Pricing::Closed | Pricing::OwnPlans => {
+                Ok((parsed(&row.plan, "plan")?, unsigned(row.plan_version)?))
+            }
+        }
+    }
+
+    fn priced(
+        &self,
+        row: &UsedRow,
+        (plan, plan_version): (PlanSlug, u64),
+        prices: &Prices,
+    ) -> Result<TenantInvoiceRow, StoreError> {
+        let usage = BilledUsage {
+            messages: unsigned(row.messages)?,
+            bytes: unsigned(row.bytes)?,
+            connection_seconds: unsigned(row.connection_seconds)?,
+            stored_byte_days: unsigned(row.stored_byte_days)?,
+        };
+        let expected = row.created_at.map_or(usage, |created_at| {
+            usage.forecast(self.month, created_at, self.now)
+        });
+        let (lines, cap) = (prices.lines(&usage), self.cap(row.cap)?);
+        let organization = row.organization_id.as_deref().map(id_bytes).transpose()?;
+        Ok(TenantInvoiceRow {
+            tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
+            organization: organization.map(OrganizationId::from_bytes),
+            slug: parsed(&row.slug, "slug")?,
+            plan,
+            plan_version,
+            charges: Charges::of(&lines).capped(cap),
+            forecast: Charges::of(&prices.lines(&expected)).capped(cap),
+            lines,
+        })
+    }
+}
+
+impl TenantInvoiceRow {
+    /// The tenant under its payer.
+    pub const fn subject(&self) -> BillingSubject {
+        BillingSubject::Tenant(self.tenant, self.organization)
+    }
+
+    /// Without its lines.
+    pub fn sums(&self) -> InvoiceRow {
+        InvoiceRow {
+            subject: self.subject(),
+            slug: Some(self.slug.to_string()),
+            charges: self.charges,
+            forecast: self.forecast,
+        }
+    }
+}
+
+/// Adds each tenant to its payer's invoice, which is the last one or a new one.
+pub(super) fn add_to_payers(payers: &mut Vec<InvoiceRow>, tenants: &[TenantInvoiceRow]) {
+    for tenant in tenants {
+        let subject = tenant.subject().payer();
+        if let Some(payer) = payers.last_mut().filter(|payer| payer.subject == subject) {
+            payer.charges = payer.charges.plus(tenant.charges);
+            payer.forecast = payer.forecast.plus(tenant.forecast);
+        } else {
+            payers.push(InvoiceRow {
+                subject,
+                ..tenant.sums()
+            });
+        }
+    }
+}
+
+/// Where to read on after these rows; `None` if they are fewer than were asked for.
+pub(super) fn rest_after(range: &InvoiceRange, rows: &[TenantInvoiceRow]) -> Option<InvoiceRange> {
+    let last = rows.get(TENANTS_PER_STEP as usize - 1)?;
+    Some(range.after(last.subject()))
+}
+
+impl Tx {
+    /// At most `limit` tenants that have usage in the month.
+    pub(super) async fn tenant_previews(
+        &mut self,
+        billed: &BilledMonth,
+        range: &InvoiceRange,
+        limit: u32,
+    ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
+        // Without this, the scan for one tenant would go on to the end of its payer.
+        let is_one_tenant = range.first_tenant == range.last_tenant;
+        let limit = if is_one_tenant { 1 } else { limit };
+        self.prefer_index_order().await?;
+        let rows = sqlx::query_as!(
+            UsedRow,
+            r#"select tenant_id, organization_id, slug, plan, plan_version, connection_seconds, stored_byte_days,
+                messages_in + messages_out as "messages!", bytes_in + bytes_out as "bytes!",
+                (select created_at from tenants t where t.tenant_id = u.tenant_id
+                    and t.organization_id is not distinct from u.organization_id) as "created_at?",
+                (select case when month = $1 then first_cap else later_cap end from spend_caps c
+                    where subject_id = u.tenant_id and c.payer_id = u.payer_id and month <= $1
+                    order by month desc limit 1) as "cap?"
+            from usage u
+            where step = '1mo' and start = $1
+                and (payer_id, tenant_id) >= ($2, $3) and payer_id <= $4 and tenant_id <= $5
+            order by payer_id, tenant_id limit $6"#,
+            billed.month.start(),
+            range.first_payer,
+            range.first_tenant,
+            range.last_payer.as_slice(),
+            range.last_tenant.as_slice(),
+            i64::from(limit)
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        let plans: Vec<_> = rows
+            .iter()
+            .map(|row| billed.plan_of(row))
+            .collect::<Result<_, _>>()?;
+        let prices = self.prices_of(&plans.iter().cloned().collect()).await?;
+        rows.iter()
+            .zip(plans)
+            .map(|(row, plan)| {
+                let prices = prices.get(&plan).copied().unwrap_or_default();
+                billed.priced(row, plan, &prices)
+            })
+            .collect()
+    }
+
+    /// At most `limit` payers that have usage in the month. The range must begin at a payer's first tenant.
+    pub(super) async fn payer_previews(
+        &mut self,
+        billed: &BilledMonth,
+        range: &InvoiceRange,
+        limit: u32,
+    ) -> Result<Vec<InvoiceRow>, StoreError> {
+        let (mut payers, mut rest) = (Vec::new(), Some(range.clone()));
+        // A payer is complete only when the next one has begun.
+        while let Some(range) = rest.filter(|_| payers.len() <= limit as usize) {
+            let tenants = self
+                .tenant_previews(billed, &range, TENANTS_PER_STEP)
+                .await?;
+            add_to_payers(&mut payers, &tenants);
+            rest = rest_after(&range, &tenants);
+        }
+        payers.truncate(limit as usize);
+        self.complete_organizations(billed, &mut payers).await?;
+        Ok(payers)
+    }
+
+    /// Gives the organizations among these payers their own slugs, and applies their caps.
+    pub(super) async fn complete_organizations(
+        &mut self,
+        billed: &BilledMonth,
+        payers: &mut [InvoiceRow],
+    ) -> Result<(), StoreError> {
+        let ids: Vec<Vec<u8>> = payers.iter().map(|row| row.subject.id().to_vec()).collect();
+        let rows = sqlx::query!(
+            r#"select (select slug from organizations where organization_id = payer.id) as "slug?",
+                (select case when month = $2 then first_cap else later_cap end from spend_caps
+                    where subject_id = payer.id and payer_id = payer.id and month <= $2
+                    order by month desc limit 1) as "cap?"
+            from unnest($1::bytea[]) with ordinality as payer (id, place) order by place"#,
+            &ids,
+            billed.month.start()
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        for (payer, row) in payers.iter_mut().zip(rows) {
+            if payer.subject.tenant().is_none() {
+                let cap = billed.cap(row.cap)?;
+                payer.slug = row.slug;
+                payer.charges = payer.charges.capped(cap);
+                payer.forecast = payer.forecast.capped(cap);
+            }
+        }
+        Ok(())
+    }
+
+    /// Holds until the transaction ends. The statistics know no rows of a new month, so PostgreSQL could choose to read and
+    /// sort the whole month for each page.
+    pub(super) async fn prefer_index_order(&mut self) -> Result<(), StoreError> {
+        sqlx::query!(
+            r#"select set_config('enable_sort', 'off', true) as "a", set_config('jit', 'off', true) as "b""#
+        )
+        .fetch_one(&mut *self.sql)
+        .await?;
+        Ok(())
+    }
+}
