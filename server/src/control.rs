@@ -4,7 +4,9 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use tessera_api::{CertificateFiles, ControlOptions, MailOptions, TENANT_IN_HOST, TlsOptions};
+use tessera_api::{
+    CertificateFiles, ControlOptions, MailOptions, PublicUrl, TENANT_IN_HOST, TlsOptions,
+};
 use tessera_api_types::{Endpoint, Secret};
 use tessera_node::IpNet;
 use tessera_sdk::mqtt::ServerUrl;
@@ -52,6 +54,14 @@ pub struct ControlArgs {
     /// Every tenant can then have requests sent there. May be given several times. The nodes need the same list.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     egress_allow: Vec<IpNet>,
+    /// The address at which people reach the API, such as `https://cloud.example.com`. Without it, nobody can sign in, and
+    /// only API keys work.
+    #[arg(long, value_name = "URL")]
+    public_url: Option<PublicUrl>,
+    /// The network of a proxy in front of the API, such as 10.2.0.0/24. Only such a proxy is believed when it names a caller's
+    /// address, in X-Forwarded-For or by the PROXY protocol. May be given several times.
+    #[arg(long, value_name = "NETWORK", value_parser = network)]
+    trusted_proxy: Vec<IpNet>,
     /// The SMTP server through which mail is sent: `smtps://USER:PASSWORD@HOST`, or with STARTTLS
     /// `smtp://USER:PASSWORD@HOST?tls=required`. Use the variable, so that the list of processes does not show the password.
     #[arg(
@@ -95,6 +105,8 @@ impl ControlArgs {
             server_key_file: key_file(self.server_key_file, "server.key"),
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
             endpoints: self.device_url,
+            public_url: self.public_url,
+            trusted_proxies: self.trusted_proxy,
             mail,
             allowed_networks: self.egress_allow.into_iter().collect(),
         };

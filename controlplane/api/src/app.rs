@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tessera_domain::CursorKey;
-use tessera_egress::AllowedNetworks;
+use tessera_egress::{AllowedNetworks, IpNet};
 use tessera_outage::Outage;
 use tessera_push::{Hub, NodeRequests};
 use tessera_store::Store;
@@ -20,11 +20,13 @@ use crate::mail::Mailer;
 use crate::metrics::PropagationTimes;
 use crate::oidc::OidcClient;
 use crate::options::ControlOptions;
+use crate::password_hashing::PasswordHashing;
 use crate::permits::REQUESTS_MAX;
+use crate::public_url::PublicUrl;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
 
-/// Passwords that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
+/// Passwords of devices that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;
 /// CSV files that are sent at once.
 pub(crate) const EXPORTS_MAX: usize = 32;
@@ -45,6 +47,8 @@ pub(crate) struct App {
     pub(crate) server_key: ServerKey,
     pub(crate) push_key: FrameKey,
     pub(crate) allowed_networks: AllowedNetworks,
+    pub(crate) public_url: Option<PublicUrl>,
+    pub(crate) trusted_proxies: Vec<IpNet>,
     pub(crate) mailer: Mailer,
     pub(crate) oidc: OidcClient,
     pub(crate) cursors: CursorKey,
@@ -54,6 +58,9 @@ pub(crate) struct App {
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) exports: Arc<Semaphore>,
+    pub(crate) password_hashing: PasswordHashing,
+    /// Transactions of visitors at once: a quarter of the connections to the database.
+    pub(crate) visitor_connections: Semaphore,
     pub(crate) streams: Arc<Semaphore>,
     /// Streams that read from the database at once: a quarter of its connections. The others are left to requests.
     pub(crate) stream_reads: Arc<Semaphore>,
@@ -71,6 +78,7 @@ impl App {
         document: Value,
     ) -> Result<Self, prometheus::Error> {
         let connections = store.connections_max();
+        let cores = Handle::current().metrics().num_workers();
         Ok(Self {
             cursors: CursorKey::new(&server_key),
             mailer: match options.mail {
@@ -87,15 +95,16 @@ impl App {
             server_key,
             push_key,
             allowed_networks: options.allowed_networks.clone(),
+            public_url: options.public_url.clone(),
+            trusted_proxies: options.trusted_proxies.clone(),
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
-            request_rates: RequestRates::new(
-                Handle::current().metrics().num_workers(),
-                connections,
-            ),
+            request_rates: RequestRates::new(cores, connections),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
+            password_hashing: PasswordHashing::new(cores),
+            visitor_connections: Semaphore::new((connections / 4).max(1)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stream_reads: Arc::new(Semaphore::new((connections / 4).max(1))),
             tasks: TaskTracker::new(),

@@ -18,6 +18,7 @@ use crate::permits::RequestPermits;
 use crate::request_log::RequestSubject;
 use crate::request_rates::Customer;
 use crate::time_limits::database_deadline;
+use crate::user_session;
 
 /// How the paths begin that need a platform role, whatever their scope is.
 const PLATFORM_PATHS: &str = "/v1/platform/";
@@ -38,7 +39,7 @@ pub(crate) struct Caller {
 
 impl Caller {
     /// A user whose session was verified.
-    pub(crate) fn of_user(parts: &Parts, user: UserId, address: String, reach: Reach) -> Self {
+    fn of_user(parts: &Parts, user: UserId, address: String, reach: Reach) -> Self {
         Self::new(parts, Actor::User(user), address, reach)
     }
 
@@ -203,7 +204,16 @@ impl FromRequestParts<Arc<App>> for Caller {
     }
 }
 
+/// A request with an API key is that key's, whatever cookie a browser has added.
 async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller, ApiError> {
+    if !parts.headers.contains_key(header::AUTHORIZATION)
+        && let Some(signed_in) = user_session::authenticate(parts, app).await?
+    {
+        let user = &signed_in.user;
+        let caller = Caller::of_user(parts, user.id, user.email.to_string(), signed_in.reach());
+        parts.extensions.insert(signed_in);
+        return Ok(caller);
+    }
     by_api_key(parts, app).await
 }
 
@@ -256,8 +266,11 @@ async fn admit(
 /// The API key of the request. Its checksum is verified here, so that a typing error costs no
 /// database query.
 fn bearer(parts: &Parts) -> Result<GeneratedSecret, ApiError> {
-    let needed =
-        || ApiError::unauthenticated("an API key is needed: send `Authorization: Bearer tsk_…`");
+    let needed = || {
+        ApiError::unauthenticated(
+            "an API key is needed: send `Authorization: Bearer tsk_…`, or sign in",
+        )
+    };
     let header = parts
         .headers
         .get(header::AUTHORIZATION)

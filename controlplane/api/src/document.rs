@@ -25,7 +25,7 @@ use crate::{query_routes, routes};
         license(name = "Apache-2.0", identifier = "Apache-2.0")
     ),
     components(schemas(Problem, NewOverride)),
-    security(("api_key" = []))
+    security(("api_key" = []), ("user_session" = []))
 )]
 struct Frame;
 
@@ -81,5 +81,11 @@ fn complete(document: &mut Value, path_parts: &BTreeMap<&str, Value>) {
         "type": "http",
         "scheme": "bearer",
         "description": "An API key: `tsk_…`",
+    }, "user_session": {
+        "type": "apiKey",
+        "in": "cookie",
+        "name": "__Host-tessera",
+        "description": "The cookie that POST /v1/login sets; its name is `tessera` on plain HTTP. Unless its method is \
+            GET or HEAD, a request with it needs the header `Origin` with the public URL of the installation.",
     }});
 }

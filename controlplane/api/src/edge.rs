@@ -12,11 +12,13 @@ use axum::response::{IntoResponse, Response};
 use futures_util::FutureExt as _;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
 use tessera_api_types::{ErrorCode, Problem};
+use tessera_http_server::Peer;
 use tessera_tenancy::encode_hex;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 
 use crate::app::App;
+use crate::client_address::ClientAddress;
 use crate::error::ApiError;
 use crate::permits::RequestPermits;
 use crate::query_routes::OriginalUri;
@@ -52,10 +54,13 @@ pub(crate) async fn edge(
         .contract
         .operation(request.extensions(), request.method());
     let operation = operation.and_then(|operation| operation["operationId"].as_str());
+    let peer = request.extensions().get::<Peer>();
+    let address =
+        peer.map(|peer| ClientAddress::find(*peer, request.headers(), &app.trusted_proxies));
     let about = RequestSubject::new(RequestOrigin {
         id: id.clone(),
         operation: operation.unwrap_or_default().to_owned(),
-        address: None,
+        address: address.map(|address| address.0),
     });
     if let Ok(parts) = &parts {
         about.path(parts);
@@ -63,6 +68,9 @@ pub(crate) async fn edge(
     let log = RequestLog::begin(&id, &request, about.clone(), started);
     request.extensions_mut().insert(Started(started));
     request.extensions_mut().insert(about);
+    if let Some(address) = address {
+        request.extensions_mut().insert(address);
+    }
     let answer = match check_head(request.headers()) {
         Ok(()) => {
             // So other log lines have the id, too.

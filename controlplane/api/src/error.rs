@@ -1,5 +1,7 @@
 //! Refusals of all kinds. `edge` writes them as answers.
 
+use std::time::Duration;
+
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
@@ -27,6 +29,9 @@ pub(crate) struct Refusal {
     pub(crate) errors: Vec<FieldError>,
     pub(crate) current_etag: Option<String>,
     pub(crate) missing_scope: Option<String>,
+    /// A refusal that has this is not final, so it is never stored.
+    #[serde(skip)]
+    retry_after_seconds: Option<u32>,
 }
 
 impl ApiError {
@@ -37,6 +42,7 @@ impl ApiError {
             errors: Vec::new(),
             current_etag: None,
             missing_scope: None,
+            retry_after_seconds: None,
         }))
     }
 
@@ -60,6 +66,19 @@ impl ApiError {
     pub(crate) fn forbidden(detail: String, scope: Scope) -> Self {
         let mut error = Self::new(ErrorCode::Forbidden, detail);
         error.0.missing_scope = Some(scope.to_string());
+        error
+    }
+
+    /// Something has happened too often, and may happen again after `retry_after`.
+    pub(crate) fn rate_limited(detail: impl Into<String>, retry_after: Duration) -> Self {
+        let seconds = u32::try_from(retry_after.as_millis().div_ceil(1_000))
+            .unwrap_or(u32::MAX)
+            .max(RETRY_AFTER_SECONDS);
+        let mut error = Self::new(
+            ErrorCode::RateLimited,
+            format!("{}; try again in {seconds} s", detail.into()),
+        );
+        error.0.retry_after_seconds = Some(seconds);
         error
     }
 
@@ -121,7 +140,7 @@ impl ApiError {
 
     /// Whether the same request would be refused the same way: then it may be stored.
     pub(crate) fn is_final(&self) -> bool {
-        self.0.code.status() < 500
+        self.0.code.status() < 500 && self.0.code != ErrorCode::RateLimited
     }
 }
 
@@ -130,9 +149,9 @@ impl Refusal {
         StatusCode::from_u16(self.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
-    pub(crate) const fn retry_after(&self) -> Option<u32> {
+    pub(crate) fn retry_after(&self) -> Option<u32> {
         match self.code.status() {
-            429 | 503 => Some(RETRY_AFTER_SECONDS),
+            429 | 503 => Some(self.retry_after_seconds.unwrap_or(RETRY_AFTER_SECONDS)),
             _ => None,
         }
     }

@@ -10,10 +10,11 @@ use std::str::FromStr;
 
 use anyhow::Context as _;
 use tessera_api_types::{Endpoint, Secret};
-use tessera_egress::AllowedNetworks;
+use tessera_egress::{AllowedNetworks, IpNet};
 use tessera_http_server::CertificateFiles;
 use tessera_tenancy::{FrameKey, GeneratedSecret, KeyFileError, SecretKind, ServerKey};
 
+use crate::public_url::PublicUrl;
 use crate::random::random_bytes;
 
 /// Stands for the slug of a tenant in the host of an endpoint.
@@ -40,6 +41,10 @@ pub struct ControlOptions {
     pub endpoints: Vec<Endpoint>,
     /// Private networks in which webhooks and the key addresses of token issuers may be.
     pub allowed_networks: AllowedNetworks,
+    /// Where people reach the installation. Without it, nobody can sign in.
+    pub public_url: Option<PublicUrl>,
+    /// The proxies that are believed when they name the address of a caller.
+    pub trusted_proxies: Vec<IpNet>,
     /// How mail is sent. Without it, none is.
     pub mail: Option<MailOptions>,
 }

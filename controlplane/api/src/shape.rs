@@ -1,5 +1,7 @@
 //! From rows to the shapes of the API.
 
+pub(crate) mod people;
+
 use std::collections::BTreeMap;
 
 use tessera_api_types as shape;

@@ -15,6 +15,9 @@ impl Tx {
             self.prune_refused_connections().await?,
             self.prune_requests().await?,
             self.prune_responses().await?,
+            self.prune_user_sessions().await?,
+            self.prune_links().await?,
+            self.prune_attempts().await?,
         ];
         Ok(steps.contains(&u64::from(STEP_ROWS_MAX)))
     }

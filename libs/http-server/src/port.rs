@@ -2,11 +2,15 @@
 
 use std::fmt;
 use std::io::Cursor;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use hyper::Request;
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tessera_outage::Outage;
@@ -49,6 +53,15 @@ pub struct LogMessages {
     pub accept_failed: &'static str,
     /// The debug message for a connection that ended with an error.
     pub connection_failed: &'static str,
+}
+
+/// Where a connection comes from. Each of its requests has this as an extension.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Peer {
+    /// The other end of the socket.
+    pub address: IpAddr,
+    /// The client that a header of the PROXY protocol names. Anybody can send such a header.
+    pub proxied_for: Option<IpAddr>,
 }
 
 /// What the task of one connection needs.
@@ -98,7 +111,7 @@ impl HttpPort {
             .run_until_cancelled(self.accept(&permits, &outage))
             .await
         {
-            let Some((stream, permit)) = accepted else {
+            let Some((stream, address, permit)) = accepted else {
                 continue;
             };
             let connection = Connection {
@@ -109,7 +122,7 @@ impl HttpPort {
             let (tls, cut_off) = (self.tls.clone(), cut_off.clone());
             tasks.spawn(async move {
                 cut_off
-                    .run_until_cancelled(connection.serve(stream, tls))
+                    .run_until_cancelled(connection.serve(stream, address, tls))
                     .await;
                 drop(permit);
             });
@@ -121,15 +134,15 @@ impl HttpPort {
         &self,
         permits: &Arc<Semaphore>,
         outage: &Outage,
-    ) -> Option<(TcpStream, OwnedSemaphorePermit)> {
+    ) -> Option<(TcpStream, IpAddr, OwnedSemaphorePermit)> {
         let permit = Arc::clone(permits).acquire_owned().await.ok()?;
         match self.listener.accept().await {
-            Ok((stream, _address)) => {
+            Ok((stream, peer)) => {
                 if let Some(lasted) = outage.note_success() {
                     let address = stream.local_addr().ok().map(tracing::field::display);
                     tracing::warn!(address, ?lasted, "connections are accepted again");
                 }
-                Some((stream, permit))
+                Some((stream, peer.ip(), permit))
             }
             Err(error) => {
                 if outage.note_failure() {
@@ -152,42 +165,55 @@ impl fmt::Debug for HttpPort {
 }
 
 impl Connection {
-    async fn serve(self, stream: TcpStream, tls: Option<TlsAcceptor>) {
+    async fn serve(self, stream: TcpStream, address: IpAddr, tls: Option<TlsAcceptor>) {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "a connection sends in small packets");
         }
         let (mut reader, writer) = stream.into_split();
         // Without a header, this waits for the first byte of the handshake or of the request.
         let limit = tls.as_ref().map_or(HEAD_LIMIT, |_tls| HANDSHAKE_LIMIT);
-        let skipping = tokio::time::timeout(limit, proxy::skip_header(&mut reader));
-        let first = match self.stopping.run_until_cancelled(skipping).await {
-            Some(Ok(Ok(first))) => first,
+        let reading = tokio::time::timeout(limit, proxy::read_header(&mut reader));
+        let start = match self.stopping.run_until_cancelled(reading).await {
+            Some(Ok(Ok(start))) => start,
             Some(Ok(Err(error))) => {
                 return tracing::debug!(%error, "{}", self.messages.connection_failed);
             }
             Some(Err(_)) | None => return,
         };
-        let stream = tokio::io::join(Cursor::new(first).chain(reader), writer);
+        let peer = Peer {
+            address,
+            proxied_for: start.source,
+        };
+        let stream = tokio::io::join(Cursor::new(start.first).chain(reader), writer);
         let Some(tls) = tls else {
-            return self.serve_requests(stream).await;
+            return self.serve_requests(stream, peer).await;
         };
         let handshake = tokio::time::timeout(HANDSHAKE_LIMIT, tls.accept(stream));
         let handshake = self.stopping.run_until_cancelled(handshake).await;
         match handshake {
-            Some(Ok(Ok(stream))) => self.serve_requests(stream).await,
+            Some(Ok(Ok(stream))) => self.serve_requests(stream, peer).await,
             Some(Ok(Err(error))) => tracing::debug!(%error, "a TLS handshake failed"),
             Some(Err(_elapsed)) => tracing::debug!("a TLS handshake took too long"),
             None => {}
         }
     }
 
-    async fn serve_requests(self, stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static) {
+    async fn serve_requests(
+        self,
+        stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+        peer: Peer,
+    ) {
+        let router = TowerToHyperService::new(self.router);
+        let service = service_fn(move |mut request: Request<Incoming>| {
+            request.extensions_mut().insert(peer);
+            router.call(request)
+        });
         let serving = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(HEAD_LIMIT)
             .max_headers(HEADERS_MAX)
             .max_buf_size(HEAD_LEN_MAX)
-            .serve_connection(TokioIo::new(stream), TowerToHyperService::new(self.router));
+            .serve_connection(TokioIo::new(stream), service);
         let mut serving = std::pin::pin!(serving);
         let ended = tokio::select! {
             ended = serving.as_mut() => ended,

@@ -1,8 +1,9 @@
-//! Skips the header of the PROXY protocol, which some load balancers send first, also with their health checks.
+//! Reads the header of the PROXY protocol, which some load balancers send first, also with their health checks.
 //!
-//! Nothing depends on the address of an HTTP client, so the header is accepted from anybody, and none of it is used.
+//! The header is accepted from anybody. Whoever uses the address in it decides whether to trust its sender.
 
 use std::io;
+use std::net::IpAddr;
 
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
@@ -12,32 +13,53 @@ const TEXT_STARTS: [&[u8]; 3] = [b"PROXY TCP4 ", b"PROXY TCP6 ", b"PROXY UNKNOWN
 const TEXT_BYTES_MAX: usize = 107;
 /// How a header of version 2 begins.
 const BINARY_START: &[u8] = b"\r\n\r\n\0\r\nQUIT\n";
-/// Version 2 with the command LOCAL, and with the command PROXY.
-const BINARY_COMMANDS: [u8; 2] = [0x20, 0x21];
+/// The commands of version 2.
+const COMMAND_LOCAL: u8 = 0x20;
+const COMMAND_PROXY: u8 = 0x21;
+/// The address families of version 2, in the upper half of their byte.
+const FAMILY_IPV4: u8 = 1;
+const FAMILY_IPV6: u8 = 2;
 
-/// Reads a header if the stream begins with one. If it does not, returns the bytes that were read to find that out.
-pub(crate) async fn skip_header(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
-    let mut first = Vec::new();
+/// How a stream begins.
+#[derive(Debug, Default)]
+pub(crate) struct StreamStart {
+    /// The address of the client, if a header names one.
+    pub(crate) source: Option<IpAddr>,
+    /// The bytes that were read to find out that there is no header.
+    pub(crate) first: Vec<u8>,
+}
+
+/// Reads a header if the stream begins with one.
+pub(crate) async fn read_header(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<StreamStart> {
+    let mut start = StreamStart::default();
     let may_be_header = |first: &[u8]| {
         let mut starts = TEXT_STARTS.iter().chain([&BINARY_START]);
         starts.any(|start| start.starts_with(first))
     };
-    while may_be_header(&first) {
-        if first == BINARY_START {
-            return skip_binary(stream).await.map(|()| Vec::new());
+    while may_be_header(&start.first) {
+        if start.first == BINARY_START {
+            start.source = read_binary(stream).await?;
+        } else if TEXT_STARTS.contains(&start.first.as_slice()) {
+            start.source = read_line(stream, start.first.len()).await?;
+        } else {
+            start.first.push(stream.read_u8().await?);
+            continue;
         }
-        if TEXT_STARTS.contains(&first.as_slice()) {
-            return skip_line(stream, first.len()).await.map(|()| Vec::new());
-        }
-        first.push(stream.read_u8().await?);
+        start.first.clear();
+        break;
     }
-    Ok(first)
+    Ok(start)
 }
 
-async fn skip_line(stream: &mut (impl AsyncRead + Unpin), bytes_read: usize) -> io::Result<()> {
+async fn read_line(
+    stream: &mut (impl AsyncRead + Unpin),
+    bytes_read: usize,
+) -> io::Result<Option<IpAddr>> {
+    let mut line = String::new();
     for _ in bytes_read..TEXT_BYTES_MAX {
-        if stream.read_u8().await? == b'\n' {
-            return Ok(());
+        match stream.read_u8().await? {
+            b'\n' => return Ok(line.split(' ').next().and_then(|word| word.parse().ok())),
+            byte => line.push(char::from(byte)),
         }
     }
     Err(invalid(format!(
@@ -45,19 +67,23 @@ async fn skip_line(stream: &mut (impl AsyncRead + Unpin), bytes_read: usize) -> 
     )))
 }
 
-async fn skip_binary(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<()> {
-    let [command, _family] = stream.read_u16().await?.to_be_bytes();
-    if !BINARY_COMMANDS.contains(&command) {
+async fn read_binary(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<IpAddr>> {
+    let [command, family] = stream.read_u16().await?.to_be_bytes();
+    if ![COMMAND_LOCAL, COMMAND_PROXY].contains(&command) {
         return Err(invalid(format!(
             "the PROXY header has the unknown version and command {command:#04x}"
         )));
     }
-    let length = u64::from(stream.read_u16().await?);
-    let skipped = tokio::io::copy(&mut stream.take(length), &mut tokio::io::sink()).await?;
-    if skipped < length {
+    let length = stream.read_u16().await?;
+    let mut rest = Vec::new();
+    if stream.take(length.into()).read_to_end(&mut rest).await? < length.into() {
         return Err(io::ErrorKind::UnexpectedEof.into());
     }
-    Ok(())
+    Ok(match (command, family >> 4) {
+        (COMMAND_PROXY, FAMILY_IPV4) => rest.first_chunk::<4>().copied().map(IpAddr::from),
+        (COMMAND_PROXY, FAMILY_IPV6) => rest.first_chunk::<16>().copied().map(IpAddr::from),
+        _ => None,
+    })
 }
 
 fn invalid(text: String) -> io::Error {
@@ -81,7 +107,7 @@ pub(crate) mod tests {
 
     /// What the server gets to read.
     async fn after_header(mut stream: &[u8]) -> io::Result<Vec<u8>> {
-        let first = skip_header(&mut stream).await?;
+        let first = read_header(&mut stream).await?.first;
         Ok([&first, stream].concat())
     }
 
@@ -99,6 +125,16 @@ pub(crate) mod tests {
                 let found = after_header(&[header, rest.as_bytes()].concat()).await;
                 assert_eq!(found.unwrap(), rest.as_bytes(), "{header:?}");
             }
+        }
+    }
+
+    #[tokio::test]
+    async fn a_header_names_the_client() {
+        let sources = ["", "198.51.100.7", "2001:db8::1", "", "", "198.51.100.7"];
+        for (header, source) in HEADERS.into_iter().zip(sources) {
+            let stream = [header, b"GET /"].concat();
+            let start = read_header(&mut stream.as_slice()).await.unwrap();
+            assert_eq!(start.source, source.parse().ok(), "{header:?}");
         }
     }
 

@@ -37,6 +37,10 @@ pub enum SecretKind {
     ApiKey,
     /// `tsd`: a device's secret.
     Device,
+    /// `tss`: the cookie of a user session.
+    UserSession,
+    /// `tsl`: the token of a link.
+    Link,
 }
 
 impl SecretKind {
@@ -45,6 +49,8 @@ impl SecretKind {
         match self {
             Self::ApiKey => "tsk",
             Self::Device => "tsd",
+            Self::UserSession => "tss",
+            Self::Link => "tsl",
         }
     }
 }

@@ -6,13 +6,17 @@ use std::io::Write as _;
 use clap::CommandFactory as _;
 
 use crate::backup::{BackupArgs, RestoreArgs};
+use crate::commands::api::{self, ApiCallArgs, with_operations};
 use crate::commands::api_key::ApiKeyArgs;
+use crate::commands::audit::AuditArgs;
 use crate::commands::client::ClientArgs;
 use crate::commands::cluster::ClusterArgs;
 use crate::commands::connect_attempts::ConnectAttemptsArgs;
 use crate::commands::credential::CredentialArgs;
 use crate::commands::doctor::DoctorArgs;
+use crate::commands::invoice::InvoiceArgs;
 use crate::commands::issuer::{CertificateAuthorityArgs, TokenIssuerArgs};
+use crate::commands::member::MemberArgs;
 use crate::commands::operation::OperationArgs;
 use crate::commands::organization::OrganizationArgs;
 use crate::commands::plan::PlanArgs;
@@ -20,9 +24,13 @@ use crate::commands::platform::{PlatformArgs, WhoamiArgs};
 use crate::commands::policy::PolicyCommandArgs;
 use crate::commands::publish::PublishArgs;
 use crate::commands::quota::QuotaArgs;
+use crate::commands::sign_in::{SignInArgs, SignOutArgs};
 use crate::commands::subscribe::SubscribeArgs;
 use crate::commands::tenant::TenantArgs;
+use crate::commands::token::TokenArgs;
 use crate::commands::unknown_tenant::UnknownTenantArgs;
+use crate::commands::usage::UsageArgs;
+use crate::commands::user::UserArgs;
 use crate::commands::webhook::{EventWebhookArgs, LoginWebhookArgs};
 use crate::exit::LineBreaks;
 use crate::import::ImportArgs;
@@ -54,6 +62,8 @@ enum Command {
     Import(Box<ImportArgs>),
     /// Policies that credentials share, and what a policy decides.
     Policy(Box<PolicyCommandArgs>),
+    /// Short-lived tokens for browsers and apps.
+    Token(TokenArgs),
     /// Who issues tokens (JWT) for devices.
     TokenIssuer(TokenIssuerArgs),
     /// Who issues certificates for devices.
@@ -68,6 +78,12 @@ enum Command {
     ConnectAttempts(ConnectAttemptsArgs),
     /// Quotas of tenants.
     Quota(QuotaArgs),
+    /// Shows what a tenant, an organization or the platform has used, over time or by tenant.
+    Usage(Box<UsageArgs>),
+    /// Invoices, and the preview of the running month.
+    Invoice(InvoiceArgs),
+    /// Shows who changed what, the newest first. Below each change stands what differs.
+    Audit(Box<AuditArgs>),
     /// Work that continues after its request was answered.
     Operation(OperationArgs),
     /// Tenants that have data on nodes but are missing in the control plane's database, for example after a restore.
@@ -78,14 +94,26 @@ enum Command {
     Restore(Box<RestoreArgs>),
     /// Customers that own tenants.
     Organization(OrganizationArgs),
+    /// The people of an organization, and their roles.
+    Member(MemberArgs),
     /// Plans and their quotas.
     Plan(PlanArgs),
-    /// API keys of a tenant or of the platform.
+    /// API keys of a tenant, an organization or the platform.
     ApiKey(ApiKeyArgs),
+    /// The people who sign in.
+    User(UserArgs),
     /// The installation: its nodes and its configuration.
     Platform(PlatformArgs),
-    /// Shows the name and the role of the API key.
+    /// Shows the name and the role of the API key, or of the user who has signed in.
     Whoami(WhoamiArgs),
+    /// Signs in with a password or a link, and keeps the session for the commands that follow.
+    #[command(visible_alias = "login")]
+    SignIn(Box<SignInArgs>),
+    /// Ends the session of sign-in.
+    #[command(visible_alias = "logout")]
+    SignOut(SignOutArgs),
+    #[command(about = api::ABOUT)]
+    Api(Box<ApiCallArgs>),
     /// Publishes a message.
     Pub(Box<PublishArgs>),
     /// Subscribes and prints the messages that it receives.
@@ -144,8 +172,17 @@ impl CommandLine {
             Command::Organization(args) => on_this_thread(args.run()),
             Command::Plan(args) => on_this_thread(args.run()),
             Command::ApiKey(args) => on_this_thread(args.run()),
+            Command::User(args) => on_this_thread(args.run()),
             Command::Platform(args) => on_this_thread(args.run()),
             Command::Whoami(args) => on_this_thread(args.run()),
+            Command::Token(args) => on_this_thread(args.run()),
+            Command::Usage(args) => on_this_thread(args.run()),
+            Command::Invoice(args) => on_this_thread(args.run()),
+            Command::Audit(args) => on_this_thread(args.run()),
+            Command::Member(args) => on_this_thread(args.run()),
+            Command::SignIn(args) => on_this_thread(args.run()),
+            Command::SignOut(args) => on_this_thread(args.run()),
+            Command::Api(args) => on_this_thread(args.run()),
             Command::Completion { shell } => print_completion(shell),
             Command::Pub(args) => on_this_thread(args.run()),
             Command::Sub(args) => on_this_thread(args.run()),
@@ -164,7 +201,7 @@ impl CommandLine {
 
 fn print_completion(shell: clap_complete::Shell) -> anyhow::Result<()> {
     let mut script = Vec::new();
-    let mut command = CommandLine::command();
+    let mut command = CommandLine::command().mut_subcommand("api", with_operations);
     clap_complete::generate(shell, &mut command, "tessera", &mut script);
     Ok(std::io::stdout().lock().write_all(&script)?)
 }
@@ -189,8 +226,6 @@ fn on_all_cores(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Resul
 mod reference;
 #[cfg(test)]
 mod released;
-#[cfg(test)]
-mod rest_coverage;
 
 #[cfg(test)]
 mod tests {
@@ -232,6 +267,11 @@ mod tests {
             "tessera tenant create tiny --if-missing",
             "tessera quota set tiny connections=5 --only",
             "tessera completion bash",
+            "tessera api create_tenant slug=tiny plan=free --no-wait -o json",
+            "tessera user invite ada@example.com --platform-admin",
+            "tessera user invite ada@example.com --organization corp --role owner --show-link",
+            "tessera sign-in ada@example.com --password-file -",
+            "tessera login --link tsl_x --name Ada",
             "tessera cluster token --data-dir /var/lib/tessera",
             "tessera cluster status --data-dir /var/lib/tessera",
             "tessera cluster leave --data-dir /var/lib/tessera 7",

@@ -21,6 +21,7 @@ pub(crate) mod quota;
 pub(crate) mod subscribe;
 pub(crate) mod tenant;
 pub(crate) mod unknown_tenant;
+pub(crate) mod user;
 pub(crate) mod webhook;
 
 use tessera_api_types::Applied;

@@ -34,6 +34,7 @@ pub(super) fn headers() -> Value {
         "Idempotent-Replayed": text("`true` if this is the stored answer to an earlier request.", "true"),
         "Location": text("Where the new resource is.", "/v1/tenants/ten_01jd4m8x2k9v7c3n5q6r0t1w2y"),
         "Retry-After": number("With 429 and 503: seconds after which to repeat the request."),
+        "Set-Cookie": text("Sets or removes a cookie, such as that of a user session.", "__Host-tessera=tss_…; Path=/"),
         "Tessera-Config-Revision": number("The number of the change that nodes are told of."),
         "WWW-Authenticate": text("With 401: how to say who is calling.", "Bearer"),
         "X-Request-Id": text("Names the request in the server's log.", "req_0f8c"),
@@ -60,9 +61,15 @@ pub(super) fn complete(
         for (method, operation) in item {
             complete_parameters(method, operation, path_parts);
             let asks_nodes = DONE_BY_NODES.iter().any(|tag| operation["tags"][0] == *tag);
+            let is_public = operation.get("security").is_some();
             let responses = &mut operation["responses"];
             for (status, response) in responses.as_object_mut().into_iter().flatten() {
-                response["headers"] = headers_of((method, asks_nodes), status, response, versioned);
+                response["headers"] = headers_of(
+                    (method, asks_nodes || is_public),
+                    status,
+                    response,
+                    versioned,
+                );
             }
             responses["default"] = refusal();
         }
@@ -131,9 +138,9 @@ fn schema_of(name: &str) -> Option<Value> {
     })
 }
 
-/// `asks_nodes`: the operation changes nothing in the configuration.
+/// `is_outside_configuration`: the operation changes nothing in the configuration, and names no revision of it.
 fn headers_of(
-    (method, asks_nodes): (&str, bool),
+    (method, is_outside_configuration): (&str, bool),
     status: &str,
     response: &Value,
     versioned: &BTreeSet<String>,
@@ -141,14 +148,13 @@ fn headers_of(
     let body = response.pointer("/content/application~1json/schema/$ref");
     let body = body.and_then(Value::as_str).unwrap_or_default();
     let schema = body.rsplit('/').next().unwrap_or_default();
-    let writes = method != "get" && !asks_nodes;
+    let writes = method != "get" && !is_outside_configuration;
+    let is_declared = |name: &str| response["headers"][name].is_object();
     let names = [
         ("X-Request-Id", true),
-        ("ETag", versioned.contains(schema)),
-        (
-            "Location",
-            status == "201" || response["headers"]["Location"].is_object(),
-        ),
+        ("ETag", versioned.contains(schema) || is_declared("ETag")),
+        ("Set-Cookie", is_declared("Set-Cookie")),
+        ("Location", status == "201" || is_declared("Location")),
         ("Tessera-Config-Revision", writes),
         ("Idempotent-Replayed", method == "post"),
     ];

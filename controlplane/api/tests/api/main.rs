@@ -42,6 +42,8 @@ mod oidc;
 mod organizations;
 mod outage;
 mod own_limits;
+mod people;
+mod people_rig;
 mod pgbouncer;
 mod plans;
 mod policies;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
-use tessera_api::{Control, ControlOptions};
+use tessera_api::{Control, ControlOptions, MailOptions};
 use tessera_api_types::Endpoint;
 use tessera_domain::Role;
 use tessera_domain::api_key::organization_key_scopes;
@@ -13,6 +13,8 @@ use tessera_tenancy::FrameKey;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
+use crate::mailbox::Mailbox;
+use crate::people_rig::{COOKIE_START, ORIGIN};
 use crate::postgres::Database;
 
 pub(crate) const PUSH_KEY: [u8; 32] = [0x11; 32];
@@ -62,16 +64,20 @@ pub(crate) struct Call(RequestBuilder);
 
 impl Rig {
     pub(crate) async fn start() -> Self {
-        let database = Database::migrated().await;
-        let url = database.url();
-        Self::start_at(database, url).await
+        Self::start_with_options(|_| ()).await
+    }
+
+    /// With other options than the usual ones, until it is restarted.
+    pub(crate) async fn start_with_options(change: impl FnOnce(&mut ControlOptions)) -> Self {
+        let (database, files) = (Database::migrated().await, folder_with_server_key());
+        let mut options = options(files.path(), database.url());
+        change(&mut options);
+        Self::launch(database, options, files).await
     }
 
     /// With the database reached through `database_url`.
     pub(crate) async fn start_at(database: Database, database_url: String) -> Self {
-        let files = tempfile::tempdir().unwrap();
-        std::fs::write(files.path().join("server.key"), "22".repeat(32)).unwrap();
-        Self::start_with(database, database_url, files).await
+        Self::start_with(database, database_url, folder_with_server_key()).await
     }
 
     /// With the server's key, and perhaps the platform's, of another installation.
@@ -80,8 +86,12 @@ impl Rig {
         database_url: String,
         files: tempfile::TempDir,
     ) -> Self {
+        Self::launch(database, options(files.path(), database_url), files).await
+    }
+
+    async fn launch(database: Database, options: ControlOptions, files: tempfile::TempDir) -> Self {
         std::fs::write(files.path().join("push.key"), "11".repeat(32)).unwrap();
-        let (process, url) = Process::start(&files, database_url).await;
+        let (process, url) = Process::start(options).await;
         let admin = std::fs::read_to_string(files.path().join("platform.key")).unwrap();
         let client = Client::builder().no_proxy().build().unwrap();
         Self {
@@ -111,7 +121,7 @@ impl Rig {
     /// The same database and keys in a new process.
     pub(crate) async fn restart(&mut self) {
         self.process.stop().await;
-        let (process, url) = Process::start(&self.files, self.database.url()).await;
+        let (process, url) = Process::start(options(self.files.path(), self.database.url())).await;
         (self.process, self.url) = (process, url);
     }
 
@@ -192,6 +202,20 @@ impl Rig {
     }
 }
 
+fn folder_with_server_key() -> tempfile::TempDir {
+    let files = tempfile::tempdir().unwrap();
+    std::fs::write(files.path().join("server.key"), "22".repeat(32)).unwrap();
+    files
+}
+
+/// Those of a control plane that sends its mail to this mailbox.
+pub(crate) fn mail_options(mailbox: &Mailbox) -> MailOptions {
+    MailOptions {
+        smtp_url: tessera_api_types::Secret::new(mailbox.url()),
+        from: "Tessera <tessera@cloud.example.com>".to_owned(),
+    }
+}
+
 /// Those of a control plane whose keys are in this folder.
 pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
     let host = "{tenant}.mqtt.example.com";
@@ -209,16 +233,16 @@ pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
         server_key_file: folder.join("server.key"),
         bootstrap_platform_key_file: Some(folder.join("platform.key")),
         endpoints: vec![endpoint],
+        public_url: Some(ORIGIN.parse().unwrap()),
+        trusted_proxies: Vec::new(),
         mail: None,
         allowed_networks: AllowedNetworks::default(),
     }
 }
 
 impl Process {
-    async fn start(files: &tempfile::TempDir, database_url: String) -> (Self, String) {
-        let control = Control::start(options(files.path(), database_url))
-            .await
-            .unwrap();
+    async fn start(options: ControlOptions) -> (Self, String) {
+        let control = Control::start(options).await.unwrap();
         let url = format!("http://{}", control.local_addr().unwrap());
         let (stop, stopped) = oneshot::channel();
         let task = tokio::spawn(control.serve(async move { drop(stopped.await) }));
@@ -240,8 +264,13 @@ impl Process {
 }
 
 impl Call {
-    pub(crate) fn by(self, key: &str) -> Self {
-        Self(self.0.bearer_auth(key))
+    /// With an API key, or with the cookie of a user and the origin that it needs.
+    pub(crate) fn by(self, caller: &str) -> Self {
+        if caller.starts_with(COOKIE_START) {
+            self.header("cookie", caller).header("origin", ORIGIN)
+        } else {
+            Self(self.0.bearer_auth(caller))
+        }
     }
 
     pub(crate) fn json(self, body: &Value) -> Self {

@@ -197,7 +197,7 @@ async fn accounts(t: &mut Trial<'_>) {
     t.write("delete_user_session", &format!("/v1/me/{session}"), NONE, &[&format!("P -{session}")]).await;
     t.caller = ada.cookie;
     let change = json!({"password": t.secret("the next password of Ada"), "current_password": PASSWORD});
-    t.write("update_me", "/v1/me", change, &["P ~users/ada"]).await;
+    t.write("update_me", "/v1/me", change, &["P ~users/ada", "P =passwords/ada"]).await;
     t.write("delete_me", "/v1/me", NONE, &["O -members/ada", "P -users/ada"]).await;
     t.caller.clone_from(&t.rig.admin);
 }

@@ -1,0 +1,65 @@
+//! Issues links that can be used once, and says how to use them.
+
+use tessera_api_types::{ErrorCode, Link, Secret};
+use tessera_store::{LinkRequest, LinkRow, Tx};
+use tessera_tenancy::{GeneratedSecret, LinkId, SecretKind, ServerKey};
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::public_url::PublicUrl;
+use crate::random::{random_bytes, random_secret};
+
+/// Where the token of a link is posted.
+const PATH: &str = "/v1/login/link";
+
+/// A new link with its token, of which only a digest is stored.
+pub(crate) struct IssuedLink {
+    pub(crate) row: LinkRow,
+    pub(crate) token: GeneratedSecret,
+}
+
+pub(crate) async fn issue(
+    tx: &mut Tx,
+    key: &ServerKey,
+    request: LinkRequest,
+) -> Result<IssuedLink, ApiError> {
+    let (id, token) = (
+        LinkId::from_bytes(random_bytes()?),
+        random_secret(SecretKind::Link)?,
+    );
+    let digest = key.digest(token.expose().as_bytes());
+    let row = tx
+        .create_link(id, token.key_id(), &digest, &request)
+        .await?;
+    Ok(IssuedLink { row, token })
+}
+
+/// The public URL, without which no link could be used.
+pub(crate) fn require_public_url(app: &App) -> Result<&PublicUrl, ApiError> {
+    let detail = "nobody could use this link: the control plane was started without --public-url";
+    let url = app.public_url.as_ref();
+    url.ok_or_else(|| ApiError::new(ErrorCode::PublicUrlNeeded, detail))
+}
+
+/// A link as the caller who has made it is shown it.
+pub(crate) fn shown(public_url: &PublicUrl, link: &IssuedLink) -> Link {
+    let token = Secret::new(link.token.expose().to_owned());
+    Link::new(token, format!("{public_url}{PATH}"), link.row.expires_at)
+}
+
+/// The part of a mail that says how to use a link. The password in its command is too short on purpose: nobody gets it by
+/// copying.
+pub(crate) fn instructions(public_url: &PublicUrl, link: &IssuedLink) -> String {
+    let (token, until) = (link.token.expose(), link.row.expires_at.to_utc());
+    format!(
+        "This token can be used once, until {} {:02}:{:02} UTC. Show it to nobody.\n\n\
+         {token}\n\n\
+         Post it with a password of at least 12 characters in place of the dots:\n\n\
+         curl {public_url}{PATH} -H 'Origin: {public_url}' --json '{{\"token\": \"{token}\", \"password\": \"...\"}}'\n\n\
+         Or use the command line, which asks for the password:\n\n\
+         tessera sign-in --api-url {public_url} --link {token}\n",
+        until.date(),
+        until.hour(),
+        until.minute()
+    )
+}

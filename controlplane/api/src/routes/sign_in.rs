@@ -1,0 +1,146 @@
+//! `/v1/login` and `/v1/logout`: where users sign in and out. `link` has `/v1/login/link`.
+
+mod link;
+
+use std::time::Duration;
+
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use tessera_api_types::{Me, PasswordResetRequest, SignIn};
+use tessera_domain::EmailAddress;
+use tessera_domain::user::{FAILURES_PER_ADDRESS, RESET_MAILS, check_email};
+use tessera_store::{LinkPurpose, LinkRequest, Tx};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::audit::Audit;
+use crate::error::ApiError;
+use crate::extract::{Body, NoBody};
+use crate::mail::Mail;
+use crate::passwords::wrong_password;
+use crate::resource::Resource;
+use crate::user_session::COOKIE;
+use crate::visitor::{OpenedSession, Visitor};
+use crate::{links, passwords};
+
+pub(crate) fn resource() -> Resource {
+    let operations = OpenApiRouter::new()
+        .routes(routes!(sign_in))
+        .routes(routes!(sign_out))
+        .routes(routes!(request_password_reset))
+        .routes(routes!(link::use_link));
+    Resource::new(operations)
+}
+
+/// Signs a user in with a password, and sets the cookie of the new session.
+///
+/// It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes for an
+/// account, or 50 from a network address, the response is 429.
+#[utoipa::path(post, path = "/v1/login", tag = "sign-in", security(()), request_body = SignIn,
+    responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
+async fn sign_in(visitor: Visitor, body: Body<SignIn>) -> Result<OpenedSession, ApiError> {
+    let email = check_email("/email", &body.value.email)?;
+    let checked = passwords::check(&visitor.app, visitor.address, &email, &body.value.password);
+    let checked = checked.await?.ok_or_else(wrong_password)?;
+    let opener = visitor.clone();
+    visitor
+        .transaction(|tx| {
+            Box::pin(async move {
+                let user = passwords::lock_checked(tx, &checked)
+                    .await?
+                    .ok_or_else(wrong_password)?;
+                opener.open_session(tx, user.id, None).await
+            })
+        })
+        .await
+}
+
+/// Ends the session whose cookie is sent, and removes the cookie.
+///
+/// It needs the header `Origin` with the public URL of the installation.
+#[utoipa::path(post, path = "/v1/logout", tag = "sign-in", security(()),
+    responses((status = 204, description = "Signed out, now or before", headers(("Set-Cookie")))))]
+async fn sign_out(visitor: Visitor, _body: NoBody) -> Result<Response, ApiError> {
+    if let Some(signed_in) = visitor.signed_in().await? {
+        let auditor = visitor.clone();
+        let ending = visitor.transaction(|tx| {
+            Box::pin(async move {
+                tx.delete_user_session(signed_in.session).await?;
+                let audit = Audit::of("sessions", signed_in.session);
+                auditor.record(tx, &signed_in.user, audit).await
+            })
+        });
+        ending.await?;
+    }
+    let removal = visitor.public_url.set_cookie(COOKIE, "", Duration::ZERO);
+    Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, removal)]).into_response())
+}
+
+/// Mails a link with which a user sets a new password.
+///
+/// It needs the header `Origin` with the public URL of the installation. An account gets at most three such mails in an
+/// hour. The response is the same whether a mail is sent or not, so it does not tell who has an account.
+#[utoipa::path(post, path = "/v1/login/reset", tag = "sign-in", security(()), request_body = PasswordResetRequest,
+    responses((status = 202, description = "A mail is on its way, if the account exists and the installation sends mail")))]
+async fn request_password_reset(
+    visitor: Visitor,
+    body: Body<PasswordResetRequest>,
+) -> Result<StatusCode, ApiError> {
+    let email = check_email("/email", &body.value.email)?;
+    if visitor.app.mailer.is_on() {
+        let asking = visitor.clone();
+        let mailing = visitor
+            .transaction(|tx| Box::pin(async move { mail_reset_link(tx, &asking, email).await }));
+        mailing.await?;
+    }
+    Ok(StatusCode::ACCEPTED)
+}
+
+async fn mail_reset_link(
+    tx: &mut Tx,
+    visitor: &Visitor,
+    email: EmailAddress,
+) -> Result<(), ApiError> {
+    let app = &visitor.app;
+    let (client, account) = (
+        passwords::address_subject(app, visitor.address),
+        app.server_key.digest(email.as_str().as_bytes()),
+    );
+    for (kind, subject, allowance) in [
+        ("reset_from_address", client, FAILURES_PER_ADDRESS),
+        ("reset_of_account", account, RESET_MAILS),
+    ] {
+        if tx
+            .count_attempt(kind, subject.as_bytes(), allowance)
+            .await?
+            .is_err()
+        {
+            return Ok(());
+        }
+    }
+    let Some(user) = tx
+        .user_by_email(&email)
+        .await?
+        .filter(|user| !user.is_blocked)
+    else {
+        return Ok(());
+    };
+    let request = LinkRequest {
+        email,
+        purpose: LinkPurpose::PasswordReset(user.id),
+        is_mailed: true,
+        created_by: None,
+    };
+    let link = links::issue(tx, &app.server_key, request).await?;
+    let url = &visitor.public_url;
+    let mail = Mail {
+        to: user.email.to_string(),
+        subject: "Set a new password".to_owned(),
+        text: format!(
+            "Somebody has asked for a new password for your account at {url}. If that was not you, ignore this mail.\n\n{}",
+            links::instructions(url, &link)
+        ),
+        keep_for: link.row.purpose.lifetime(),
+    };
+    Ok(app.mailer.queue(tx, mail).await?)
+}

@@ -1,0 +1,176 @@
+//! `/v1/platform/users`
+
+use axum::response::{IntoResponse, Json, Response};
+use serde_json::json;
+use tessera_api_types::{ErrorCode, Link, Page, User, UserPatch};
+use tessera_domain::user::EMAIL_LEN_MAX;
+use tessera_domain::{Role, Scope};
+use tessera_store::{LinkCreator, LinkPurpose, LinkRequest, Tx, UserRow};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::audit::Audit;
+use crate::caller::Caller;
+use crate::error::ApiError;
+use crate::extract::{At, Body, NoBody, Params};
+use crate::links;
+use crate::list::{ListParams, Paging};
+use crate::outcome::Outcome;
+use crate::read::{Read, with_etag};
+use crate::resource::Resource;
+use crate::shape::people::{self as shape, platform_role_of};
+use crate::write::{Write, WriteParams};
+
+pub(crate) fn resource() -> Resource {
+    let operations = OpenApiRouter::new()
+        .routes(routes!(list_users))
+        .routes(routes!(get_user, update_user))
+        .routes(routes!(create_password_reset_link));
+    let name = json!({"type": "string", "minLength": 3, "maxLength": EMAIL_LEN_MAX, "examples": ["ada@example.com"]});
+    Resource::new(operations).with_path_part("user", name)
+}
+
+/// Lists all users, by mail address.
+#[utoipa::path(get, path = "/v1/platform/users", tag = "users", params(ListParams),
+    responses((status = 200, body = Page<User>, description = "A page")))]
+async fn list_users(read: Read, Params(params): Params<ListParams>) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::UsersRead).await?;
+    let paging = Paging::new(&read.app, "users".into(), params)?;
+    let rows = tx.users(&paging.after, paging.rows()).await?;
+    tx.commit().await?;
+    let page = paging.page(rows, |row| row.email.to_string(), |row| shape::user(&row));
+    Ok(Json(page).into_response())
+}
+
+/// Gets a user.
+#[utoipa::path(get, path = "/v1/platform/users/{user}", tag = "users",
+    params(("user" = String, Path, description = "The user's id or mail address")),
+    responses((status = 200, body = User, description = "The user", headers(("ETag")))))]
+async fn get_user(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::UsersRead).await?;
+    let user = found(&mut tx, &name).await?;
+    tx.commit().await?;
+    Ok(with_etag(user.revision, shape::user(&user)))
+}
+
+/// Blocks or unblocks a user, or changes the user's role in the platform.
+///
+/// A user who loses a role also loses the links that they have made with it.
+#[utoipa::path(patch, path = "/v1/platform/users/{user}", tag = "users",
+    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    request_body = UserPatch,
+    responses((status = 200, body = User, description = "The user", headers(("ETag")))))]
+async fn update_user(
+    write: Write,
+    At(name): At<String>,
+    body: Body<UserPatch>,
+) -> Result<Response, ApiError> {
+    let (patch, caller, precondition) = (body.value, write.caller.clone(), write.precondition());
+    write
+        .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
+            Box::pin(async move {
+                let before = locked(tx, &name).await?;
+                let mut user = before.clone();
+                user.is_blocked = patch.blocked.unwrap_or(user.is_blocked);
+                if let Some(role) = patch.platform_role {
+                    user.platform_role = role.map(platform_role_of);
+                }
+                for role in [before.platform_role, user.platform_role]
+                    .into_iter()
+                    .flatten()
+                {
+                    require_authority_over(&caller, role)?;
+                }
+                precondition.check(before.revision)?;
+                let user = tx.save_user(&user).await?;
+                revoke_what_is_lost(tx, &before, &user).await?;
+                let shown = shape::user(&user);
+                let audit = Audit::of("users", &user.email)
+                    .before(&shape::user(&before))
+                    .after(&shown);
+                let config = tx.config_revision().await?;
+                Ok(Outcome::ok(user.revision, &shown, config).audited(audit))
+            })
+        })
+        .await
+}
+
+/// Creates a link with which a user sets a new password, and shows it here only.
+///
+/// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+#[utoipa::path(post, path = "/v1/platform/users/{user}/reset-link", tag = "users",
+    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
+    responses((status = 200, body = Link, description = "The link")))]
+async fn create_password_reset_link(
+    write: Write,
+    At(name): At<String>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let (app, caller) = (write.app.clone(), write.caller.clone());
+    write
+        .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
+            Box::pin(async move {
+                // The account may have any role, now or later.
+                require_authority_over(&caller, Role::PlatformAdmin)?;
+                let (user, public_url) =
+                    (locked(tx, &name).await?, links::require_public_url(&app)?);
+                tx.delete_reset_links(user.id).await?;
+                let audit = Audit::of("users", &user.email);
+                let request = LinkRequest {
+                    email: user.email,
+                    purpose: LinkPurpose::PasswordReset(user.id),
+                    is_mailed: false,
+                    created_by: Some(LinkCreator {
+                        user: caller.user().ok(),
+                        is_platform: true,
+                    }),
+                };
+                let link = links::issue(tx, &app.server_key, request).await?;
+                let config = tx.config_revision().await?;
+                Ok(Outcome::shown(&links::shown(public_url, &link), config).audited(audit))
+            })
+        })
+        .await
+}
+
+/// Refuses a caller who may not give or take this role of the platform: nobody gives more than they have, or for longer.
+pub(super) fn require_authority_over(caller: &Caller, role: Role) -> Result<(), ApiError> {
+    caller.require_platform_scopes(role.scopes())?;
+    let detail = "this API key expires, and a user does not: it cannot manage users with a role of the platform";
+    match caller.expires_at {
+        Some(_) => Err(ApiError::new(ErrorCode::Forbidden, detail)),
+        None => Ok(()),
+    }
+}
+
+async fn revoke_what_is_lost(
+    tx: &mut Tx,
+    before: &UserRow,
+    user: &UserRow,
+) -> Result<(), ApiError> {
+    if user.is_blocked {
+        tx.delete_user_sessions(user.id, None).await?;
+        tx.delete_links_of(user.id).await?;
+    } else if user.platform_role != before.platform_role {
+        tx.shorten_user_sessions(user).await?;
+        tx.delete_links_created_by(user.id, None).await?;
+    }
+    Ok(())
+}
+
+async fn locked(tx: &mut Tx, name: &str) -> Result<UserRow, ApiError> {
+    let id = found(tx, name).await?.id;
+    tx.lock_user(id)
+        .await?
+        .ok_or_else(|| ApiError::no_such("user", name))
+}
+
+async fn found(tx: &mut Tx, name: &str) -> Result<UserRow, ApiError> {
+    let user = match (name.parse(), name.parse()) {
+        (Ok(id), _) => tx.user(id).await?,
+        (_, Ok(email)) => tx.user_by_email(&email).await?,
+        (Err(_), Err(_)) => None,
+    };
+    user.ok_or_else(|| ApiError::no_such("user", name))
+}
