@@ -102,7 +102,7 @@ async fn credentials_are_found_by_name_prefix_and_label() {
 }
 
 #[tokio::test]
-async fn a_search_by_label_examines_a_bounded_number_for_each_page() {
+async fn a_search_examines_a_bounded_number_for_each_page() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let fill = sqlx::query(
@@ -119,6 +119,11 @@ async fn a_search_by_label_examines_a_bounded_number_for_each_page() {
         let path = format!("{CREDENTIALS}?label={label}");
         assert_eq!(pages(&rig, &path, "username").await, expected);
     }
+    // Of these 1,000 none is online: two pages examine 400 each, and the last one the rest.
+    let _node = AnsweringNode::start(&rig, 1, answer_from(Vec::new())).await;
+    let path = format!("{CREDENTIALS}?online=true&prefix=u01");
+    let found = pages(&rig, &path, "username").await;
+    assert_eq!((found.len(), found.concat().len()), (3, 0));
 }
 
 #[tokio::test]
