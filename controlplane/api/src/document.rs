@@ -1,6 +1,7 @@
 //! The API document, made from the routes. `openapi/tessera.v1.json` is its committed text; a test
 //! compares the two, and writes the file anew when it runs with `TESSERA_BLESS=1`.
 
+mod marks;
 mod operations;
 mod schemas;
 
@@ -62,6 +63,7 @@ pub(crate) fn parts() -> (Router<Arc<App>>, Value) {
     // Serialising it cannot fail: no map has keys that are not text.
     let mut document = serde_json::to_value(document).unwrap_or_default();
     complete(&mut document, &path_parts);
+    marks::add(&mut document);
     (router, document)
 }
 

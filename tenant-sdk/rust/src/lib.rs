@@ -2,7 +2,7 @@
 //!
 //! # Contents
 //! - [`rest`]: [`rest::Client`] over the `/v1` API: typed errors by code, retries that are safe to
-//!   repeat, `ETag`s carried by what was read, lists page by page.
+//!   repeat, `ETag`s carried by what was read, lists page by page. [`rest::Api`] has every operation.
 //! - [`mqtt`]: [`mqtt::connect`] for MQTT 5 and 3.1.1 over TCP, TLS and WebSocket: publish, subscribe, receive.
 //! - [`types`]: the shapes of the REST API.
 //!
@@ -12,6 +12,8 @@
 //! - Every queue is bounded, and every wait ends by a deadline or with the connection.
 //!
 //! # Decisions
+//! - `tenant-sdk/generate` writes the methods of [`rest::Api`] for all operations, also for those that have a method by hand:
+//!   a released method cannot take a new parameter, and a generated one can. No further methods are written by hand.
 //! - The MQTT client does not reconnect by itself: who lost what in between is the caller's to say.
 //! - TLS is the feature `tls`, which is on by default. The system's authorities are trusted, or only those that
 //!   the program names.

@@ -12,11 +12,15 @@
 //! # Ok(()) }
 //! ```
 
+mod api;
+mod call;
 mod client;
 mod clients;
 mod cluster;
+mod download;
 mod endpoints;
 mod error;
+pub mod generated;
 mod listing;
 mod logins;
 mod metrics;
@@ -27,9 +31,14 @@ mod quotas;
 mod resources;
 mod retry;
 mod tenants;
+#[doc(hidden)]
+pub mod untyped;
 mod versioned;
 
+pub use api::Api;
+pub use call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
 pub use client::{Client, ClientBuilder};
+pub use download::Download;
 pub use error::{ApiError, Error};
 pub use listing::Listing;
 pub use objects::{Objects, TenantObject};

@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use reqwest::header::{
-    ACCEPT, CONTENT_TYPE, DATE, ETAG, HeaderMap, HeaderName, HeaderValue, IF_MATCH, LOCATION,
-    RETRY_AFTER,
+    ACCEPT, CONTENT_TYPE, COOKIE, DATE, ETAG, HeaderMap, HeaderName, HeaderValue, IF_MATCH,
+    LOCATION, ORIGIN, RETRY_AFTER, SET_COOKIE,
 };
 use reqwest::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_api_types::{Problem, Secret, headers};
 use tessera_tenancy::OperationId;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::error::{ApiError, Error};
 use super::path::PathAndQuery;
@@ -41,9 +41,20 @@ pub struct Client {
 struct Inner {
     http: reqwest::Client,
     address: String,
-    api_key: Option<Secret>,
+    /// The scheme, host and port of `address`.
+    origin: String,
+    caller: Caller,
     deadline: Duration,
     retry: RetryPolicy,
+}
+
+/// How requests say who sends them.
+#[derive(Debug, Clone)]
+enum Caller {
+    Anonymous,
+    ApiKey(Secret),
+    /// The cookie of a user who has signed in: `NAME=VALUE`.
+    Session(Secret),
 }
 
 impl fmt::Debug for Client {
@@ -60,7 +71,7 @@ pub struct ClientBuilder {
     address: String,
     #[cfg(feature = "tls")]
     authorities: Option<Vec<u8>>,
-    api_key: Option<Secret>,
+    caller: Caller,
     deadline: Duration,
     retry: RetryPolicy,
 }
@@ -69,7 +80,15 @@ impl ClientBuilder {
     /// `tsk_…`, sent as `Authorization: Bearer`. Without one only health is answered.
     #[must_use]
     pub fn api_key(mut self, key: impl Into<String>) -> Self {
-        self.api_key = Some(Secret::new(key.into()));
+        self.caller = Caller::ApiKey(Secret::new(key.into()));
+        self
+    }
+
+    /// Acts as the user who has got this session by signing in, in place of an API key. The client's address must be the
+    /// `--public-url` of the control plane. See [`Call::with_session`](super::Call::with_session).
+    #[must_use]
+    pub fn session(mut self, session: Secret) -> Self {
+        self.caller = Caller::Session(session);
         self
     }
 
@@ -118,7 +137,7 @@ impl ClientBuilder {
             .build()
             .map_err(|error| Error::Options(error.to_string()))?;
         let Self {
-            api_key,
+            caller,
             deadline,
             retry,
             ..
@@ -127,7 +146,8 @@ impl ClientBuilder {
             inner: Arc::new(Inner {
                 http,
                 address,
-                api_key,
+                origin: parsed.origin().ascii_serialization(),
+                caller,
                 deadline,
                 retry,
             }),
@@ -174,6 +194,15 @@ pub(crate) struct Request {
 }
 
 impl Request {
+    /// A request with the rules of its method.
+    pub(crate) fn of(method: Method, path: PathAndQuery) -> Result<Self, Error> {
+        match method {
+            Method::POST => Self::post(path),
+            Method::DELETE => Ok(Self::delete(path)),
+            _ => Ok(Self::new(method, path)),
+        }
+    }
+
     pub(crate) fn get(path: PathAndQuery) -> Self {
         Self::new(Method::GET, path)
     }
@@ -189,10 +218,7 @@ impl Request {
         let mut random = [0; IDEMPOTENCY_KEY_BYTES];
         getrandom::fill(&mut random)
             .map_err(|error| Error::Options(format!("no random bytes: {error}")))?;
-        let key = tessera_tenancy::encode_hex(&random);
-        let mut request = Self::new(Method::POST, path);
-        request.set(HeaderName::from_static(headers::IDEMPOTENCY_KEY), &key)?;
-        Ok(request)
+        Self::new(Method::POST, path).idempotency_key(&tessera_tenancy::encode_hex(&random))
     }
 
     pub(crate) fn put(path: PathAndQuery) -> Self {
@@ -242,6 +268,16 @@ impl Request {
         Ok(self)
     }
 
+    pub(crate) fn idempotency_key(mut self, key: &str) -> Result<Self, Error> {
+        self.set(HeaderName::from_static(headers::IDEMPOTENCY_KEY), key)?;
+        Ok(self)
+    }
+
+    pub(crate) fn map_path(mut self, change: impl FnOnce(PathAndQuery) -> PathAndQuery) -> Self {
+        self.path = change(self.path);
+        self
+    }
+
     fn set(&mut self, name: HeaderName, value: &str) -> Result<(), Error> {
         let value = HeaderValue::from_str(value)
             .map_err(|_| Error::Options(format!("{name}: {value:?} cannot stand in a header")))?;
@@ -257,10 +293,21 @@ pub(crate) struct Response {
     etag: Option<String>,
     location: Option<String>,
     date: Option<String>,
+    /// `NAME=VALUE` of the cookie that it sets.
+    cookie: Option<Secret>,
     body: Bytes,
 }
 
 impl Response {
+    /// The user session that it begins.
+    pub(crate) fn session(&self) -> Result<Secret, Error> {
+        self.cookie.clone().ok_or_else(|| Error::UnexpectedAnswer {
+            url: self.url.clone(),
+            status: self.status.as_u16(),
+            detail: "it begins no session".to_owned(),
+        })
+    }
+
     pub(crate) fn json<T: DeserializeOwned>(self) -> Result<T, Error> {
         serde_json::from_slice(&self.body).map_err(|error| Error::UnexpectedAnswer {
             status: self.status.as_u16(),
@@ -312,7 +359,7 @@ impl Client {
             address: address.into(),
             #[cfg(feature = "tls")]
             authorities: None,
-            api_key: None,
+            caller: Caller::Anonymous,
             deadline: DEADLINE_DEFAULT,
             retry: RetryPolicy::default(),
         }
@@ -324,60 +371,137 @@ impl Client {
     }
 
     pub(crate) async fn send(&self, request: Request) -> Result<Response, Error> {
+        self.with_retries(request.repeat, |left| self.send_once(&request, left))
+            .await
+    }
+
+    /// Returns when a successful response begins.
+    pub(crate) async fn stream(&self, request: Request) -> Result<StreamedBody, Error> {
+        self.with_retries(request.repeat, |left| self.stream_once(&request, left))
+            .await
+    }
+
+    /// `attempt` is given the time that is left of the deadline.
+    async fn with_retries<T, F: Future<Output = Result<T, Error>>>(
+        &self,
+        repeat: Repeat,
+        attempt: impl Fn(Duration) -> F,
+    ) -> Result<T, Error> {
         let deadline = Instant::now() + self.inner.deadline;
-        let mut attempt = 1;
+        let mut attempts = 1;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
-            let error = match self.send_once(&request, left).await {
+            let error = match attempt(left).await {
                 Ok(response) => return Ok(response),
                 Err(error) => error,
             };
             // Without random bytes all clients pause equally long, which is still correct.
             let random = getrandom::u32().unwrap_or(u32::MAX);
             let left = deadline.saturating_duration_since(Instant::now());
-            let state = (attempt, request.repeat);
+            let state = (attempts, repeat);
             let Some(pause) = self.inner.retry.pause(state, &error, random, left) else {
                 return Err(error);
             };
             tokio::time::sleep(pause).await;
-            attempt += 1;
+            attempts += 1;
         }
     }
 
     async fn send_once(&self, request: &Request, left: Duration) -> Result<Response, Error> {
         let url = format!("{}{}", self.inner.address, request.path.text()?);
-        let mut sending = self
-            .inner
-            .http
-            .request(request.method.clone(), &url)
-            .headers(request.headers.clone())
-            .header(ACCEPT, "application/json")
-            .timeout(left);
-        if let Some(key) = &self.inner.api_key {
-            sending = sending.bearer_auth(key.expose());
-        }
-        if let Some(body) = &request.body {
-            sending = sending.body(body.clone());
-        }
-        let response = sending
-            .send()
-            .await
-            .map_err(|error| Error::transport(&url, &error))?;
+        let response = begin(self.prepare(request, &url).timeout(left), &url).await?;
         let (status, headers) = (response.status(), response.headers().clone());
         let body = read_body(response, &url).await?;
-        if status.is_success() {
-            let header = |name| text_of(&headers, name).map(str::to_owned);
-            return Ok(Response {
-                url,
-                status,
-                etag: header(&ETAG),
-                location: header(&LOCATION),
-                date: header(&DATE),
-                body,
-            });
-        }
-        Err(refusal(url, status, &headers, &body))
+        let header = |name| text_of(&headers, name).map(str::to_owned);
+        Ok(Response {
+            url,
+            status,
+            etag: header(&ETAG),
+            location: header(&LOCATION),
+            date: header(&DATE),
+            cookie: cookie_of(&headers),
+            body,
+        })
     }
+
+    async fn stream_once(&self, request: &Request, left: Duration) -> Result<StreamedBody, Error> {
+        let url = format!("{}{}", self.inner.address, request.path.text()?);
+        let begun = timeout(left, begin(self.prepare(request, &url), &url)).await;
+        Ok(StreamedBody {
+            response: begun.map_err(|_| Error::timed_out(&url))??,
+            url,
+            deadline: self.inner.deadline,
+            is_broken: false,
+        })
+    }
+
+    fn prepare(&self, request: &Request, url: &str) -> reqwest::RequestBuilder {
+        let inner = &*self.inner;
+        let sending = inner
+            .http
+            .request(request.method.clone(), url)
+            .headers(request.headers.clone())
+            .header(ACCEPT, "application/json");
+        // Without `Origin`, the API takes a sign-in or a user's write for one that another site has forged.
+        let sending = match &inner.caller {
+            Caller::ApiKey(key) => sending.bearer_auth(key.expose()),
+            Caller::Anonymous => sending.header(ORIGIN, &inner.origin),
+            Caller::Session(cookie) => sending
+                .header(ORIGIN, &inner.origin)
+                .header(COOKIE, cookie.expose()),
+        };
+        match &request.body {
+            Some(body) => sending.body(body.clone()),
+            None => sending,
+        }
+    }
+}
+
+/// The body of a successful response, which is read in parts.
+#[derive(Debug)]
+pub(crate) struct StreamedBody {
+    response: reqwest::Response,
+    url: String,
+    /// How long each part may take.
+    deadline: Duration,
+    /// A body that has failed looks as if it had ended.
+    is_broken: bool,
+}
+
+impl StreamedBody {
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        if self.is_broken {
+            return Err(Error::Options("the download has failed before".to_owned()));
+        }
+        let part = timeout(self.deadline, self.response.chunk()).await;
+        let part = part.map_err(|_| Error::timed_out(&self.url))?;
+        self.is_broken = part.is_err();
+        part.map_err(|error| Error::transport(&self.url, &error))
+    }
+}
+
+/// Sends a request. Returns the response if it is a success, with its body not yet read.
+async fn begin(sending: reqwest::RequestBuilder, url: &str) -> Result<reqwest::Response, Error> {
+    let response = sending.send().await;
+    let response = response.map_err(|error| Error::transport(url, &error))?;
+    if response.status().is_success() {
+        return Ok(response);
+    }
+    let (status, headers) = (response.status(), response.headers().clone());
+    let body = read_body(response, url).await?;
+    Err(refusal(url.to_owned(), status, &headers, &body))
+}
+
+/// The first cookie that a response sets. One without a value only removes a cookie.
+fn cookie_of(headers: &HeaderMap) -> Option<Secret> {
+    let lines = headers.get_all(SET_COOKIE).iter();
+    let mut cookies = lines.filter_map(|line| line.to_str().ok()?.split(';').next());
+    let cookie = cookies.find(|cookie| {
+        cookie
+            .split_once('=')
+            .is_some_and(|(_, value)| !value.is_empty())
+    })?;
+    Some(Secret::new(cookie.to_owned()))
 }
 
 /// The API's address is often copied with the `/v1` that every path begins with.

@@ -86,6 +86,14 @@ impl Error {
             .and_then(|problem| problem.current_etag.as_deref())
     }
 
+    pub(crate) fn timed_out(url: &str) -> Self {
+        Self::Transport {
+            url: url.to_owned(),
+            reason: "timed out".to_owned(),
+            never_sent: false,
+        }
+    }
+
     pub(crate) fn transport(url: &str, error: &reqwest::Error) -> Self {
         // The outer errors repeat the address; the innermost says what happened.
         let mut cause: &dyn std::error::Error = error;

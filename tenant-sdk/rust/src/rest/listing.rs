@@ -1,6 +1,7 @@
 //! A list that is fetched page by page while it is read.
 
 use std::collections::VecDeque;
+use std::marker::PhantomData;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -10,15 +11,17 @@ use super::client::{Client, Request};
 use super::error::Error;
 use super::path::PathAndQuery;
 
-/// The items of a list. At most one page is held.
+/// The items of a list. At most one page is held. The methods of [`Api`](super::Api) name their operation in `O`,
+/// which adds its filters as methods.
 #[derive(Debug)]
-pub struct Listing<T> {
+pub struct Listing<T, O = ()> {
     client: Client,
     path: PathAndQuery,
     page_limit: u32,
     fetched: VecDeque<T>,
     next: Next,
     nodes_missing: u32,
+    operation: PhantomData<O>,
 }
 
 /// A page of any list.
@@ -38,7 +41,7 @@ enum Next {
     End,
 }
 
-impl<T: DeserializeOwned> Listing<T> {
+impl<T: DeserializeOwned, O> Listing<T, O> {
     pub(crate) fn new(client: &Client, path: PathAndQuery) -> Self {
         Self {
             client: client.clone(),
@@ -47,7 +50,13 @@ impl<T: DeserializeOwned> Listing<T> {
             fetched: VecDeque::new(),
             next: Next::First,
             nodes_missing: 0,
+            operation: PhantomData,
         }
+    }
+
+    pub(super) fn with(mut self, name: &str, value: &str) -> Self {
+        self.path = self.path.with(name, value);
+        self
     }
 
     /// How many items a request asks for: 1 to 500. Default 500.

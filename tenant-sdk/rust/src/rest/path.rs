@@ -1,5 +1,10 @@
 //! Paths and queries with their parts encoded.
 
+use serde::Serialize;
+use serde_json::Value;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
 use super::error::Error;
 
 /// Whether a write returns as soon as it is committed.
@@ -64,6 +69,18 @@ impl PathAndQuery {
             ))),
         }
     }
+}
+
+/// A number, a truth value or the case of an enum, as a query has it.
+pub(crate) fn query_text(value: impl Serialize) -> String {
+    let json = serde_json::to_value(value).unwrap_or(Value::Null);
+    json.as_str()
+        .map_or_else(|| json.to_string(), str::to_owned)
+}
+
+/// A time as a query has it. One that RFC 3339 cannot express is sent in another form, and refused by the server.
+pub(crate) fn query_time(time: OffsetDateTime) -> String {
+    time.format(&Rfc3339).unwrap_or_else(|_| time.to_string())
 }
 
 /// Whether a name arrives as one segment of the path. Encoding does not protect it: HTTP libraries resolve `%2E%2E` like

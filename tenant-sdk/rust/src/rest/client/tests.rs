@@ -324,3 +324,84 @@ fn addresses_of_another_form_are_refused_and_keys_are_not_shown() {
     let builder = Client::builder("http://x").api_key("tsk_secret");
     assert!(!format!("{builder:?} {:?}", builder.clone().build().unwrap()).contains("tsk_secret"));
 }
+
+#[tokio::test]
+async fn a_generated_call_is_repeated_as_the_document_says() {
+    let internal = || problem(ErrorCode::Internal, "");
+    let created = answer(201, "etag: \"r1\"\r\n", TENANT);
+    let (client, served) = serve(vec![internal(), created, internal()]).await;
+    let call = client.api().create_tenant(&create().into());
+    let tenant = call
+        .wait(Wait::Applied)
+        .idempotency_key("mine")
+        .await
+        .unwrap();
+    assert_eq!(
+        (tenant.slug.as_str(), tenant.etag.as_str()),
+        ("acme", "\"r1\"")
+    );
+    let put = client
+        .api()
+        .put_event_webhook("acme", "log", &EventWebhookPut::default());
+    assert_eq!(put.await.unwrap_err().code(), Some(ErrorCode::Internal));
+    let unsafe_name = client.api().delete_client("acme", "..").await;
+    assert!(matches!(unsafe_name, Err(Error::Options(_))));
+    for request in &served.await.unwrap()[..2] {
+        assert!(
+            request.starts_with("POST /v1/tenants?wait=applied HTTP/1.1\r\n"),
+            "{request}"
+        );
+        assert_eq!(header(request, "idempotency-key: "), "mine");
+    }
+}
+
+#[tokio::test]
+async fn a_generated_list_sends_its_filters_with_every_page() {
+    let page = |cursor| {
+        answer(
+            200,
+            "",
+            &format!(r#"{{"data":[{TENANT}],"next_cursor":{cursor}}}"#),
+        )
+    };
+    let (client, served) = serve(vec![page("\"ab\""), page("null")]).await;
+    let listing = client.api().list_tenants().status("active").page_limit(1);
+    assert_eq!(listing.collect(9).await.unwrap().len(), 2);
+    let second = &served.await.unwrap()[1];
+    assert!(
+        second.starts_with("GET /v1/tenants?status=active&limit=1&cursor=ab "),
+        "{second}"
+    );
+}
+
+#[tokio::test]
+async fn a_download_that_is_cut_off_never_looks_complete() {
+    let cut_off = "HTTP/1.1 200 X\r\ntransfer-encoding: chunked\r\n\r\n2\r\na,\r\n".to_owned();
+    let (client, _served) = serve(vec![problem(ErrorCode::Overloaded, ""), cut_off]).await;
+    let mut download = client.api().get_platform_metrics();
+    assert_eq!(download.next().await.unwrap().unwrap(), "a,");
+    assert!(download.next().await.is_err());
+    assert!(download.next().await.is_err());
+}
+
+#[tokio::test]
+async fn a_session_is_sent_as_a_cookie_with_the_origin() {
+    let cookies = "set-cookie: old=; Max-Age=0\r\nset-cookie: tessera=tss_1; HttpOnly\r\n";
+    let (with_key, served) = serve(vec![answer(204, cookies, ""), answer(204, "", "")]).await;
+    let builder = Client::builder(format!("{}/v1", with_key.address()));
+    let anonymous = builder.clone().build().unwrap();
+    let ((), session) = anonymous
+        .api()
+        .replace_cluster_key()
+        .with_session()
+        .await
+        .unwrap();
+    let user = builder.session(session).build().unwrap();
+    user.api().replace_cluster_key().await.unwrap();
+    let requests = served.await.unwrap();
+    assert_eq!(header(&requests[1], "cookie: "), "tessera=tss_1");
+    for request in &requests {
+        assert_eq!(header(request, "origin: "), with_key.address());
+        assert!(!request.contains("authorization"), "{request}");
+    }
+}

@@ -1,0 +1,249 @@
+//! The operations with the tag `billing`.
+
+// Written by tenant-sdk/generate. Do not edit.
+
+use reqwest::Method;
+
+use crate::rest::api::Api;
+use crate::rest::call::{Call, TakesIfMatch, TakesWait};
+use crate::rest::client::Response;
+use crate::rest::listing::Listing;
+use crate::rest::path::{PathAndQuery, query_text};
+use crate::rest::versioned::Versioned;
+use crate::types;
+
+impl Api<'_> {
+    /// Lists the invoices of an organization, the newest first and without their lines.
+    ///
+    /// `GET /v1/organizations/{organization}/invoices`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn list_organization_invoices(
+        self,
+        organization: &str,
+    ) -> Listing<types::Invoice, ListOrganizationInvoices> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "invoices"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Gets an organization's invoice of a month.
+    ///
+    /// The sums are of all its tenants, also of deleted ones. The lines come in pages. A past month without usage has no
+    /// invoice.
+    ///
+    /// `GET /v1/organizations/{organization}/invoices/{month}`
+    ///
+    /// - `organization`: Its id or slug.
+    /// - `month`: Such as `2027-01`, or `current`.
+    pub fn get_organization_invoice(
+        self,
+        organization: &str,
+        month: &str,
+    ) -> Call<types::Invoice, GetOrganizationInvoice> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "invoices", month]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
+    /// Removes the spend limit of an organization.
+    ///
+    /// That ends its stop, and all usage of the running month is charged.
+    ///
+    /// `DELETE /v1/organizations/{organization}/spend-limit`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn delete_organization_spend_limit(
+        self,
+        organization: &str,
+    ) -> Call<(), DeleteOrganizationSpendLimit> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "spend-limit"]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
+    /// Gets the spend limit of an organization.
+    ///
+    /// `GET /v1/organizations/{organization}/spend-limit`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn get_organization_spend_limit(
+        self,
+        organization: &str,
+    ) -> Call<Versioned<types::SpendLimit>, GetOrganizationSpendLimit> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "spend-limit"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets the spend limit for all tenants of an organization together.
+    ///
+    /// If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never lowers what
+    /// the month has cost so far.
+    ///
+    /// `PUT /v1/organizations/{organization}/spend-limit`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn put_organization_spend_limit(
+        self,
+        organization: &str,
+        body: &types::SpendLimitPut,
+    ) -> Call<Versioned<types::SpendLimit>, PutOrganizationSpendLimit> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "spend-limit"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Lists the invoices of all payers in a month, without their lines.
+    ///
+    /// A payer is an organization, or a tenant that has none. Deleted ones are listed too.
+    ///
+    /// `GET /v1/platform/invoices`
+    pub fn list_platform_invoices(self) -> Listing<types::Invoice, ListPlatformInvoices> {
+        let path = PathAndQuery::new(&["v1", "platform", "invoices"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Gets a tenant's invoice of a month.
+    ///
+    /// It has the usage under the tenant's present owner. A past month without usage has no invoice.
+    ///
+    /// `GET /v1/tenants/{tenant}/invoices/{month}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `month`: Such as `2027-01`, or `current`.
+    pub fn get_tenant_invoice(
+        self,
+        tenant: &str,
+        month: &str,
+    ) -> Call<types::Invoice, GetTenantInvoice> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "invoices", month]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
+    /// Removes the spend limit of a tenant.
+    ///
+    /// That ends its stop, and all usage of the running month is charged.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/spend-limit`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn delete_tenant_spend_limit(
+        self,
+        tenant: &str,
+    ) -> Call<Option<types::WriteAccepted>, DeleteTenantSpendLimit> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "spend-limit"]);
+        Call::new(self.client, Method::DELETE, path, Response::optional_json).at_most_once()
+    }
+
+    /// Gets the spend limit of a tenant.
+    ///
+    /// `GET /v1/tenants/{tenant}/spend-limit`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_tenant_spend_limit(
+        self,
+        tenant: &str,
+    ) -> Call<Versioned<types::SpendLimit>, GetTenantSpendLimit> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "spend-limit"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets the spend limit of a tenant.
+    ///
+    /// If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month has cost
+    /// so far.
+    ///
+    /// `PUT /v1/tenants/{tenant}/spend-limit`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn put_tenant_spend_limit(
+        self,
+        tenant: &str,
+        body: &types::SpendLimitPut,
+    ) -> Call<Versioned<types::SpendLimit>, PutTenantSpendLimit> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "spend-limit"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+}
+
+/// The operation [`Api::list_organization_invoices`].
+#[derive(Debug)]
+pub enum ListOrganizationInvoices {}
+
+/// The operation [`Api::get_organization_invoice`].
+#[derive(Debug)]
+pub enum GetOrganizationInvoice {}
+
+impl Call<types::Invoice, GetOrganizationInvoice> {
+    /// Previews the same usage at the newest prices of this plan, without spend limits.
+    pub fn plan(self, plan: &str) -> Self {
+        self.with("plan", plan)
+    }
+
+    /// The lines of so many tenants at most: 1 to 500, 50 unless given.
+    pub fn limit(self, limit: u64) -> Self {
+        self.with("limit", &query_text(limit))
+    }
+
+    /// The `next_cursor` of the response before.
+    pub fn cursor(self, cursor: &str) -> Self {
+        self.with("cursor", cursor)
+    }
+}
+
+/// The operation [`Api::delete_organization_spend_limit`].
+#[derive(Debug)]
+pub enum DeleteOrganizationSpendLimit {}
+
+impl TakesIfMatch for DeleteOrganizationSpendLimit {}
+
+/// The operation [`Api::get_organization_spend_limit`].
+#[derive(Debug)]
+pub enum GetOrganizationSpendLimit {}
+
+/// The operation [`Api::put_organization_spend_limit`].
+#[derive(Debug)]
+pub enum PutOrganizationSpendLimit {}
+
+impl TakesIfMatch for PutOrganizationSpendLimit {}
+
+/// The operation [`Api::list_platform_invoices`].
+#[derive(Debug)]
+pub enum ListPlatformInvoices {}
+
+impl Listing<types::Invoice, ListPlatformInvoices> {
+    /// Such as `2027-01`; the running one unless given.
+    pub fn month(self, month: &str) -> Self {
+        self.with("month", month)
+    }
+
+    /// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer.
+    pub fn by(self, by: &str) -> Self {
+        self.with("by", by)
+    }
+}
+
+/// The operation [`Api::get_tenant_invoice`].
+#[derive(Debug)]
+pub enum GetTenantInvoice {}
+
+impl Call<types::Invoice, GetTenantInvoice> {
+    /// Previews the same usage at the newest prices of this plan, without spend limits.
+    pub fn plan(self, plan: &str) -> Self {
+        self.with("plan", plan)
+    }
+}
+
+/// The operation [`Api::delete_tenant_spend_limit`].
+#[derive(Debug)]
+pub enum DeleteTenantSpendLimit {}
+
+impl TakesWait for DeleteTenantSpendLimit {}
+impl TakesIfMatch for DeleteTenantSpendLimit {}
+
+/// The operation [`Api::get_tenant_spend_limit`].
+#[derive(Debug)]
+pub enum GetTenantSpendLimit {}
+
+/// The operation [`Api::put_tenant_spend_limit`].
+#[derive(Debug)]
+pub enum PutTenantSpendLimit {}
+
+impl TakesWait for PutTenantSpendLimit {}
+impl TakesIfMatch for PutTenantSpendLimit {}

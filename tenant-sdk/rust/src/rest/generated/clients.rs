@@ -1,0 +1,335 @@
+//! The operations with the tag `clients`.
+
+// Written by tenant-sdk/generate. Do not edit.
+
+use reqwest::Method;
+
+use crate::rest::api::Api;
+use crate::rest::call::Call;
+use crate::rest::client::Response;
+use crate::rest::listing::Listing;
+use crate::rest::path::{PathAndQuery, query_text};
+use crate::types;
+
+impl Api<'_> {
+    /// Ends a client's connection and its session: subscriptions, waiting messages, everything.
+    ///
+    /// The same as `delete_client`, with the names in the query. Use it for names that others chose: HTTP libraries and
+    /// proxies change a path that has `.` or `..` in it.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/client`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn delete_client_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<(), DeleteClientByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client"]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(()))
+            .at_most_once()
+            .with("client_id", client_id)
+    }
+
+    /// Tells whether a client is connected, and what is stored for it.
+    ///
+    /// The same as `get_client`, with the names in the query. Use it for names that others chose: HTTP libraries and
+    /// proxies change a path that has `.` or `..` in it.
+    ///
+    /// `GET /v1/tenants/{tenant}/client`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn get_client_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<types::ClientStatus, GetClientByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client"]);
+        Call::new(self.client, Method::GET, path, Response::json).with("client_id", client_id)
+    }
+
+    /// Ends a client's connection. Its stored session stays.
+    ///
+    /// The same as `disconnect_client`, with the names in the query. Use it for names that others chose: HTTP libraries and
+    /// proxies change a path that has `.` or `..` in it.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/client/connection`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn disconnect_client_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<(), DisconnectClientByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "connection"]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(()))
+            .at_most_once()
+            .with("client_id", client_id)
+    }
+
+    /// Ends a subscription of a client, as if the device had asked for it. The client must be connected.
+    ///
+    /// The same as `delete_subscription`, with the names in the query. Use it for names that others chose: HTTP libraries
+    /// and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/client/subscription`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    /// - `filter`: The topic filter.
+    pub fn delete_subscription_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+        filter: &str,
+    ) -> Call<(), DeleteSubscriptionByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "subscription"]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(()))
+            .at_most_once()
+            .with("client_id", client_id)
+            .with("filter", filter)
+    }
+
+    /// Subscribes a client to a topic filter, as if the device had asked for it. The client must be connected.
+    ///
+    /// The same as `put_subscription`, with the names in the query. Use it for names that others chose: HTTP libraries and
+    /// proxies change a path that has `.` or `..` in it.
+    ///
+    /// `PUT /v1/tenants/{tenant}/client/subscription`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    /// - `filter`: The topic filter.
+    pub fn put_subscription_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+        filter: &str,
+        body: &types::SubscriptionPut,
+    ) -> Call<(), PutSubscriptionByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "subscription"]);
+        Call::new(self.client, Method::PUT, path, |_| Ok(()))
+            .body(body)
+            .with("client_id", client_id)
+            .with("filter", filter)
+    }
+
+    /// Lists a client's subscriptions, the shorter topic filters first.
+    ///
+    /// The same as `list_subscriptions`, with the names in the query. Use it for names that others chose: HTTP libraries
+    /// and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `GET /v1/tenants/{tenant}/client/subscriptions`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn list_subscriptions_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Listing<types::ClientSubscription, ListSubscriptionsByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "subscriptions"]);
+        Listing::new(self.client, path).with("client_id", client_id)
+    }
+
+    /// Lists a tenant's clients: those that are connected, and those with a stored session.
+    ///
+    /// The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients
+    /// for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
+    ///
+    /// `GET /v1/tenants/{tenant}/clients`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn list_clients(self, tenant: &str) -> Listing<types::ClientStatus, ListClients> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Ends a client's connection and its session: subscriptions, waiting messages, everything.
+    ///
+    /// The device may connect again, and then begins anew. To keep it out, delete its credential.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/clients/{client_id}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn delete_client(self, tenant: &str, client_id: &str) -> Call<(), DeleteClient> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
+    /// Tells whether a client is connected, and what is stored for it.
+    ///
+    /// 404 if it is not connected and has no stored session.
+    ///
+    /// `GET /v1/tenants/{tenant}/clients/{client_id}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn get_client(self, tenant: &str, client_id: &str) -> Call<types::ClientStatus, GetClient> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
+    /// Ends a client's connection. Its stored session stays.
+    ///
+    /// Devices usually connect again at once. Nothing is done if it is not connected.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/clients/{client_id}/connection`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn disconnect_client(self, tenant: &str, client_id: &str) -> Call<(), DisconnectClient> {
+        let path =
+            PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id, "connection"]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
+    /// Lists a client's subscriptions, the shorter topic filters first.
+    ///
+    /// `GET /v1/tenants/{tenant}/clients/{client_id}/subscriptions`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn list_subscriptions(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Listing<types::ClientSubscription, ListSubscriptions> {
+        let path = PathAndQuery::new(&[
+            "v1",
+            "tenants",
+            tenant,
+            "clients",
+            client_id,
+            "subscriptions",
+        ]);
+        Listing::new(self.client, path)
+    }
+
+    /// Ends a subscription of a client, as if the device had asked for it. The client must be connected.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/clients/{client_id}/subscriptions/{filter}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    /// - `filter`: The topic filter.
+    pub fn delete_subscription(
+        self,
+        tenant: &str,
+        client_id: &str,
+        filter: &str,
+    ) -> Call<(), DeleteSubscription> {
+        let path = PathAndQuery::new(&[
+            "v1",
+            "tenants",
+            tenant,
+            "clients",
+            client_id,
+            "subscriptions",
+            filter,
+        ]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
+    /// Subscribes a client to a topic filter, as if the device had asked for it. The client must be connected.
+    ///
+    /// Its credential's policy decides. Retained messages are sent to it. Encode the filter: `sensors%2F%23` is
+    /// `sensors/#`.
+    ///
+    /// `PUT /v1/tenants/{tenant}/clients/{client_id}/subscriptions/{filter}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    /// - `filter`: The topic filter.
+    pub fn put_subscription(
+        self,
+        tenant: &str,
+        client_id: &str,
+        filter: &str,
+        body: &types::SubscriptionPut,
+    ) -> Call<(), PutSubscription> {
+        let path = PathAndQuery::new(&[
+            "v1",
+            "tenants",
+            tenant,
+            "clients",
+            client_id,
+            "subscriptions",
+            filter,
+        ]);
+        Call::new(self.client, Method::PUT, path, |_| Ok(())).body(body)
+    }
+}
+
+/// The operation [`Api::delete_client_by_query`].
+#[derive(Debug)]
+pub enum DeleteClientByQuery {}
+
+/// The operation [`Api::get_client_by_query`].
+#[derive(Debug)]
+pub enum GetClientByQuery {}
+
+/// The operation [`Api::disconnect_client_by_query`].
+#[derive(Debug)]
+pub enum DisconnectClientByQuery {}
+
+/// The operation [`Api::delete_subscription_by_query`].
+#[derive(Debug)]
+pub enum DeleteSubscriptionByQuery {}
+
+/// The operation [`Api::put_subscription_by_query`].
+#[derive(Debug)]
+pub enum PutSubscriptionByQuery {}
+
+/// The operation [`Api::list_subscriptions_by_query`].
+#[derive(Debug)]
+pub enum ListSubscriptionsByQuery {}
+
+/// The operation [`Api::list_clients`].
+#[derive(Debug)]
+pub enum ListClients {}
+
+impl Listing<types::ClientStatus, ListClients> {
+    /// Only those that are connected, or only those that are not.
+    pub fn online(self, online: bool) -> Self {
+        self.with("online", &query_text(online))
+    }
+
+    /// Only those with this user name, without the tenant.
+    pub fn username(self, username: &str) -> Self {
+        self.with("username", username)
+    }
+
+    /// Only those whose client identifier begins with this.
+    pub fn prefix(self, prefix: &str) -> Self {
+        self.with("prefix", prefix)
+    }
+}
+
+/// The operation [`Api::delete_client`].
+#[derive(Debug)]
+pub enum DeleteClient {}
+
+/// The operation [`Api::get_client`].
+#[derive(Debug)]
+pub enum GetClient {}
+
+/// The operation [`Api::disconnect_client`].
+#[derive(Debug)]
+pub enum DisconnectClient {}
+
+/// The operation [`Api::list_subscriptions`].
+#[derive(Debug)]
+pub enum ListSubscriptions {}
+
+/// The operation [`Api::delete_subscription`].
+#[derive(Debug)]
+pub enum DeleteSubscription {}
+
+/// The operation [`Api::put_subscription`].
+#[derive(Debug)]
+pub enum PutSubscription {}

@@ -1,0 +1,230 @@
+//! The operations with the tag `tenants`.
+
+// Written by tenant-sdk/generate. Do not edit.
+
+use reqwest::Method;
+
+use crate::rest::api::Api;
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::client::Response;
+use crate::rest::listing::Listing;
+use crate::rest::path::PathAndQuery;
+use crate::rest::versioned::Versioned;
+use crate::types;
+
+impl Api<'_> {
+    /// Gives a tenant to an organization, or takes it from one.
+    ///
+    /// The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+    ///
+    /// `PUT /v1/platform/tenants/{tenant}/organization`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn put_tenant_organization(
+        self,
+        tenant: &str,
+        body: &types::TenantOrganizationPut,
+    ) -> Call<Versioned<types::TenantDetails>, PutTenantOrganization> {
+        let path = PathAndQuery::new(&["v1", "platform", "tenants", tenant, "organization"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Lists the tenants that the caller may see, by slug.
+    ///
+    /// `GET /v1/tenants`
+    pub fn list_tenants(self) -> Listing<types::TenantDetails, ListTenants> {
+        let path = PathAndQuery::new(&["v1", "tenants"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Creates a tenant.
+    ///
+    /// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
+    /// many tenants as it may have.
+    ///
+    /// `POST /v1/tenants`
+    pub fn create_tenant(
+        self,
+        body: &types::NewTenant,
+    ) -> Call<Versioned<types::TenantDetails>, CreateTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants"]);
+        Call::new(self.client, Method::POST, path, Response::versioned).body(body)
+    }
+
+    /// Deletes a tenant and everything in it.
+    ///
+    /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
+    /// sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
+    /// `deletion_protected` while the tenant has `deletion_protection`.
+    ///
+    /// `DELETE /v1/tenants/{tenant}`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn delete_tenant(self, tenant: &str) -> Call<Option<types::WriteAccepted>, DeleteTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant]);
+        Call::new(self.client, Method::DELETE, path, Response::optional_json).at_most_once()
+    }
+
+    /// Gets a tenant.
+    ///
+    /// `GET /v1/tenants/{tenant}`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_tenant(self, tenant: &str) -> Call<Versioned<types::TenantDetails>, GetTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Changes a tenant's plan, labels, settings or protection against deletion.
+    ///
+    /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to its
+    /// default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to
+    /// the next message of connected devices.
+    ///
+    /// `PATCH /v1/tenants/{tenant}`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn patch_tenant(
+        self,
+        tenant: &str,
+        body: &types::TenantChange,
+    ) -> Call<Versioned<types::TenantDetails>, PatchTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant]);
+        Call::new(self.client, Method::PATCH, path, Response::versioned).body(body)
+    }
+
+    /// Creates a tenant, or returns the one that has the slug, unchanged.
+    ///
+    /// `PUT /v1/tenants/{tenant}`
+    ///
+    /// - `tenant`: Its slug; its id, if it exists.
+    pub fn ensure_tenant(
+        self,
+        tenant: &str,
+        body: &types::TenantDefinition,
+    ) -> Call<Versioned<types::TenantDetails>, EnsureTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Gets the addresses at which a tenant's devices connect.
+    ///
+    /// `GET /v1/tenants/{tenant}/endpoints`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_endpoints(self, tenant: &str) -> Call<types::Endpoints, GetEndpoints> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "endpoints"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
+    /// Resumes a suspended tenant.
+    ///
+    /// `POST /v1/tenants/{tenant}/resume`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn resume_tenant(
+        self,
+        tenant: &str,
+    ) -> Call<Versioned<types::TenantDetails>, ResumeTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "resume"]);
+        Call::new(self.client, Method::POST, path, Response::versioned)
+    }
+
+    /// Suspends a tenant: its devices are refused and disconnected; what it stored is kept.
+    ///
+    /// `POST /v1/tenants/{tenant}/suspend`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn suspend_tenant(
+        self,
+        tenant: &str,
+    ) -> Call<Versioned<types::TenantDetails>, SuspendTenant> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "suspend"]);
+        Call::new(self.client, Method::POST, path, Response::versioned)
+    }
+}
+
+/// The operation [`Api::put_tenant_organization`].
+#[derive(Debug)]
+pub enum PutTenantOrganization {}
+
+impl TakesWait for PutTenantOrganization {}
+impl TakesIfMatch for PutTenantOrganization {}
+
+/// The operation [`Api::list_tenants`].
+#[derive(Debug)]
+pub enum ListTenants {}
+
+impl Listing<types::TenantDetails, ListTenants> {
+    /// Only those with this status. One of `active`, `suspended`.
+    pub fn status(self, status: &str) -> Self {
+        self.with("status", status)
+    }
+
+    /// Only those whose slug contains this text, in upper or lower case.
+    pub fn q(self, q: &str) -> Self {
+        self.with("q", q)
+    }
+
+    /// Only those with this label: `NAME`, or `NAME=VALUE`.
+    pub fn label(self, label: &str) -> Self {
+        self.with("label", label)
+    }
+
+    /// Only those of this organization: its id or slug.
+    pub fn organization(self, organization: &str) -> Self {
+        self.with("organization", organization)
+    }
+}
+
+/// The operation [`Api::create_tenant`].
+#[derive(Debug)]
+pub enum CreateTenant {}
+
+impl TakesWait for CreateTenant {}
+impl TakesIdempotencyKey for CreateTenant {}
+
+/// The operation [`Api::delete_tenant`].
+#[derive(Debug)]
+pub enum DeleteTenant {}
+
+impl TakesWait for DeleteTenant {}
+impl TakesIfMatch for DeleteTenant {}
+
+/// The operation [`Api::get_tenant`].
+#[derive(Debug)]
+pub enum GetTenant {}
+
+/// The operation [`Api::patch_tenant`].
+#[derive(Debug)]
+pub enum PatchTenant {}
+
+impl TakesWait for PatchTenant {}
+impl TakesIfMatch for PatchTenant {}
+
+/// The operation [`Api::ensure_tenant`].
+#[derive(Debug)]
+pub enum EnsureTenant {}
+
+impl TakesWait for EnsureTenant {}
+impl TakesIfMatch for EnsureTenant {}
+
+/// The operation [`Api::get_endpoints`].
+#[derive(Debug)]
+pub enum GetEndpoints {}
+
+/// The operation [`Api::resume_tenant`].
+#[derive(Debug)]
+pub enum ResumeTenant {}
+
+impl TakesWait for ResumeTenant {}
+impl TakesIfMatch for ResumeTenant {}
+impl TakesIdempotencyKey for ResumeTenant {}
+
+/// The operation [`Api::suspend_tenant`].
+#[derive(Debug)]
+pub enum SuspendTenant {}
+
+impl TakesWait for SuspendTenant {}
+impl TakesIfMatch for SuspendTenant {}
+impl TakesIdempotencyKey for SuspendTenant {}

@@ -1,0 +1,264 @@
+//! The operations with the tag `users`.
+
+// Written by tenant-sdk/generate. Do not edit.
+
+use reqwest::Method;
+
+use crate::rest::api::Api;
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::client::Response;
+use crate::rest::listing::Listing;
+use crate::rest::path::PathAndQuery;
+use crate::rest::versioned::Versioned;
+use crate::types;
+
+impl Api<'_> {
+    /// Lists the identity providers, by name.
+    ///
+    /// `GET /v1/platform/identity-providers`
+    pub fn list_identity_providers(
+        self,
+    ) -> Listing<types::IdentityProvider, ListIdentityProviders> {
+        let path = PathAndQuery::new(&["v1", "platform", "identity-providers"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Deletes an identity provider.
+    ///
+    /// Nobody can sign in through it any more. Its users stay, and so do the sessions that they have.
+    ///
+    /// `DELETE /v1/platform/identity-providers/{identity_provider}`
+    ///
+    /// - `identity_provider`: Its name.
+    pub fn delete_identity_provider(
+        self,
+        identity_provider: &str,
+    ) -> Call<(), DeleteIdentityProvider> {
+        let path = PathAndQuery::new(&["v1", "platform", "identity-providers", identity_provider]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
+    /// Gets an identity provider.
+    ///
+    /// `GET /v1/platform/identity-providers/{identity_provider}`
+    ///
+    /// - `identity_provider`: Its name.
+    pub fn get_identity_provider(
+        self,
+        identity_provider: &str,
+    ) -> Call<Versioned<types::IdentityProvider>, GetIdentityProvider> {
+        let path = PathAndQuery::new(&["v1", "platform", "identity-providers", identity_provider]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Creates or replaces an identity provider, at which people sign in by OIDC.
+    ///
+    /// The provider is not contacted until somebody signs in. Users are known by its issuer, so another name, client or
+    /// secret loses none of them.
+    ///
+    /// `PUT /v1/platform/identity-providers/{identity_provider}`
+    ///
+    /// - `identity_provider`: Its name.
+    pub fn put_identity_provider(
+        self,
+        identity_provider: &str,
+        body: &types::IdentityProviderPut,
+    ) -> Call<Versioned<types::IdentityProvider>, PutIdentityProvider> {
+        let path = PathAndQuery::new(&["v1", "platform", "identity-providers", identity_provider]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Lists the open invitations to roles of the platform, by mail address.
+    ///
+    /// `GET /v1/platform/invitations`
+    pub fn list_platform_invitations(self) -> Listing<types::Invitation, ListPlatformInvitations> {
+        let path = PathAndQuery::new(&["v1", "platform", "invitations"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Invites a person to a role of the platform.
+    ///
+    /// Links and bounds are those of the invitations of an organization.
+    ///
+    /// `POST /v1/platform/invitations`
+    pub fn create_platform_invitation(
+        self,
+        body: &types::PlatformInvitationCreate,
+    ) -> Call<Versioned<types::Invitation>, CreatePlatformInvitation> {
+        let path = PathAndQuery::new(&["v1", "platform", "invitations"]);
+        Call::new(self.client, Method::POST, path, Response::versioned).body(body)
+    }
+
+    /// Withdraws an invitation to a role of the platform.
+    ///
+    /// `DELETE /v1/platform/invitations/{invitation}`
+    ///
+    /// - `invitation`: Its id.
+    pub fn delete_platform_invitation(
+        self,
+        invitation: &str,
+    ) -> Call<(), DeletePlatformInvitation> {
+        let path = PathAndQuery::new(&["v1", "platform", "invitations", invitation]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
+    /// Gets an open invitation to a role of the platform.
+    ///
+    /// `GET /v1/platform/invitations/{invitation}`
+    ///
+    /// - `invitation`: Its id.
+    pub fn get_platform_invitation(
+        self,
+        invitation: &str,
+    ) -> Call<Versioned<types::Invitation>, GetPlatformInvitation> {
+        let path = PathAndQuery::new(&["v1", "platform", "invitations", invitation]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Gets who may sign up, and what they get.
+    ///
+    /// `GET /v1/platform/sign-up`
+    pub fn get_sign_up_settings(self) -> Call<Versioned<types::SignUpSettings>, GetSignUpSettings> {
+        let path = PathAndQuery::new(&["v1", "platform", "sign-up"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Opens or closes sign-up.
+    ///
+    /// The settings also hold for links that were mailed before. They change no organization that exists.
+    ///
+    /// `PUT /v1/platform/sign-up`
+    pub fn put_sign_up_settings(
+        self,
+        body: &types::SignUpSettingsPut,
+    ) -> Call<Versioned<types::SignUpSettings>, PutSignUpSettings> {
+        let path = PathAndQuery::new(&["v1", "platform", "sign-up"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Lists all users, by mail address.
+    ///
+    /// `GET /v1/platform/users`
+    pub fn list_users(self) -> Listing<types::User, ListUsers> {
+        let path = PathAndQuery::new(&["v1", "platform", "users"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Gets a user.
+    ///
+    /// `GET /v1/platform/users/{user}`
+    ///
+    /// - `user`: The user's id or mail address.
+    pub fn get_user(self, user: &str) -> Call<Versioned<types::User>, GetUser> {
+        let path = PathAndQuery::new(&["v1", "platform", "users", user]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Blocks or unblocks a user, or changes the user's role in the platform.
+    ///
+    /// A user who loses a role also loses the links that they have made with it.
+    ///
+    /// `PATCH /v1/platform/users/{user}`
+    ///
+    /// - `user`: The user's id or mail address.
+    pub fn update_user(
+        self,
+        user: &str,
+        body: &types::UserPatch,
+    ) -> Call<Versioned<types::User>, UpdateUser> {
+        let path = PathAndQuery::new(&["v1", "platform", "users", user]);
+        Call::new(self.client, Method::PATCH, path, Response::versioned).body(body)
+    }
+
+    /// Creates a link with which a user sets a new password, and shows it here only.
+    ///
+    /// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+    ///
+    /// `POST /v1/platform/users/{user}/reset-link`
+    ///
+    /// - `user`: The user's id or mail address.
+    pub fn create_password_reset_link(
+        self,
+        user: &str,
+    ) -> Call<types::Link, CreatePasswordResetLink> {
+        let path = PathAndQuery::new(&["v1", "platform", "users", user, "reset-link"]);
+        Call::new(self.client, Method::POST, path, Response::json)
+    }
+}
+
+/// The operation [`Api::list_identity_providers`].
+#[derive(Debug)]
+pub enum ListIdentityProviders {}
+
+/// The operation [`Api::delete_identity_provider`].
+#[derive(Debug)]
+pub enum DeleteIdentityProvider {}
+
+impl TakesWait for DeleteIdentityProvider {}
+impl TakesIfMatch for DeleteIdentityProvider {}
+
+/// The operation [`Api::get_identity_provider`].
+#[derive(Debug)]
+pub enum GetIdentityProvider {}
+
+/// The operation [`Api::put_identity_provider`].
+#[derive(Debug)]
+pub enum PutIdentityProvider {}
+
+impl TakesWait for PutIdentityProvider {}
+impl TakesIfMatch for PutIdentityProvider {}
+
+/// The operation [`Api::list_platform_invitations`].
+#[derive(Debug)]
+pub enum ListPlatformInvitations {}
+
+/// The operation [`Api::create_platform_invitation`].
+#[derive(Debug)]
+pub enum CreatePlatformInvitation {}
+
+impl TakesWait for CreatePlatformInvitation {}
+impl TakesIdempotencyKey for CreatePlatformInvitation {}
+
+/// The operation [`Api::delete_platform_invitation`].
+#[derive(Debug)]
+pub enum DeletePlatformInvitation {}
+
+impl TakesWait for DeletePlatformInvitation {}
+impl TakesIfMatch for DeletePlatformInvitation {}
+
+/// The operation [`Api::get_platform_invitation`].
+#[derive(Debug)]
+pub enum GetPlatformInvitation {}
+
+/// The operation [`Api::get_sign_up_settings`].
+#[derive(Debug)]
+pub enum GetSignUpSettings {}
+
+/// The operation [`Api::put_sign_up_settings`].
+#[derive(Debug)]
+pub enum PutSignUpSettings {}
+
+impl TakesWait for PutSignUpSettings {}
+impl TakesIfMatch for PutSignUpSettings {}
+
+/// The operation [`Api::list_users`].
+#[derive(Debug)]
+pub enum ListUsers {}
+
+/// The operation [`Api::get_user`].
+#[derive(Debug)]
+pub enum GetUser {}
+
+/// The operation [`Api::update_user`].
+#[derive(Debug)]
+pub enum UpdateUser {}
+
+impl TakesWait for UpdateUser {}
+impl TakesIfMatch for UpdateUser {}
+
+/// The operation [`Api::create_password_reset_link`].
+#[derive(Debug)]
+pub enum CreatePasswordResetLink {}
+
+impl TakesWait for CreatePasswordResetLink {}
+impl TakesIdempotencyKey for CreatePasswordResetLink {}

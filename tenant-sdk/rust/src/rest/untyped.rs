@@ -1,0 +1,68 @@
+//! Requests without types, as `tessera api` builds them from the API document. Only for Tessera's own programs: this may change
+//! with each version.
+
+use reqwest::Method;
+use serde_json::Value;
+
+use super::call::Call;
+use super::client::{Client, Request, Response};
+use super::download::Download;
+use super::error::Error;
+use super::path::PathAndQuery;
+
+/// A request of any operation.
+#[derive(Clone, Default)]
+#[expect(missing_debug_implementations, reason = "its body may hold a secret")]
+pub struct UntypedRequest {
+    /// In capital letters.
+    pub method: String,
+    /// The parts of the path, not encoded.
+    pub segments: Vec<String>,
+    /// Names and values, not encoded.
+    pub query: Vec<(String, String)>,
+    /// The header `If-Match`.
+    pub if_match: Option<String>,
+    /// The header `Idempotency-Key`. A POST gets a random one otherwise.
+    pub idempotency_key: Option<String>,
+    /// The body.
+    pub body: Option<Value>,
+    /// Whether it may be sent again after its response was lost.
+    pub is_repeatable: bool,
+}
+
+impl UntypedRequest {
+    /// The call that sends it, and gives the body of a successful response.
+    pub fn call(&self, client: &Client) -> Result<Call<Option<Value>, ()>, Error> {
+        let method = Method::from_bytes(self.method.as_bytes())
+            .map_err(|error| Error::Options(error.to_string()))?;
+        let call = Call::new(client, method, self.path(), Response::optional_json);
+        Ok(call.change(|request| self.complete(request)))
+    }
+
+    /// Reads the response to a GET in parts.
+    pub fn download(&self, client: &Client) -> Download<()> {
+        Download::new(client, self.path())
+    }
+
+    fn complete(&self, request: Request) -> Result<Request, Error> {
+        let mut request = request.if_match(self.if_match.as_deref())?;
+        if let Some(key) = &self.idempotency_key {
+            request = request.idempotency_key(key)?;
+        }
+        if let Some(body) = &self.body {
+            request = request.json(body)?;
+        }
+        if !self.is_repeatable {
+            request = request.at_most_once();
+        }
+        Ok(request)
+    }
+
+    fn path(&self) -> PathAndQuery {
+        let segments: Vec<&str> = self.segments.iter().map(String::as_str).collect();
+        let parameters = self.query.iter();
+        parameters.fold(PathAndQuery::new(&segments), |path, (name, value)| {
+            path.with(name, value)
+        })
+    }
+}
