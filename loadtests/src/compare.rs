@@ -156,7 +156,7 @@ pub(crate) fn source(ready_file: Option<PathBuf>, program: Option<PathBuf>) -> O
 }
 
 /// Each connection is an open file. The brokers that are started here inherit the limit.
-fn raise_open_files() -> anyhow::Result<()> {
+pub(crate) fn raise_open_files() -> anyhow::Result<()> {
     let limit = getrlimit(Resource::Nofile);
     let raised = Rlimit {
         current: limit.maximum,

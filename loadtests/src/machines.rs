@@ -16,6 +16,7 @@ use tessera_sdk::rest::Client;
 use tessera_sdk::types::{Cluster, MemberState};
 use tokio::time::{Instant, sleep};
 
+pub(crate) use self::control_plane::sql;
 use self::control_plane::{API, ControlPlane};
 pub(crate) use self::namespaces::{enter_namespaces, run};
 use crate::compare::programs::{Child, wait_for_port};

@@ -6,6 +6,7 @@
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
 //! - `noisy_neighbour`: measures a quiet tenant beside thirteen kinds of load of another one.
 //! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
+//! - `many_tenants`: measures the control plane and PostgreSQL with many tenants.
 //! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
 //! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
@@ -40,6 +41,7 @@ mod interruption;
 mod kill_rounds;
 mod live_change;
 mod machines;
+mod many_tenants;
 mod memory;
 mod noisy_neighbour;
 mod pairs;
@@ -79,6 +81,9 @@ enum Scenario {
     NoisyNeighbour(noisy_neighbour::NeighbourOptions),
     /// Creates many tenants in a running `tessera dev`, and measures the memory and CPU time that they cost its node
     IdleTenants(idle_tenants::IdleOptions),
+    /// Starts installations with 2,000 and 20,000 tenants. Measures pages of usage, audit log and tenants, and the work of
+    /// PostgreSQL. Needs root and PostgreSQL
+    ManyTenants(many_tenants::ManyTenantsOptions),
     /// Changes a limit in a running `tessera dev`, and measures how soon it is in force on all nodes
     LiveChange(live_change::LiveOptions),
     /// Kills the node of a running `tessera dev` under load, and looks for acknowledged messages that are missing
@@ -119,6 +124,7 @@ async fn main() -> anyhow::Result<()> {
         Scenario::Cost(options) => cost::run(&options).await,
         Scenario::NoisyNeighbour(options) => options.run(arguments.target.ready_file()).await,
         Scenario::IdleTenants(options) => options.run(arguments.target.ready_file()).await,
+        Scenario::ManyTenants(options) => options.run().await,
         Scenario::LiveChange(options) => options.run(arguments.target.ready_file()).await,
         Scenario::Pairs(options) => {
             let target = arguments.target.resolve()?;

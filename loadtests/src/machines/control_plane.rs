@@ -103,6 +103,11 @@ impl ControlPlane {
         self.folder.join("ready.json")
     }
 
+    /// The first process of PostgreSQL, which starts all others.
+    pub(crate) const fn database_pid(&self) -> u32 {
+        self.database.pid
+    }
+
     pub(super) fn key_file(&self, name: &str) -> PathBuf {
         self.folder.join(name).with_extension("key")
     }
@@ -113,6 +118,20 @@ impl ControlPlane {
         }
         self.database.stop().await
     }
+}
+
+/// Runs statements in the control plane's database as a superuser, and returns what they have selected.
+pub(crate) async fn sql(statements: &str) -> anyhow::Result<String> {
+    let arguments = [
+        "-XqAt",
+        "-d",
+        "postgres://postgres@127.0.0.1/tessera",
+        "--command",
+        statements,
+    ];
+    Ok(String::from_utf8(
+        run(&postgres_program("psql"), &arguments).await?,
+    )?)
 }
 
 async fn start_database(folder: &Path) -> anyhow::Result<Child> {
