@@ -1,18 +1,31 @@
-//! Finds the API's address and key for a client command. Options come first, then environment variables, then
-//! the context file of a `tessera dev` that was started in the working folder or in a folder above it.
+//! Finds the API's address for a client command, and who calls it. Options come first, then environment variables. The rest
+//! comes from the session of `tessera sign-in`, and from the context file of a `tessera dev` that was started in the working
+//! folder or in a folder above it.
 
 use std::path::PathBuf;
 
 use anyhow::{Context as _, bail};
+use tessera_api_types::Secret;
 use tessera_sdk::rest::Client;
 
 use crate::output::Format;
+use crate::session_file::{Session, SessionFile};
 use crate::trust::{TrustArgs, host_of, warn_of_plain_text};
 use tessera_api_types::context::Context;
 
 /// Options of every command that calls the API.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ApiArgs {
+    #[command(flatten)]
+    access: AccessArgs,
+    /// How results are printed.
+    #[arg(short, long, global = true, value_enum, default_value_t)]
+    pub(crate) output: Format,
+}
+
+/// The options that say which API is called, and by whom.
+#[derive(Debug, clap::Args)]
+pub(crate) struct AccessArgs {
     /// The address of the API, with or without /v1.
     #[arg(long, global = true, value_name = "URL", env = "TESSERA_API_URL")]
     api_url: Option<String>,
@@ -26,12 +39,20 @@ pub(crate) struct ApiArgs {
     )]
     api_key: Option<String>,
     #[command(flatten)]
+    pub(crate) session_file: SessionFile,
+    #[command(flatten)]
     context: ContextArgs,
     #[command(flatten)]
     trust: TrustArgs,
-    /// How results are printed.
-    #[arg(short, long, global = true, value_enum, default_value_t)]
-    pub(crate) output: Format,
+}
+
+/// Who calls the API.
+#[derive(Debug, PartialEq, Eq)]
+enum Caller {
+    Anonymous,
+    ApiKey(String),
+    /// With the cookie of the user's session.
+    User(Secret),
 }
 
 /// The option that names the context file.
@@ -59,23 +80,79 @@ impl ContextArgs {
 
 impl ApiArgs {
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
+        self.access.client()
+    }
+}
+
+impl AccessArgs {
+    pub(crate) fn client(&self) -> anyhow::Result<Client> {
         let context = match (&self.api_url, &self.api_key) {
             (Some(url), Some(_)) if !self.trust.needs_context(host_of(url)) => None,
             (Some(_) | None, Some(_) | None) => self.context.read()?,
         };
-        let (url, key) = resolve(self.api_url.clone(), self.api_key.clone(), context.as_ref())?;
-        let client = Client::builder(&url).api_key(key);
+        let session = match &self.api_key {
+            Some(_) => None,
+            None => self.session_file.read()?,
+        };
+        let (url, caller) = resolve(
+            self.api_url.clone(),
+            self.api_key.clone(),
+            context.as_ref(),
+            session,
+        )?;
+        if caller == Caller::Anonymous {
+            bail!(
+                "this address needs an API key: give --api-key, set TESSERA_API_KEY, or use `tessera sign-in`"
+            );
+        }
+        self.build(&url, caller, context.as_ref())
+    }
+
+    /// A client for operations that are open to everybody. It has the user's session, if there is one.
+    pub(crate) fn client_without_key(&self) -> anyhow::Result<Client> {
+        let (context, session) = (self.context.read()?, self.session_file.read()?);
+        let (url, caller) = resolve(self.api_url.clone(), None, context.as_ref(), session)?;
+        let caller = match caller {
+            Caller::ApiKey(_) | Caller::Anonymous => Caller::Anonymous,
+            user @ Caller::User(_) => user,
+        };
+        self.build(&url, caller, context.as_ref())
+    }
+
+    pub(crate) fn client_of_session(&self, session: Session) -> anyhow::Result<Client> {
+        let context = self.context.read()?;
+        self.build(
+            &session.api_url,
+            Caller::User(session.cookie),
+            context.as_ref(),
+        )
+    }
+
+    pub(crate) const fn has_key(&self) -> bool {
+        self.api_key.is_some()
+    }
+
+    fn build(
+        &self,
+        url: &str,
+        caller: Caller,
+        context: Option<&Context>,
+    ) -> anyhow::Result<Client> {
+        let client = Client::builder(url);
+        let (client, secret) = match caller {
+            Caller::Anonymous => (client, "the request"),
+            Caller::ApiKey(key) => (client.api_key(key), "the API key"),
+            Caller::User(cookie) => (client.session(cookie), "the session"),
+        };
         if url.starts_with("http://") {
-            warn_of_plain_text(host_of(&url), "the API key", "https://");
+            warn_of_plain_text(host_of(url), secret, "https://");
             return Ok(client.build()?);
         }
-        Ok(
-            match self.trust.authorities(host_of(&url), context.as_ref())? {
-                Some(authorities) => client.ca_certificate(authorities),
-                None => client,
-            }
-            .build()?,
-        )
+        Ok(match self.trust.authorities(host_of(url), context)? {
+            Some(authorities) => client.ca_certificate(authorities),
+            None => client,
+        }
+        .build()?)
     }
 }
 
@@ -83,24 +160,23 @@ fn resolve(
     url: Option<String>,
     key: Option<String>,
     context: Option<&Context>,
-) -> anyhow::Result<(String, String)> {
-    match (url, key, context) {
-        (Some(url), Some(key), _) => Ok((url, key)),
-        // The key in the context is sent only to the installation that it belongs to.
-        (Some(url), None, Some(context)) if is_of(&url, context) => {
-            Ok((url, context.platform_api_key.expose().to_owned()))
-        }
-        (Some(_), None, _) => {
-            bail!("this address needs an API key: give --api-key or set TESSERA_API_KEY")
-        }
-        (None, key, Some(context)) => {
-            let own = || context.platform_api_key.expose().to_owned();
-            Ok((context.api_url.clone(), key.unwrap_or_else(own)))
-        }
-        (None, _, None) => bail!(
-            "no address of an API is known: start an installation with `tessera dev`, or give --api-url and --api-key"
-        ),
-    }
+    session: Option<Session>,
+) -> anyhow::Result<(String, Caller)> {
+    let of_context = || Some(context?.api_url.clone());
+    let of_session = || Some(session.as_ref()?.api_url.clone());
+    let url = url.or_else(of_context).or_else(of_session).context(
+        "no address of an API is known: start an installation with `tessera dev`, or give --api-url and --api-key",
+    )?;
+    // A session, and the key in the context, are sent only to the installation that they belong to.
+    let session = session.filter(|session| is_address(&url, &session.api_url));
+    let context = context.filter(|context| is_of(&url, context));
+    let caller = match (key, session, context) {
+        (Some(key), _, _) => Caller::ApiKey(key),
+        (None, Some(session), _) => Caller::User(session.cookie),
+        (None, None, Some(context)) => Caller::ApiKey(context.platform_api_key.expose().to_owned()),
+        (None, None, None) => Caller::Anonymous,
+    };
+    Ok((url, caller))
 }
 
 fn is_of(url: &str, context: &Context) -> bool {
@@ -123,7 +199,10 @@ mod tests {
         let context = tessera_api_types::context::example();
         let some = |text: &str| Some(text.to_owned());
         let own_url = "http://127.0.0.1:7880";
-        let resolved = |url, key| resolve(url, key, Some(&context)).ok();
+        let resolved = |url, key| match resolve(url, key, Some(&context), None).unwrap() {
+            (url, Caller::ApiKey(key)) => Some((url, key)),
+            (_, Caller::Anonymous | Caller::User(_)) => None,
+        };
         assert_eq!(
             resolved(None, None),
             Some((own_url.into(), "tsk_platform".into()))
@@ -152,6 +231,46 @@ mod tests {
         );
         assert_eq!(resolved(some("http://127.0.0.1:78801"), None), None);
         assert_eq!(resolved(some("http://elsewhere"), None), None);
-        assert!(resolve(None, some("tsk_x"), None).is_err());
+        assert!(resolve(None, some("tsk_x"), None, None).is_err());
+    }
+
+    #[test]
+    fn a_session_stands_between_a_given_key_and_that_of_the_context_and_stays_with_its_address() {
+        let context = tessera_api_types::context::example();
+        let cookie = Secret::new("tessera=tss_x".to_owned());
+        let resolved = |url: Option<&str>, key: Option<&str>, context, of_session: &str| {
+            let session = Session {
+                api_url: of_session.to_owned(),
+                cookie: cookie.clone(),
+            };
+            resolve(
+                url.map(Into::into),
+                key.map(Into::into),
+                context,
+                Some(session),
+            )
+            .unwrap()
+        };
+        let (dev, cloud) = ("http://127.0.0.1:7880", "https://cloud.example.com");
+        let user = || Caller::User(cookie.clone());
+        let key = |key: &str| Caller::ApiKey(key.to_owned());
+        assert_eq!(resolved(None, None, None, cloud), (cloud.into(), user()));
+        assert_eq!(
+            resolved(None, None, Some(&context), dev),
+            (dev.into(), user())
+        );
+        assert_eq!(
+            resolved(None, Some("k"), Some(&context), dev),
+            (dev.into(), key("k"))
+        );
+        assert_eq!(
+            resolved(None, None, Some(&context), cloud),
+            (dev.into(), key("tsk_platform"))
+        );
+        let alike = "https://cloud.example.com.example.org";
+        assert_eq!(
+            resolved(Some(alike), None, None, cloud).1,
+            Caller::Anonymous
+        );
     }
 }

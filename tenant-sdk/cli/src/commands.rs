@@ -1,26 +1,35 @@
 //! The client commands. Each file has one command: its options, its API calls and its output.
 
+pub(crate) mod api;
 pub(crate) mod api_key;
+pub(crate) mod audit;
 pub(crate) mod client;
 pub(crate) mod cluster;
 pub(crate) mod connect_attempts;
 pub(crate) mod credential;
 pub(crate) mod doctor;
+pub(crate) mod invoice;
 pub(crate) mod issuer;
 mod login_args;
+pub(crate) mod member;
 pub(crate) mod mqtt_target;
 mod objects;
 pub(crate) mod operation;
 pub(crate) mod organization;
+mod owner;
 pub(crate) mod plan;
 pub(crate) mod platform;
 pub(crate) mod policy;
 mod policy_args;
 pub(crate) mod publish;
 pub(crate) mod quota;
+pub(crate) mod sign_in;
 pub(crate) mod subscribe;
 pub(crate) mod tenant;
+pub(crate) mod token;
+mod units;
 pub(crate) mod unknown_tenant;
+pub(crate) mod usage;
 pub(crate) mod user;
 pub(crate) mod webhook;
 

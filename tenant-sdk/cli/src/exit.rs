@@ -16,11 +16,24 @@ pub(crate) const CODES_HELP: &str = "Exit codes: 0 success, 1 other error, 2 wro
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Code {
     Failed = 1,
+    WrongArgument = 2,
     NotAuthorised = 3,
     NotFound = 4,
     Conflict = 5,
     Throttled = 7,
 }
+
+/// An argument that is found wrong after the parser of the command line has accepted it.
+#[derive(Debug)]
+pub(crate) struct WrongArgument(pub(crate) String);
+
+impl std::fmt::Display for WrongArgument {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for WrongArgument {}
 
 /// What a line break in the error of a command is.
 #[derive(Debug, Clone, Copy)]
@@ -68,6 +81,9 @@ pub(crate) fn code_of(error: &anyhow::Error) -> Code {
 }
 
 fn code_of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Code> {
+    if cause.is::<WrongArgument>() {
+        return Some(Code::WrongArgument);
+    }
     if let Some(error) = cause.downcast_ref::<rest::Error>() {
         return Some(error.status().map_or(Code::Failed, code_of_status));
     }

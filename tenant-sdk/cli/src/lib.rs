@@ -4,9 +4,11 @@
 //! # Contents
 //! - `command_line`: commands and options. `early_options`: options that stand before the command. `exit`: exit
 //!   codes and error messages.
-//! - `access`: which API and key a command uses. `trust`: which certificates it trusts.
+//! - `access`: which API and key a command uses. `session_file`: the session of a user who has no key. `trust`: which
+//!   certificates it trusts.
 //! - `output`: tables for people, JSON for programs.
-//! - `commands`: the client commands: those that call the REST API, and `pub` and `sub`.
+//! - `commands`: the client commands: those that call the REST API, and `pub` and `sub`. `commands::api` calls any
+//!   operation, so others exist only for what people type often.
 //! - `import`: takes over the logins of another MQTT server.
 //! - `backup`: `backup` and `restore`.
 //!
@@ -25,6 +27,7 @@ mod early_options;
 mod exit;
 mod import;
 mod output;
+mod session_file;
 mod trust;
 
 use std::process::ExitCode;

@@ -7,6 +7,7 @@ use std::io::{self, Write as _};
 
 use serde::Serialize;
 pub(crate) use tessera_tenancy::names::escape;
+use tessera_tenancy::names::is_invisible;
 
 /// How results are printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -22,44 +23,84 @@ pub(crate) enum Format {
 #[derive(Debug)]
 pub(crate) struct Table {
     headings: &'static [&'static str],
-    rows: Vec<Vec<String>>,
+    /// The columns from this one on are aligned to the right.
+    first_number: usize,
+    rows: Vec<Row>,
+}
+
+#[derive(Debug)]
+struct Row {
+    cells: Vec<String>,
+    /// Lines below it, which belong to no column.
+    details: Vec<String>,
 }
 
 impl Table {
     pub(crate) const fn new(headings: &'static [&'static str]) -> Self {
         Self {
             headings,
+            first_number: headings.len(),
             rows: Vec::new(),
         }
     }
 
-    pub(crate) fn row<const N: usize>(&mut self, cells: [String; N]) {
-        debug_assert_eq!(N, self.headings.len());
-        self.rows.push(cells.map(|cell| escape(&cell)).into());
+    /// Aligns this column and those after it to the right.
+    pub(crate) const fn with_numbers_from(mut self, column: usize) -> Self {
+        self.first_number = column;
+        self
     }
 
-    fn text(&self) -> String {
+    pub(crate) fn row<const N: usize>(&mut self, cells: [String; N]) {
+        debug_assert_eq!(N, self.headings.len());
+        self.rows.push(Row {
+            cells: cells.map(|cell| escape(&cell)).into(),
+            details: Vec::new(),
+        });
+    }
+
+    /// Adds indented lines below the last row.
+    pub(crate) fn details(&mut self, lines: &[String]) {
+        if let Some(row) = self.rows.last_mut() {
+            row.details.extend(lines.iter().map(|line| escape(line)));
+        }
+    }
+
+    pub(crate) fn text(&self) -> String {
         let width = |at: usize| {
-            let cells = self.rows.iter().map(|row| row[at].chars().count());
+            let cells = self.rows.iter().map(|row| row.cells[at].chars().count());
             cells.chain([self.headings[at].len()]).max().unwrap_or(0)
         };
         let widths: Vec<usize> = (0..self.headings.len()).map(width).collect();
-        let headings = self
-            .headings
-            .iter()
-            .map(|heading| heading.to_uppercase())
-            .collect();
+        let headings = Row {
+            cells: self
+                .headings
+                .iter()
+                .map(|heading| heading.to_uppercase())
+                .collect(),
+            details: Vec::new(),
+        };
         let mut text = String::new();
         for row in std::iter::once(&headings).chain(&self.rows) {
-            let cells = row
-                .iter()
-                .zip(&widths)
-                .map(|(cell, width)| cell.clone() + &" ".repeat(width - cell.chars().count()));
+            let cells = row.cells.iter().enumerate().map(|(at, cell)| {
+                let padding = " ".repeat(widths[at] - cell.chars().count());
+                if at < self.first_number {
+                    cell.clone() + &padding
+                } else {
+                    padding + cell
+                }
+            });
             text.push_str(cells.collect::<Vec<_>>().join("  ").trim_end());
             text.push('\n');
+            text.extend(row.details.iter().map(|line| format!("    {line}\n")));
         }
         text
     }
+}
+
+/// The case of an enum, as the API spells it.
+pub(crate) fn word(case: impl Serialize) -> String {
+    let json = serde_json::to_value(case).unwrap_or_default();
+    json.as_str().unwrap_or_default().to_owned()
 }
 
 /// Prints a result in the format that was asked for.
@@ -70,9 +111,25 @@ pub(crate) fn print(
 ) -> anyhow::Result<()> {
     let text = match format {
         Format::Table => table().text(),
-        Format::Json => serde_json::to_string_pretty(result)? + "\n",
+        Format::Json => json_text(result)? + "\n",
     };
     Ok(io::stdout().lock().write_all(text.as_bytes())?)
+}
+
+/// Indented JSON in which all invisible characters are escapes. JSON itself asks that only of those below U+0020.
+pub(crate) fn json_text(value: &impl Serialize) -> serde_json::Result<String> {
+    let json = serde_json::to_string_pretty(value)?;
+    let mut text = String::with_capacity(json.len());
+    for character in json.chars() {
+        if character != '\n' && is_invisible(character) {
+            for unit in character.encode_utf16(&mut [0; 2]) {
+                text += &format!("\\u{unit:04x}");
+            }
+        } else {
+            text.push(character);
+        }
+    }
+    Ok(text)
 }
 
 /// Prints a result that has only one format, and lines of its own.
@@ -124,8 +181,17 @@ mod tests {
     fn a_cell_can_neither_steer_the_terminal_nor_forge_a_row() {
         let mut table = Table::new(&["id", "n"]);
         table.row(["\x1b[2J\nb\u{202e}".into(), "1".into()]);
-        let expected = "ID                    N\n\\u{1b}[2J\\nb\\u{202e}  1\n";
+        table.details(&["c\nd".into()]);
+        let expected = "ID                    N\n\\u{1b}[2J\\nb\\u{202e}  1\n    c\\nd\n";
         assert_eq!(table.text(), expected);
+    }
+
+    #[test]
+    fn json_cannot_steer_the_terminal_and_keeps_its_value() {
+        let value = "ä\x1b\u{9b}\u{202e}\u{e0041}\n";
+        let text = json_text(&value).unwrap();
+        assert_eq!(text, r#""ä\u001b\u009b\u202e\udb40\udc41\n""#);
+        assert_eq!(serde_json::from_str::<String>(&text).unwrap(), value);
     }
 
     #[test]

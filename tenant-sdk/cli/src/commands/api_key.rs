@@ -1,12 +1,15 @@
-//! `tessera api-key`: API keys of a tenant or of the platform.
+//! `tessera api-key`: API keys of a tenant, an organization or the platform.
 
 use anyhow::{Context as _, anyhow, ensure};
-use tessera_api_types::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
+use tessera_api_types::{ApiKeyDetails, CreatedApiKey, NewApiKey, Role};
 use tessera_sdk::rest::{Client, Error};
 use tessera_tenancy::{GeneratedSecret, SecretKind};
+use time::OffsetDateTime;
 
+use super::owner::Owner;
+use super::units::{future_time, time_text};
 use crate::access::ApiArgs;
-use crate::output::{Table, note, print, print_text};
+use crate::output::{Table, note, print, print_text, word};
 
 /// The most API keys that are listed.
 const API_KEYS_MAX: usize = 100_000;
@@ -18,6 +21,9 @@ pub(crate) struct ApiKeyArgs {
     /// The tenant whose keys are meant: its id or slug. Default: the keys of the platform.
     #[arg(long, global = true)]
     tenant: Option<String>,
+    /// The organization whose keys are meant: its id or slug. Such a key works in all its tenants.
+    #[arg(long, global = true, conflicts_with = "tenant")]
+    organization: Option<String>,
     #[command(subcommand)]
     action: Action,
 }
@@ -32,13 +38,7 @@ enum Action {
         key: String,
     },
     /// Creates a key and shows its secret. The secret cannot be shown again.
-    Create {
-        /// A name for people.
-        name: String,
-        /// What the key may do. Default: admin.
-        #[arg(long, value_enum)]
-        role: Option<RoleName>,
-    },
+    Create(CreateArgs),
     /// Prints a new key for `tessera control --bootstrap-platform-key-file`. It calls no API.
     ///
     /// The key opens nothing until a control plane is started with it.
@@ -50,18 +50,34 @@ enum Action {
     },
 }
 
+#[derive(Debug, clap::Args)]
+struct CreateArgs {
+    /// A name for people.
+    name: String,
+    /// What the key may do. Default: admin.
+    #[arg(long, value_enum)]
+    role: Option<RoleName>,
+    /// Gives the key only this scope, such as credentials:write. May be given several times. A key of an organization
+    /// may also get tenants:create, tenants:delete, billing:read and billing:write.
+    #[arg(long = "scope", value_name = "SCOPE", value_delimiter = ',')]
+    scopes: Vec<String>,
+    /// When the key expires: after a duration such as 90d, at a date, or at a time such as 2027-01-01T12:00:00Z.
+    #[arg(long, alias = "expires-in", value_name = "TIME", value_parser = future_time)]
+    expires: Option<OffsetDateTime>,
+}
+
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 enum RoleName {
-    /// May read and change everything in its tenant, or on the platform.
+    /// May read and change everything in its tenants, or on the platform.
     Admin,
     /// May only read.
     Viewer,
 }
 
-/// The keys of one tenant, or of the platform.
+/// The keys of one owner.
 struct Keys {
     client: Client,
-    tenant: Option<String>,
+    owner: Owner,
 }
 
 impl ApiKeyArgs {
@@ -70,7 +86,11 @@ impl ApiKeyArgs {
         let keys = || {
             anyhow::Ok(Keys {
                 client: self.api.client()?,
-                tenant: self.tenant.clone(),
+                owner: match (&self.tenant, &self.organization) {
+                    (Some(tenant), _) => Owner::Tenant(tenant.clone()),
+                    (None, Some(organization)) => Owner::Organization(organization.clone()),
+                    (None, None) => Owner::Platform,
+                },
             })
         };
         match self.action {
@@ -83,8 +103,8 @@ impl ApiKeyArgs {
                 let found = found.with_context(|| format!("reading API key {key}"))?;
                 print(format, &found, || table(std::slice::from_ref(&found)))
             }
-            Action::Create { name, role } => {
-                let made = keys()?.create(name, role.unwrap_or(RoleName::Admin)).await;
+            Action::Create(args) => {
+                let made = keys()?.create(args).await;
                 let made = made.context("creating an API key")?;
                 print(format, &made, || {
                     let mut table = Table::new(&["name", "key", "id"]);
@@ -97,8 +117,8 @@ impl ApiKeyArgs {
             }
             Action::Generate => {
                 ensure!(
-                    self.tenant.is_none(),
-                    "only the first key of the platform is generated: use `api-key create` for a tenant"
+                    self.tenant.is_none() && self.organization.is_none(),
+                    "only the first key of the platform is generated: use `api-key create` for others"
                 );
                 let mut random = [0; _];
                 getrandom::fill(&mut random)
@@ -117,62 +137,73 @@ impl ApiKeyArgs {
 }
 
 impl Keys {
-    async fn list(&self) -> Result<Vec<ApiKey>, Error> {
-        let listing = match &self.tenant {
-            Some(tenant) => self.client.tenant(tenant).api_keys(),
-            None => self.client.platform_api_keys(),
-        };
-        listing.collect(API_KEYS_MAX).await
-    }
-
-    async fn get(&self, key: &str) -> Result<ApiKey, Error> {
-        match &self.tenant {
-            Some(tenant) => self.client.tenant(tenant).api_key(key).await,
-            None => self.client.platform_api_key(key).await,
+    async fn list(&self) -> Result<Vec<ApiKeyDetails>, Error> {
+        let api = self.client.api();
+        match &self.owner {
+            Owner::Platform => api.list_platform_api_keys().collect(API_KEYS_MAX).await,
+            Owner::Organization(name) => {
+                api.list_organization_api_keys(name)
+                    .collect(API_KEYS_MAX)
+                    .await
+            }
+            Owner::Tenant(name) => api.list_api_keys(name).collect(API_KEYS_MAX).await,
         }
     }
 
-    async fn create(&self, name: String, role: RoleName) -> Result<ApiKeyWithSecret, Error> {
-        let role = match (&self.tenant, role) {
-            (Some(_), RoleName::Admin) => Role::TenantAdmin,
-            (Some(_), RoleName::Viewer) => Role::TenantViewer,
-            (None, RoleName::Admin) => Role::PlatformAdmin,
-            (None, RoleName::Viewer) => Role::PlatformViewer,
+    async fn get(&self, key: &str) -> Result<ApiKeyDetails, Error> {
+        let api = self.client.api();
+        let found = match &self.owner {
+            Owner::Platform => api.get_platform_api_key(key).await,
+            Owner::Organization(name) => api.get_organization_api_key(name, key).await,
+            Owner::Tenant(name) => api.get_api_key(name, key).await,
         };
-        let create = ApiKeyCreate { name, role };
-        match &self.tenant {
-            Some(tenant) => self.client.tenant(tenant).create_api_key(&create).await,
-            None => self.client.create_platform_api_key(&create).await,
-        }
+        Ok(found?.value)
+    }
+
+    async fn create(&self, args: CreateArgs) -> Result<CreatedApiKey, Error> {
+        let role = match (&self.owner, args.role.unwrap_or(RoleName::Admin)) {
+            (Owner::Platform, RoleName::Admin) => Role::PlatformAdmin,
+            (Owner::Platform, RoleName::Viewer) => Role::PlatformViewer,
+            (Owner::Organization(_) | Owner::Tenant(_), RoleName::Admin) => Role::TenantAdmin,
+            (Owner::Organization(_) | Owner::Tenant(_), RoleName::Viewer) => Role::TenantViewer,
+        };
+        let mut new = NewApiKey::new(args.name, role);
+        new.scopes = Some(args.scopes).filter(|scopes| !scopes.is_empty());
+        new.expires_at = args.expires;
+        let api = self.client.api();
+        let created = match &self.owner {
+            Owner::Platform => api.create_platform_api_key(&new).await,
+            Owner::Organization(name) => api.create_organization_api_key(name, &new).await,
+            Owner::Tenant(name) => api.create_api_key(name, &new).await,
+        };
+        Ok(created?.value)
     }
 
     async fn delete(&self, key: &str) -> Result<(), Error> {
-        match &self.tenant {
-            Some(tenant) => self.client.tenant(tenant).delete_api_key(key).await,
-            None => self.client.delete_platform_api_key(key).await,
+        let api = self.client.api();
+        match &self.owner {
+            Owner::Platform => api.delete_platform_api_key(key).await,
+            Owner::Organization(name) => api.delete_organization_api_key(name, key).await,
+            Owner::Tenant(name) => api.delete_api_key(name, key).await,
         }
     }
 }
 
-fn table(keys: &[ApiKey]) -> Table {
-    let mut table = Table::new(&["name", "role", "begins with", "id"]);
+fn table(keys: &[ApiKeyDetails]) -> Table {
+    let mut table = Table::new(&["name", "role", "begins with", "id", "last used", "expires"]);
+    let time = |time: Option<OffsetDateTime>| time.map_or_else(|| "never".to_owned(), time_text);
     for key in keys {
         table.row([
             key.name.clone(),
-            role_name(key.role).to_owned(),
+            word(key.role),
             format!("tsk_{}", key.key_id.as_str()),
             key.id.to_string(),
+            time(key.last_used_at),
+            time(key.expires_at),
         ]);
+        if let Some(scopes) = &key.scopes {
+            table.details(&[format!("scopes: {}", scopes.join(" "))]);
+        }
     }
     table
-}
-
-/// The name of the role in the API.
-pub(crate) const fn role_name(role: Role) -> &'static str {
-    match role {
-        Role::PlatformAdmin => "platform-admin",
-        Role::PlatformViewer => "platform-viewer",
-        Role::TenantAdmin => "tenant-admin",
-        Role::TenantViewer => "tenant-viewer",
-    }
 }

@@ -89,7 +89,7 @@ fn certificate(given: &str) -> anyhow::Result<String> {
 }
 
 /// The first line of a file, or of standard input.
-fn secret_in(file: &Path) -> anyhow::Result<Secret> {
+pub(super) fn secret_in(file: &Path) -> anyhow::Result<Secret> {
     let text = if file == Path::new("-") {
         let mut text = String::new();
         std::io::stdin().read_to_string(&mut text).map(|_| text)

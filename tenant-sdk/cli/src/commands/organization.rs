@@ -1,7 +1,7 @@
 //! `tessera organization`: customers that own tenants.
 
 use anyhow::Context as _;
-use tessera_api_types::{Organization, OrganizationCreate};
+use tessera_api_types::{OrganizationCreate, OrganizationDetails};
 
 use crate::access::ApiArgs;
 use crate::output::{Table, print};
@@ -19,7 +19,7 @@ pub(crate) struct OrganizationArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists all organizations.
+    /// Lists the organizations that you may see.
     List,
     /// Shows one organization.
     Get {
@@ -41,12 +41,16 @@ impl OrganizationArgs {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
             Action::List => {
-                let listing = client.organizations().collect(ORGANIZATIONS_MAX).await;
+                let listing = client
+                    .api()
+                    .list_organizations()
+                    .collect(ORGANIZATIONS_MAX)
+                    .await;
                 let found = listing.context("listing organizations")?;
                 print(format, &found, || table(&found))
             }
             Action::Get { organization } => {
-                let found = client.organization(&organization).await;
+                let found = client.api().get_organization(&organization).await;
                 let found =
                     found.with_context(|| format!("reading organization {organization}"))?;
                 let found = found.value;
@@ -54,16 +58,17 @@ impl OrganizationArgs {
             }
             Action::Create { slug, name } => {
                 let create = OrganizationCreate { slug, name };
-                let made = client.create_organization(&create).await;
-                let made =
-                    made.with_context(|| format!("creating organization {}", create.slug))?;
+                let made = client.api().create_organization(&create).await;
+                let made = made
+                    .with_context(|| format!("creating organization {}", create.slug))?
+                    .value;
                 print(format, &made, || table(std::slice::from_ref(&made)))
             }
         }
     }
 }
 
-fn table(organizations: &[Organization]) -> Table {
+fn table(organizations: &[OrganizationDetails]) -> Table {
     let mut table = Table::new(&["slug", "name", "id"]);
     for organization in organizations {
         let (slug, name) = (organization.slug.clone(), organization.name.clone());

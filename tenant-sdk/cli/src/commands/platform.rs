@@ -1,11 +1,11 @@
 //! `tessera platform` and `tessera whoami`
 
 use anyhow::Context as _;
-use tessera_api_types::{ConfigStatus, NodeStatus};
+use tessera_api_types::{ConfigStatus, Me, NodeStatus, WhoamiDetails};
 
-use super::api_key::role_name;
+use super::owner::Identity;
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print, print_text};
+use crate::output::{Format, Table, note, print, print_text, word};
 
 /// The most nodes that are listed.
 const NODES_MAX: usize = 10_000;
@@ -134,18 +134,45 @@ pub(crate) struct WhoamiArgs {
 
 impl WhoamiArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        let who = self.api.client()?.whoami().await;
-        let who = who.context("reading the name and role of the API key")?;
-        print(self.api.output, &who, || {
-            let mut table = Table::new(&["name", "role", "tenant", "id"]);
-            let tenant = who.tenant.as_ref().map(|tenant| tenant.slug.to_string());
-            table.row([
-                who.name.clone(),
-                role_name(who.role).to_owned(),
-                tenant.unwrap_or_default(),
-                who.api_key.to_string(),
-            ]);
-            table
+        let identity = Identity::of(&self.api.client()?).await?;
+        print(self.api.output, &identity, || match &identity {
+            Identity::Key(key) => key_table(key),
+            Identity::User(me) => user_table(me),
         })
     }
+}
+
+fn key_table(key: &WhoamiDetails) -> Table {
+    let mut table = Table::new(&["name", "role", "tenant", "id", "organization"]);
+    let tenant = key.tenant.as_ref().map(|tenant| tenant.slug.to_string());
+    let organization = key.organization.as_ref().map(|own| own.slug.clone());
+    table.row([
+        key.name.clone(),
+        word(key.role),
+        tenant.unwrap_or_default(),
+        key.api_key.to_string(),
+        organization.unwrap_or_default(),
+    ]);
+    table
+}
+
+fn user_table(me: &Me) -> Table {
+    let mut table = Table::new(&["address", "name", "id", "roles"]);
+    let memberships = me.memberships.iter();
+    let memberships =
+        memberships.map(|membership| format!("{} of {}", word(membership.role), membership.slug));
+    let roles: Vec<String> = me
+        .user
+        .platform_role
+        .map(word)
+        .into_iter()
+        .chain(memberships)
+        .collect();
+    table.row([
+        me.user.email.clone(),
+        me.user.name.clone(),
+        me.user.id.to_string(),
+        roles.join(", "),
+    ]);
+    table
 }

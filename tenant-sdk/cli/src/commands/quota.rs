@@ -10,6 +10,7 @@ use tessera_sdk::rest::Client;
 use tessera_tenancy::{LIMITS, LimitRow};
 use time::format_description::well_known::Rfc3339;
 
+use super::units::seconds;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, print};
@@ -181,13 +182,29 @@ impl Change {
         let quotas = written
             .with_context(|| format!("changing quotas of {tenant}"))?
             .value;
-        show(format, &quotas)?;
+        show_only(format, &quotas, |quota| self.names(&quota.name))?;
         note_applied("changed", quotas.applied);
         Ok(())
+    }
+
+    fn names(&self, quota: &str) -> bool {
+        match self {
+            Self::Named(patch) => patch.quotas.contains_key(quota),
+            Self::All(put) => put.quotas.contains_key(quota),
+        }
     }
 }
 
 pub(super) fn show(format: Format, quotas: &TenantQuotas) -> anyhow::Result<()> {
+    show_only(format, quotas, |_| true)
+}
+
+/// JSON always has all quotas.
+fn show_only(
+    format: Format,
+    quotas: &TenantQuotas,
+    is_shown: impl Fn(&QuotaDetails) -> bool,
+) -> anyhow::Result<()> {
     print(format, quotas, || {
         let mut table = Table::new(&[
             "quota",
@@ -199,7 +216,7 @@ pub(super) fn show(format: Format, quotas: &TenantQuotas) -> anyhow::Result<()> 
             "peak",
             "exceeded",
         ]);
-        for quota in &quotas.data {
+        for quota in quotas.data.iter().filter(|quota| is_shown(quota)) {
             table.row(row(quota, quotas.plan.as_str()));
         }
         table
@@ -232,17 +249,6 @@ fn row(quota: &QuotaDetails, plan: &str) -> [String; 8] {
         figure(quota.peak),
         figure(quota.exceeded),
     ]
-}
-
-fn seconds(text: &str) -> Result<u64, &'static str> {
-    let mut units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter();
-    let seconds = units.find_map(|(unit, seconds)| {
-        text.strip_suffix(unit)?
-            .parse::<u64>()
-            .ok()?
-            .checked_mul(seconds)
-    });
-    seconds.ok_or("must be a number and one of s, m, h, d")
 }
 
 pub(super) fn quota_value(text: &str) -> Result<(String, Option<u64>), String> {

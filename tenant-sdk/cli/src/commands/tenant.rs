@@ -10,9 +10,10 @@ use tessera_sdk::rest::Client;
 use tessera_tenancy::{SETTINGS, SettingRow};
 
 use super::operation::deleted;
+use super::owner::{Identity, Owner, with_options};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print, print_text};
+use crate::output::{Format, Table, note, print, print_text, word};
 
 /// The most tenants that are listed.
 const TENANTS_MAX: usize = 100_000;
@@ -29,12 +30,8 @@ pub(crate) struct TenantArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists all tenants.
-    List {
-        /// Only those with this status.
-        #[arg(long)]
-        status: Option<Status>,
-    },
+    /// Lists the tenants that you may see.
+    List(ListArgs),
     /// Shows one tenant.
     Get {
         /// The tenant's id or slug.
@@ -129,13 +126,29 @@ enum Action {
 }
 
 #[derive(Debug, clap::Args)]
+struct ListArgs {
+    /// Only those with this status.
+    #[arg(long, value_parser = ["active", "suspended"])]
+    status: Option<String>,
+    /// Only those of this organization: its id or slug.
+    #[arg(long)]
+    organization: Option<String>,
+    /// Only those whose slug contains this text.
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Only those with this label, or with this value of it.
+    #[arg(long, value_name = "KEY[=VALUE]")]
+    label: Option<String>,
+}
+
+#[derive(Debug, clap::Args)]
 struct CreateArgs {
     /// The short name that user names begin with: 1 to 63 of the characters a-z, 0-9 and -, beginning with a letter.
     slug: String,
     /// The plan, which sets the tenant's quotas.
     #[arg(long, default_value = "free")]
     plan: String,
-    /// The organization that owns the tenant: its id or slug.
+    /// The organization that owns the tenant: its id or slug. Default: the one that you belong to, if you are a customer.
     #[arg(long)]
     organization: Option<String>,
     /// A label that you choose. May be given several times.
@@ -151,27 +164,12 @@ struct CreateArgs {
     wait: WaitArgs,
 }
 
-#[derive(Debug, Clone, Copy, clap::ValueEnum)]
-enum Status {
-    Active,
-    Suspended,
-}
-
-impl From<Status> for TenantStatus {
-    fn from(status: Status) -> Self {
-        match status {
-            Status::Active => Self::Active,
-            Status::Suspended => Self::Suspended,
-        }
-    }
-}
-
 impl TenantArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
         let format = self.api.output;
         match self.action {
-            Action::List { status } => list(&client, format, status).await,
+            Action::List(args) => list(&client, format, args).await,
             Action::Get { tenant } => get(&client, format, &tenant).await,
             Action::Endpoints { tenant } => endpoints(&client, format, &tenant).await,
             Action::Metrics { tenant } => metrics(&client, &tenant).await,
@@ -294,10 +292,17 @@ fn settings_patch(settings: Vec<(String, String)>) -> TenantChange {
 }
 
 async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Result<()> {
+    let organization = match args.organization {
+        Some(named) => Some(named),
+        None => match Identity::of(client).await?.owner()? {
+            Owner::Organization(own) => Some(own),
+            Owner::Platform | Owner::Tenant(_) => None,
+        },
+    };
     let mut new = NewTenant::from(TenantCreate {
         slug: args.slug.clone(),
         plan: args.plan,
-        organization: args.organization,
+        organization,
         labels: args.labels.into_iter().collect(),
     });
     new.deletion_protection = args.deletion_protection;
@@ -314,9 +319,15 @@ async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Re
     changed(format, "created", &made.value)
 }
 
-async fn list(client: &Client, format: Format, status: Option<Status>) -> anyhow::Result<()> {
-    let tenants = client
-        .tenants_in_detail(status.map(Into::into))
+async fn list(client: &Client, format: Format, args: ListArgs) -> anyhow::Result<()> {
+    let listing = with_options!(
+        client.api().list_tenants(),
+        status: args.status.as_deref(),
+        organization: args.organization.as_deref(),
+        q: args.search.as_deref(),
+        label: args.label.as_deref(),
+    );
+    let tenants = listing
         .collect(TENANTS_MAX)
         .await
         .context("listing tenants")?;
@@ -356,15 +367,13 @@ fn table(tenants: &[TenantDetails]) -> Table {
         "protected",
     ]);
     for tenant in tenants {
-        let status = match tenant.status {
-            TenantStatus::Active => "active",
-            TenantStatus::Suspended => "suspended",
-        };
-        let (slug, plan) = (tenant.slug.to_string(), tenant.plan.to_string());
+        let cause = tenant
+            .suspended_for
+            .map(|cause| format!(" ({})", word(cause)));
         table.row([
-            slug,
-            plan,
-            status.to_owned(),
+            tenant.slug.to_string(),
+            tenant.plan.to_string(),
+            word(tenant.status) + &cause.unwrap_or_default(),
             settings(tenant.settings),
             labels(&tenant.labels),
             tenant.id.to_string(),
@@ -379,14 +388,21 @@ fn table(tenants: &[TenantDetails]) -> Table {
     table
 }
 
-/// The settings in the form that `tenant set` accepts. Settings that later versions add are shown too.
+/// The settings that differ from their defaults, in the form that `tenant set` accepts.
 fn settings(settings: TenantSettings) -> String {
-    let Ok(serde_json::Value::Object(members)) = serde_json::to_value(settings) else {
-        return String::new();
-    };
-    let pairs = members.iter();
-    let pairs = pairs.map(|(name, value)| format!("{name}={}", value.as_str().unwrap_or_default()));
-    pairs.collect::<Vec<_>>().join(" ")
+    let values = serde_json::to_value(settings).unwrap_or_default();
+    let changed = SETTINGS.iter().filter_map(|row| {
+        let value = values[row.name]
+            .as_str()
+            .filter(|value| *value != row.if_unset)?;
+        Some(format!("{}={value}", row.name))
+    });
+    let changed: Vec<String> = changed.collect();
+    if changed.is_empty() {
+        DEFAULT.to_owned()
+    } else {
+        changed.join(" ")
+    }
 }
 
 fn labels(labels: &BTreeMap<String, String>) -> String {

@@ -1,13 +1,10 @@
 //! `tessera user`: the people who sign in.
 
 use anyhow::Context as _;
-use serde_json::{Value, json};
-use tessera_api_types::Invitation;
-use tessera_domain::{MemberRole, Role};
-use tessera_sdk::rest::untyped::UntypedRequest;
+use tessera_api_types::{InvitationCreate, PlatformInvitationCreate, PlatformRole};
 
+use super::member::{RoleName, show_invitation};
 use crate::access::ApiArgs;
-use crate::output::{Table, note, print};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct UserArgs {
@@ -39,8 +36,8 @@ struct InviteArgs {
     #[arg(long, requires = "role")]
     organization: Option<String>,
     /// The person's role in the organization.
-    #[arg(long, conflicts_with_all = ["platform_admin", "platform_viewer"], value_parser = MemberRole::ALL.map(MemberRole::as_str))]
-    role: Option<String>,
+    #[arg(long, conflicts_with_all = ["platform_admin", "platform_viewer"])]
+    role: Option<RoleName>,
     /// Shows the link instead of mailing it. Only the platform may ask for that.
     #[arg(long)]
     show_link: bool,
@@ -49,49 +46,23 @@ struct InviteArgs {
 impl UserArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let Action::Invite(invite) = self.action;
-        let created = invite.request().call(&self.api.client()?)?.await;
-        let (_, body) = created.with_context(|| format!("inviting {}", invite.email))?;
-        let invitation: Invitation = serde_json::from_value(body.unwrap_or(Value::Null))
-            .context("reading the invitation")?;
-        print(self.api.output, &invitation, || table(&invitation))?;
-        if let Some(link) = &invitation.link {
-            let api_url = link.url.split("/v1/").next().unwrap_or_default();
-            note(&format!(
-                "Pass the token on now: it cannot be shown again. It is used with `tessera sign-in --api-url {api_url} --link TOKEN`."
-            ));
-        }
-        Ok(())
-    }
-}
-
-impl InviteArgs {
-    fn request(&self) -> UntypedRequest {
-        let segments = match &self.organization {
-            Some(organization) => vec!["v1", "organizations", organization, "invitations"],
-            None => vec!["v1", "platform", "invitations"],
+        let client = self.api.client()?;
+        let created = if let (Some(organization), Some(role)) = (&invite.organization, invite.role)
+        {
+            let mut new = InvitationCreate::new(&invite.email, role.into());
+            new.show_link = invite.show_link;
+            client.api().create_invitation(organization, &new).await
+        } else {
+            let role = if invite.platform_admin {
+                PlatformRole::Admin
+            } else {
+                PlatformRole::Viewer
+            };
+            let mut new = PlatformInvitationCreate::new(&invite.email, role);
+            new.show_link = invite.show_link;
+            client.api().create_platform_invitation(&new).await
         };
-        let role = match &self.role {
-            Some(role) => role,
-            None if self.platform_admin => Role::PlatformAdmin.as_str(),
-            None => Role::PlatformViewer.as_str(),
-        };
-        UntypedRequest {
-            method: "POST".to_owned(),
-            segments: segments.into_iter().map(str::to_owned).collect(),
-            body: Some(json!({"email": self.email, "role": role, "show_link": self.show_link})),
-            is_repeatable: true,
-            ..UntypedRequest::default()
-        }
+        let invitation = created.with_context(|| format!("inviting {}", invite.email))?;
+        show_invitation(self.api.output, &invitation)
     }
-}
-
-fn table(invitation: &Invitation) -> Table {
-    let token = invitation.link.as_ref().map(|link| link.token.expose());
-    let mut table = Table::new(&["address", "role", "token"]);
-    table.row([
-        invitation.email.clone(),
-        invitation.role.clone(),
-        token.unwrap_or("sent by mail").to_owned(),
-    ]);
-    table
 }

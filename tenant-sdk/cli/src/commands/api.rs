@@ -1,0 +1,115 @@
+//! `tessera api`: calls any operation of the API document.
+//!
+//! The parser of the command line knows none of the operations, so other commands never pay for reading the document.
+
+mod document;
+mod help;
+mod request;
+mod response;
+mod schema;
+
+use std::io::Read as _;
+use std::path::Path;
+
+use anyhow::{Context as _, ensure};
+use clap::{Args as _, Command};
+
+use self::document::Operation;
+pub(crate) use self::help::with_operations;
+use self::request::RequestArgs;
+pub(crate) use self::response::print_download;
+use crate::access::AccessArgs;
+use crate::exit::WrongArgument;
+use crate::output::print_text;
+
+/// The first line of the help.
+pub(crate) const ABOUT: &str =
+    "Calls any operation of the REST API. Without arguments it lists them";
+/// Largest file that is read. The API takes no body of this size.
+const FILE_BYTES_MAX: u64 = 16 << 20;
+
+#[derive(Debug, clap::Args)]
+#[command(disable_help_flag = true)]
+pub(crate) struct ApiCallArgs {
+    /// The operation, such as `list_tenants`. Without one, all are listed.
+    operation: Option<String>,
+    #[command(flatten)]
+    request: RequestArgs,
+    /// How the result is printed.
+    #[arg(short, long, value_enum, default_value_t, value_name = "json|csv")]
+    output: Format,
+    #[command(flatten)]
+    access: AccessArgs,
+    /// Prints the help of the operation, or of this command.
+    #[arg(short, long)]
+    help: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
+enum Format {
+    /// As the operation returns it, which is JSON unless its help says otherwise.
+    #[default]
+    Json,
+    /// For operations that have a CSV form.
+    Csv,
+}
+
+impl ApiCallArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let Some(name) = &self.operation else {
+            let text = if self.help {
+                let command = Self::augment_args(Command::new("tessera api"));
+                command.about(ABOUT).render_long_help().to_string()
+            } else {
+                help::of_all()
+            };
+            return print_text(&text);
+        };
+        let operation = match self.output {
+            Format::Json => Operation::named(name)?,
+            Format::Csv => Operation::named(name)?
+                .as_csv()
+                .ok_or_else(|| WrongArgument(format!("{name} has no CSV form")))?,
+        };
+        if self.help {
+            return print_text(&help::of(operation));
+        }
+        let request = self.request.build(operation, &mut file_reader())?;
+        let client = if operation.is_public() {
+            self.access.client_without_key()?
+        } else {
+            self.access.client()?
+        };
+        response::print(&client, operation, request).await
+    }
+}
+
+/// A function that reads a file, or standard input for `-`.
+fn file_reader() -> impl FnMut(&Path) -> anyhow::Result<String> {
+    let mut is_input_read = false;
+    move |path| {
+        let source: Box<dyn std::io::Read> = if path == Path::new("-") {
+            let twice = || WrongArgument("standard input can be read only once".to_owned());
+            ensure!(!std::mem::replace(&mut is_input_read, true), twice());
+            Box::new(std::io::stdin())
+        } else {
+            Box::new(std::fs::File::open(path).with_context(|| reading(path))?)
+        };
+        let mut text = String::new();
+        let read = source.take(FILE_BYTES_MAX + 1).read_to_string(&mut text);
+        let bytes = read.with_context(|| reading(path))? as u64;
+        ensure!(
+            bytes <= FILE_BYTES_MAX,
+            "{} has more than {FILE_BYTES_MAX} bytes",
+            path.display()
+        );
+        Ok(text)
+    }
+}
+
+fn reading(path: &Path) -> String {
+    format!("reading {}", path.display())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,184 @@
+//! `tessera member`: the people of an organization.
+
+use anyhow::Context as _;
+use tessera_api_types::{Invitation, InvitationCreate, Member, MemberPatch, MemberRole};
+
+use super::owner::Identity;
+use super::units::time_text;
+use crate::access::ApiArgs;
+use crate::output::{Format, Table, note, print, word};
+
+/// The most members or invitations that are listed.
+const ITEMS_MAX: usize = 100_000;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct MemberArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    /// The id or slug of the organization. Default: the one that you belong to.
+    #[arg(long, global = true)]
+    organization: Option<String>,
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// Lists the members with their roles.
+    List,
+    /// Invites a person by mail. If the installation sends no mail, it prints the token to pass on.
+    Invite {
+        /// The person's mail address.
+        address: String,
+        /// The role that the person gets.
+        #[arg(long, value_enum)]
+        role: RoleName,
+    },
+    /// Lists the invitations that are still open.
+    Invitations,
+    /// Withdraws an invitation.
+    Withdraw {
+        /// Its id.
+        invitation: String,
+    },
+    /// Gives a member another role.
+    Role {
+        /// The member's mail address or id.
+        member: String,
+        /// The new role.
+        role: RoleName,
+    },
+    /// Removes a member. The API keys that the member has created stay valid.
+    Remove {
+        /// The member's mail address or id.
+        member: String,
+    },
+}
+
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub(super) enum RoleName {
+    /// Reads in all tenants of the organization.
+    Viewer,
+    /// Also manages what is inside its tenants.
+    Developer,
+    /// Also manages tenants, keys and all members but owners, and reads invoices.
+    Admin,
+    /// Also manages owners, spend limits and the organization itself.
+    Owner,
+}
+
+impl From<RoleName> for MemberRole {
+    fn from(role: RoleName) -> Self {
+        match role {
+            RoleName::Viewer => Self::Viewer,
+            RoleName::Developer => Self::Developer,
+            RoleName::Admin => Self::Admin,
+            RoleName::Owner => Self::Owner,
+        }
+    }
+}
+
+impl MemberArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let (client, format) = (self.api.client()?, self.api.output);
+        let organization = match self.organization {
+            Some(organization) => organization,
+            None => Identity::of(&client).await?.organization()?,
+        };
+        let api = client.api();
+        match self.action {
+            Action::List => {
+                let found = api.list_members(&organization).collect(ITEMS_MAX).await;
+                let found = found.context("listing members")?;
+                print(format, &found, || members(&found))
+            }
+            Action::Invite { address, role } => {
+                let new = InvitationCreate::new(&address, role.into());
+                let made = api.create_invitation(&organization, &new).await;
+                show_invitation(
+                    format,
+                    &made.with_context(|| format!("inviting {address}"))?.value,
+                )
+            }
+            Action::Invitations => {
+                let found = api.list_invitations(&organization).collect(ITEMS_MAX).await;
+                let found = found.context("listing invitations")?;
+                print(format, &found, || invitations(&found))
+            }
+            Action::Withdraw { invitation } => {
+                let deleted = api.delete_invitation(&organization, &invitation).await;
+                deleted.with_context(|| format!("withdrawing invitation {invitation}"))?;
+                note("withdrawn");
+                Ok(())
+            }
+            Action::Role { member, role } => {
+                let mut patch = MemberPatch::default();
+                patch.role = Some(role.into());
+                let changed = api.update_member(&organization, &member, &patch).await;
+                let changed = changed.with_context(|| format!("changing the role of {member}"))?;
+                print(format, &changed.value, || {
+                    members(std::slice::from_ref(&changed.value))
+                })
+            }
+            Action::Remove { member } => {
+                let deleted = api.delete_member(&organization, &member).await;
+                deleted.with_context(|| format!("removing {member}"))?;
+                note("removed");
+                Ok(())
+            }
+        }
+    }
+}
+
+/// Prints a new invitation, with its token unless that was mailed.
+pub(super) fn show_invitation(format: Format, invitation: &Invitation) -> anyhow::Result<()> {
+    print(format, invitation, || {
+        let token = invitation.link.as_ref().map(|link| link.token.expose());
+        let mut table = Table::new(&["address", "role", "token"]);
+        table.row([
+            invitation.email.clone(),
+            invitation.role.clone(),
+            token.unwrap_or("sent by mail").to_owned(),
+        ]);
+        table
+    })?;
+    if let Some(link) = &invitation.link {
+        let api_url = link.url.split("/v1/").next().unwrap_or_default();
+        note(&format!(
+            "Pass the token on now: it cannot be shown again. It is used with `tessera sign-in --api-url {api_url} --link TOKEN`."
+        ));
+    }
+    Ok(())
+}
+
+fn members(members: &[Member]) -> Table {
+    let mut table = Table::new(&["address", "name", "role", "since", "id"]);
+    for member in members {
+        let remark = if member.email_verified {
+            ""
+        } else {
+            " (not verified)"
+        };
+        table.row([
+            format!("{}{remark}", member.email),
+            member.name.clone(),
+            word(member.role),
+            member.created_at.date().to_string(),
+            member.user.to_string(),
+        ]);
+    }
+    table
+}
+
+fn invitations(invitations: &[Invitation]) -> Table {
+    let mut table = Table::new(&["address", "role", "expires (utc)", "id"]);
+    for invitation in invitations {
+        table.row([
+            invitation.email.clone(),
+            invitation.role.clone(),
+            time_text(invitation.expires_at),
+            invitation.id.to_string(),
+        ]);
+    }
+    table
+}

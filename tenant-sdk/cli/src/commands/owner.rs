@@ -1,0 +1,114 @@
+//! Whose usage, audit log, members or keys a command means.
+
+use anyhow::Context as _;
+use serde::Serialize;
+use tessera_api_types::{Me, WhoamiDetails};
+use tessera_sdk::rest::Client;
+
+use crate::exit::WrongArgument;
+
+/// The status with which `whoami` refuses a user.
+const FORBIDDEN: u16 = 403;
+
+/// With the id or slug.
+#[derive(Debug)]
+pub(super) enum Owner {
+    Platform,
+    Organization(String),
+    Tenant(String),
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct OwnerArgs {
+    /// The id or slug of a tenant.
+    #[arg(long, global = true, conflicts_with = "organization")]
+    tenant: Option<String>,
+    /// The id or slug of an organization. Without it and --tenant: the tenant, organization or platform that you belong to.
+    #[arg(long, global = true)]
+    organization: Option<String>,
+}
+
+impl OwnerArgs {
+    pub(super) async fn owner(&self, client: &Client) -> anyhow::Result<Owner> {
+        match (&self.tenant, &self.organization) {
+            (Some(tenant), _) => Ok(Owner::Tenant(tenant.clone())),
+            (None, Some(organization)) => Ok(Owner::Organization(organization.clone())),
+            (None, None) => Identity::of(client).await?.owner(),
+        }
+    }
+}
+
+/// Who calls the API.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub(super) enum Identity {
+    Key(WhoamiDetails),
+    User(Me),
+}
+
+impl Identity {
+    pub(super) async fn of(client: &Client) -> anyhow::Result<Self> {
+        match client.api().whoami().await {
+            Err(error) if error.status() == Some(FORBIDDEN) => client
+                .api()
+                .get_me()
+                .await
+                .map(|me| Self::User(me.value))
+                .context("reading your account"),
+            key => key
+                .map(Self::Key)
+                .context("reading the name and role of the API key"),
+        }
+    }
+
+    /// What it belongs to.
+    pub(super) fn owner(self) -> anyhow::Result<Owner> {
+        match self {
+            Self::Key(key) => Ok(match (key.tenant, key.organization) {
+                (Some(tenant), _) => Owner::Tenant(tenant.slug.to_string()),
+                (None, Some(organization)) => Owner::Organization(organization.slug),
+                (None, None) => Owner::Platform,
+            }),
+            Self::User(me) if me.user.platform_role.is_some() => Ok(Owner::Platform),
+            Self::User(me) => only_organization(&me).map(Owner::Organization),
+        }
+    }
+
+    /// The one organization that it belongs to.
+    pub(super) fn organization(self) -> anyhow::Result<String> {
+        match self {
+            Self::Key(key) => {
+                let missing = || WrongArgument("give --organization".to_owned());
+                Ok(key.organization.ok_or_else(missing)?.slug)
+            }
+            Self::User(me) => only_organization(&me),
+        }
+    }
+}
+
+fn only_organization(me: &Me) -> anyhow::Result<String> {
+    let slugs: Vec<&str> = me
+        .memberships
+        .iter()
+        .map(|membership| membership.slug.as_str())
+        .collect();
+    let fault = match slugs.as_slice() {
+        [only] => return Ok((*only).to_owned()),
+        [] => "you are a member of no organization".to_owned(),
+        several => format!("give --organization with one of {}", several.join(", ")),
+    };
+    Err(WrongArgument(fault).into())
+}
+
+/// `with_options!(request, from: a, to: b)` calls the methods `from` and `to` of a request for those of the options `a` and
+/// `b` that are set. The requests of the three owners have the same methods, but no type in common.
+macro_rules! with_options {
+    ($request:expr, $($method:ident: $option:expr),+ $(,)?) => {{
+        let mut request = $request;
+        $(if let Some(value) = $option {
+            request = request.$method(value);
+        })+
+        request
+    }};
+}
+pub(super) use with_options;

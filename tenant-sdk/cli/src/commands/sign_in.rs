@@ -1,0 +1,132 @@
+//! `tessera sign-in` and `tessera sign-out`: lets a user work without an API key.
+
+use std::io::{self, IsTerminal as _, Write as _};
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, ensure};
+use tessera_api_types::{ErrorCode, LinkUse, Secret, SignIn};
+
+use super::login_args::secret_in;
+use crate::access::AccessArgs;
+use crate::exit::WrongArgument;
+use crate::output::note;
+use crate::session_file::Session;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct SignInArgs {
+    /// Your mail address.
+    #[arg(
+        value_name = "ADDRESS",
+        required_unless_present = "link",
+        conflicts_with = "link"
+    )]
+    email: Option<String>,
+    /// The token of an invitation, a sign-up or a password reset: tsl_…. A new account or a reset gets the password that you give.
+    #[arg(
+        long,
+        value_name = "TOKEN",
+        env = "TESSERA_LINK",
+        hide_env_values = true
+    )]
+    link: Option<String>,
+    /// Your name, if the link creates your account.
+    #[arg(long, requires = "link")]
+    name: Option<String>,
+    /// Your password. Default: it is asked for.
+    #[arg(long, env = "TESSERA_USER_PASSWORD", hide_env_values = true)]
+    password: Option<String>,
+    /// A file with your password in its first line. `-` reads standard input. It wins over --password.
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<PathBuf>,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+impl SignInArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let client = self.access.client_without_key()?;
+        let password = self.password()?;
+        let file = self.access.session_file.create()?;
+        let signed_in = match self.link {
+            Some(token) => {
+                let mut link = LinkUse::new(Secret::new(token));
+                (link.password, link.name) = (Some(password), self.name);
+                client.api().use_link(&link).with_session().await
+            }
+            None => {
+                let sign_in = SignIn::new(self.email.unwrap_or_default(), password);
+                client.api().sign_in(&sign_in).with_session().await
+            }
+        };
+        let (me, cookie) = signed_in.context("signing in")?;
+        let api_url = client.address().to_owned();
+        file.write(&Session { api_url, cookie })?;
+        note(&format!("signed in as {}", me.user.email));
+        if self.access.has_key() {
+            note("commands use the API key instead, as long as it is set");
+        }
+        Ok(())
+    }
+
+    fn password(&self) -> anyhow::Result<Secret> {
+        match (&self.password_file, &self.password) {
+            (Some(file), _) => secret_in(file),
+            (None, Some(password)) => Ok(Secret::new(password.clone())),
+            (None, None) => ask_for_password(),
+        }
+    }
+}
+
+fn ask_for_password() -> anyhow::Result<Secret> {
+    let instead = "give --password-file or set TESSERA_USER_PASSWORD";
+    ensure!(
+        io::stdin().is_terminal(),
+        WrongArgument(format!("a password is needed: {instead}"))
+    );
+    let stty = |setting| {
+        let status = Command::new("stty")
+            .arg(setting)
+            .stdin(Stdio::inherit())
+            .status();
+        status.is_ok_and(|status| status.success())
+    };
+    ensure!(
+        stty("-echo"),
+        "the terminal cannot hide a password: {instead}"
+    );
+    let mut line = String::new();
+    let read = write!(io::stderr(), "Password: ").and_then(|()| io::stdin().read_line(&mut line));
+    stty("echo");
+    note("");
+    read.context("reading the password")?;
+    Ok(Secret::new(line.trim_end_matches(['\r', '\n']).to_owned()))
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct SignOutArgs {
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+impl SignOutArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let Some(session) = self.access.session_file.read()? else {
+            note("nobody is signed in");
+            return Ok(());
+        };
+        let client = self.access.client_of_session(session)?;
+        let ended = client.api().sign_out().await;
+        // Also if the installation is gone, later commands must not try the session.
+        self.access.session_file.remove()?;
+        match ended {
+            Err(error) if error.code() != Some(ErrorCode::Unauthenticated) => {
+                Err(error).context("the session was removed here, but may still be valid")
+            }
+            Ok(()) | Err(_) => {
+                note("signed out");
+                Ok(())
+            }
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! Times, durations and amounts as people type and read them.
+
+use time::format_description::well_known::Rfc3339;
+use time::{Duration, OffsetDateTime, UtcOffset};
+
+/// A duration such as `90s` or `7d`.
+pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
+    let mut units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter();
+    let seconds = units.find_map(|(unit, seconds)| {
+        text.strip_suffix(unit)?
+            .parse::<u64>()
+            .ok()?
+            .checked_mul(seconds)
+    });
+    seconds.ok_or("must be a number and one of s, m, h, d")
+}
+
+/// A time, a date, or a duration before now.
+pub(super) fn past_time(text: &str) -> Result<OffsetDateTime, &'static str> {
+    time_near(text, |span| OffsetDateTime::now_utc().checked_sub(span))
+}
+
+/// A time, a date, or a duration after now.
+pub(super) fn future_time(text: &str) -> Result<OffsetDateTime, &'static str> {
+    time_near(text, |span| OffsetDateTime::now_utc().checked_add(span))
+}
+
+fn time_near(
+    text: &str,
+    from_now: impl Fn(Duration) -> Option<OffsetDateTime>,
+) -> Result<OffsetDateTime, &'static str> {
+    let parse = |text: &str| OffsetDateTime::parse(text, &Rfc3339).ok();
+    let relative = || from_now(Duration::seconds(seconds(text).ok()?.try_into().ok()?));
+    let time = parse(text)
+        .or_else(|| parse(&format!("{text}T00:00:00Z")))
+        .or_else(relative);
+    time.ok_or("must be a time such as 2027-01-01T12:00:00Z, a date such as 2027-01-01, or a duration such as 90m, 12h or 7d")
+}
+
+/// In UTC, to the second.
+pub(super) fn time_text(time: OffsetDateTime) -> String {
+    let time = time.checked_to_offset(UtcOffset::UTC).unwrap_or(time);
+    let (hour, minute, second) = time.to_hms();
+    format!("{} {hour:02}:{minute:02}:{second:02}", time.date())
+}
+
+/// With a comma between thousands.
+pub(super) fn count_text(count: u64) -> String {
+    match count / 1_000 {
+        0 => count.to_string(),
+        thousands => format!("{},{:03}", count_text(thousands), count % 1_000),
+    }
+}
+
+pub(super) fn bytes_text(bytes: u64) -> String {
+    scaled(
+        bytes,
+        "B",
+        &[
+            ("TiB", 1 << 40),
+            ("GiB", 1 << 30),
+            ("MiB", 1 << 20),
+            ("KiB", 1 << 10),
+        ],
+    )
+}
+
+pub(super) fn duration_text(seconds: u64) -> String {
+    scaled(seconds, "s", &[("d", 86_400), ("h", 3_600), ("min", 60)])
+}
+
+/// An amount of millionths, exactly and with at least two decimals.
+pub(super) fn money_text(millionths: u64) -> String {
+    let decimals = format!("{:06}", millionths % 1_000_000);
+    format!(
+        "{}.{:0<2}",
+        count_text(millionths / 1_000_000),
+        decimals.trim_end_matches('0')
+    )
+}
+
+/// In the first of the larger units that it reaches, with one decimal.
+fn scaled(amount: u64, unit: &str, larger: &[(&str, u64)]) -> String {
+    match larger.iter().find(|(_, size)| amount >= *size) {
+        Some((unit, size)) => format!(
+            "{}.{} {unit}",
+            count_text(amount / size),
+            amount % size * 10 / size
+        ),
+        None => format!("{amount} {unit}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_is_exact_a_date_or_a_duration() {
+        let epoch = OffsetDateTime::UNIX_EPOCH;
+        let read = |text| {
+            time_near(text, |span| epoch.checked_add(span))
+                .map(time_text)
+                .ok()
+        };
+        assert_eq!(
+            read("2027-01-01T01:02:03+01:00").unwrap(),
+            "2027-01-01 00:02:03"
+        );
+        assert_eq!(read("2027-03-01").unwrap(), "2027-03-01 00:00:00");
+        assert_eq!(read("36h").unwrap(), "1970-01-02 12:00:00");
+        for wrong in [
+            "",
+            "7",
+            "-1d",
+            "2027-02-30",
+            "9999999999d",
+            "18446744073709551615s",
+        ] {
+            assert_eq!(read(wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn amounts_are_short() {
+        assert_eq!(
+            [0, 999, 1_000_050].map(count_text),
+            ["0", "999", "1,000,050"]
+        );
+        assert_eq!(
+            [1_023, 1_536, u64::MAX].map(bytes_text),
+            ["1023 B", "1.5 KiB", "16,777,215.9 TiB"]
+        );
+        assert_eq!(
+            [59, 90, 864_000].map(duration_text),
+            ["59 s", "1.5 min", "10.0 d"]
+        );
+        assert_eq!(
+            [0, 800, 1_500_000, 1_234_000_001].map(money_text),
+            ["0.00", "0.0008", "1.50", "1,234.000001"]
+        );
+    }
+}
