@@ -39,6 +39,10 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
         return
     if "cursor" in (case.query or {}):
         del case.query["cursor"]
+    # How far apart two times may be depends on the step, which the document cannot say.
+    if case.operation.path.endswith(("/usage", "/usage.csv")):
+        for name in ["from", "to"]:
+            (case.query or {}).pop(name, None)
     headers: MutableMapping[str, Any] = case.headers or {}
     if "If-Match" in headers:
         headers["If-Match"] = "*"

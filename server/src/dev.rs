@@ -94,6 +94,9 @@ pub struct DevArgs {
     /// of them is killed. Default: as many as at the last start, or 1.
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u8).range(1..=9))]
     nodes: Option<u8>,
+    /// How often nodes report what tenants have used: every 1 to 60 seconds. Outside of `tessera dev`, the default is 60.
+    #[arg(long, value_name = "SECONDS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=60))]
+    usage_interval_seconds: u8,
     /// Writes addresses, secrets and process ids to this file (JSON, mode 0600) when everything is ready, and
     /// again after a process was restarted.
     #[arg(long, value_name = "FILE")]

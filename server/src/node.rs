@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::parser::ValueSource;
@@ -129,6 +130,9 @@ struct Flags {
     /// The number of key ranges in a new cluster, for each kind of store.
     #[arg(long, value_name = "RANGES", default_value_t = NodeOptions::INITIAL_RANGES_DEFAULT)]
     initial_ranges: usize,
+    /// How often the node reports what tenants have used: every 1 to 60 seconds. Each report writes rows for each active tenant.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    usage_interval_seconds: u64,
     #[command(flatten)]
     process: ProcessArgs,
 }
@@ -212,6 +216,11 @@ impl NodeArgs {
         held.control_url = pick(flags.control_url, held.control_url, unset("control_url"));
         let ranges = flags.initial_ranges;
         held.initial_ranges = pick(ranges, held.initial_ranges, unset("initial_ranges"));
+        held.usage_interval_seconds = pick(
+            flags.usage_interval_seconds,
+            held.usage_interval_seconds,
+            unset("usage_interval_seconds"),
+        );
         held.log = pick(flags.process.log, held.log, unset("log"));
         held.log_format = pick(
             flags.process.log_format,
@@ -316,7 +325,17 @@ fn node_options(holding: NodeFile, version: &'static str) -> anyhow::Result<Node
         cluster,
         init_cluster: holding.init_cluster.unwrap_or_default(),
         initial_ranges: required(holding.initial_ranges, "initial-ranges")?,
+        usage_interval: usage_interval(holding.usage_interval_seconds)?,
     })
+}
+
+fn usage_interval(seconds: Option<u64>) -> anyhow::Result<Duration> {
+    let seconds = required(seconds, "usage-interval-seconds")?;
+    ensure!(
+        (1..=60).contains(&seconds),
+        "usage-interval-seconds must be from 1 to 60; is {seconds}"
+    );
+    Ok(Duration::from_secs(seconds))
 }
 
 fn cluster_options(

@@ -38,6 +38,7 @@ pub(crate) struct NodeFile {
     pub(crate) server_key_file: Option<PathBuf>,
     pub(crate) init_cluster: Option<bool>,
     pub(crate) initial_ranges: Option<usize>,
+    pub(crate) usage_interval_seconds: Option<u64>,
     pub(crate) cluster_listen: Option<Text<SocketAddr>>,
     pub(crate) cluster_advertise: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]

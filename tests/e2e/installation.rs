@@ -5,13 +5,14 @@ use std::os::unix::fs::{MetadataExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
+use rustix::process::Signal;
 use tempfile::TempDir;
 use tessera_api_types::{CredentialCreate, TenantCreate};
 use tessera_sdk::rest::{Client, Wait};
 use tokio::net::TcpStream;
 
 use crate::clients::Login;
-use crate::dev::{Sandbox, TESSERA, free_port, until};
+use crate::dev::{Sandbox, TESSERA, free_port, is_running, kill, until};
 
 /// The database of the control plane.
 pub(crate) const DATABASE: &str = "tessera";
@@ -308,6 +309,18 @@ impl Installation {
 
     pub(crate) fn stop_control(&mut self) {
         self.control = None;
+    }
+
+    pub(crate) fn kill_node(&mut self) {
+        self.node = None;
+    }
+
+    /// Stops the node as its supervisor does, and waits until it has ended.
+    pub(crate) async fn stop_node(&mut self) {
+        let node = self.node.take().unwrap();
+        let pid = node.0.id();
+        kill(pid, Signal::TERM);
+        until("the node has stopped", || async { !is_running(pid) }).await;
     }
 
     pub(crate) async fn until_ready(&self) {

@@ -64,6 +64,8 @@ pub(crate) struct App {
     pub(crate) streams: Arc<Semaphore>,
     /// Streams that read from the database at once: a quarter of its connections. The others are left to requests.
     pub(crate) stream_reads: Arc<Semaphore>,
+    /// Reports of usage commit one at a time. The others wait for this one permit, so that they hold no connection meanwhile.
+    pub(crate) meter_reports: Semaphore,
     pub(crate) tasks: TaskTracker,
     pub(crate) stopping: CancellationToken,
 }
@@ -107,6 +109,7 @@ impl App {
             visitor_connections: Semaphore::new((connections / 4).max(1)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stream_reads: Arc::new(Semaphore::new((connections / 4).max(1))),
+            meter_reports: Semaphore::new(1),
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),
         })

@@ -150,6 +150,7 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .merge(routes::push::router())
         .merge(routes::check_ins::router())
         .merge(routes::reports::router())
+        .merge(routes::meter_reports::router())
         .merge(routes::node_requests::router())
         .merge(routes::backups::router())
         .merge(query_routes::refusals())

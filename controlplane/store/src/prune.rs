@@ -15,6 +15,7 @@ impl Tx {
             self.prune_refused_connections().await?,
             self.prune_requests().await?,
             self.prune_responses().await?,
+            self.prune_usage().await?,
             self.prune_user_sessions().await?,
             self.prune_links().await?,
             self.prune_attempts().await?,

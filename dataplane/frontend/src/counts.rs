@@ -1,4 +1,6 @@
-//! Counts the messages and bytes of each tenant.
+//! Counts the messages and bytes of each tenant. `tally` turns the counts into its usage.
+
+mod tally;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -7,8 +9,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
 use tessera_limits::TenantLimits;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{Meters, TenantId};
 
+use self::tally::Tally;
 use crate::clock::Clock;
 use crate::fairness::throttle::TenantWork;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
@@ -18,11 +21,14 @@ use crate::metrics::{Counter, DropReason, Drops, Metrics};
 #[derive(Debug)]
 pub(crate) struct TenantCounts {
     received: Counter,
+    /// Among them: those that a policy denied.
+    denied: Counter,
     delivered: Counter,
     bytes_received: Counter,
     bytes_sent: Counter,
     dropped: Drops,
     retained: Counter,
+    tally: Mutex<Tally>,
     metrics: Arc<Metrics>,
     pub(crate) work: Arc<TenantWork>,
     pub(crate) events: TenantEvents,
@@ -37,6 +43,37 @@ impl TenantCounts {
     pub(crate) fn add_received(&self, more: u64) {
         self.received.add(more);
         self.metrics.messages_received.add(more);
+    }
+
+    /// A policy has denied a PUBLISH. It counts as received too, at the end of its turn.
+    pub(crate) fn add_denied(&self) {
+        self.denied.add(1);
+    }
+
+    /// A CONNECT was accepted.
+    pub(crate) fn note_connected(&self) {
+        let (now, permits) = (self.clock.now(), self.limits.connections());
+        self.tally.lock().connect(now, permits);
+    }
+
+    /// A connection with an accepted CONNECT has ended.
+    pub(crate) fn note_disconnected(&self) {
+        let now = self.clock.now();
+        self.tally.lock().disconnect(now);
+    }
+
+    /// What the tenant's connections have used on this node since the last call.
+    pub(crate) fn read_meters(&self) -> Meters {
+        let counters = Meters {
+            messages_in: self.received().saturating_sub(self.denied.get()),
+            messages_out: self.delivered(),
+            messages_dropped: DropReason::ALL.map(|of| self.dropped(of)).iter().sum(),
+            bytes_in: self.bytes_received(),
+            bytes_out: self.bytes_sent(),
+            ..Meters::default()
+        };
+        let (now, permits) = (self.clock.now(), self.limits.connections());
+        self.tally.lock().read(now, permits, counters)
     }
 
     /// Messages were written to clients.
@@ -100,6 +137,8 @@ impl TenantCounts {
 #[derive(Debug)]
 pub(crate) struct AllCounts {
     tenants: Mutex<HashMap<TenantId, Arc<TenantCounts>>>,
+    /// Those of deleted tenants, until their last usage was read.
+    deleted: Mutex<Vec<Arc<TenantCounts>>>,
     metrics: Arc<Metrics>,
     events: Events,
     clock: Clock,
@@ -109,6 +148,7 @@ impl AllCounts {
     pub(crate) fn new(metrics: Arc<Metrics>, events: Events, clock: Clock) -> Self {
         Self {
             tenants: Mutex::default(),
+            deleted: Mutex::default(),
             metrics,
             events,
             clock,
@@ -121,11 +161,13 @@ impl AllCounts {
         let counts = tenants.entry(tenant).or_insert_with(|| {
             Arc::new(TenantCounts {
                 received: Counter::default(),
+                denied: Counter::default(),
                 delivered: Counter::default(),
                 bytes_received: Counter::default(),
                 bytes_sent: Counter::default(),
                 dropped: Drops::default(),
                 retained: Counter::default(),
+                tally: Mutex::default(),
                 work: Arc::new(TenantWork::new(tenant)),
                 events: self.events.of_tenant(tenant),
                 clock: self.clock,
@@ -151,6 +193,16 @@ impl AllCounts {
 
     /// The tenant was deleted.
     pub(crate) fn forget(&self, tenant: TenantId) {
-        self.tenants.lock().remove(&tenant);
+        let counts = self.tenants.lock().remove(&tenant);
+        self.deleted.lock().extend(counts);
+    }
+
+    /// The counts of deleted tenants. Those that no connection holds any more are returned for the last time.
+    pub(crate) fn of_deleted(&self) -> Vec<Arc<TenantCounts>> {
+        let mut deleted = self.deleted.lock();
+        let ended = deleted.extract_if(.., |counts| Arc::strong_count(counts) == 1);
+        let mut all: Vec<_> = ended.collect();
+        all.extend(deleted.iter().cloned());
+        all
     }
 }

@@ -42,6 +42,7 @@ use crate::tenant::connection_limits;
 use crate::tenant::publisher_rights::PublisherRights;
 use crate::usage::UsageMeter;
 use crate::usage::event_counts;
+use crate::usage::meter_reader::MeterReader;
 
 /// How long connections may take to end at shutdown.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
@@ -162,6 +163,11 @@ impl Frontend {
     /// Measures what tenants use of their limits. A node needs one.
     pub fn usage_meter(&self) -> UsageMeter {
         UsageMeter::new(Arc::clone(&self.state))
+    }
+
+    /// Reads what tenants have used. A node needs one.
+    pub fn meter_reader(&self) -> MeterReader {
+        MeterReader::new(Arc::clone(&self.state))
     }
 
     /// The counters of this front end.

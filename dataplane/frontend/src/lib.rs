@@ -26,7 +26,7 @@
 //! - `connected` finds this node's connections from outside their tasks.
 //! - `management` carries out the control plane's requests about clients, sessions and subscriptions.
 //! - `counts` counts the messages and bytes of each tenant, and `metrics` those of all tenants ([`Metrics`]).
-//! - `usage` measures what tenants use of their limits ([`UsageMeter`]).
+//! - `usage` measures what tenants use of their limits ([`UsageMeter`]), and reads their meters ([`MeterReader`]).
 //! - `background` removes what has expired or ended ([`Background`]).
 //!
 //! # Invariants
@@ -87,4 +87,5 @@ pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::Events;
 pub use tessera_login::{LoginOptions, Peer, PeerDetails};
+pub use usage::meter_reader::MeterReader;
 pub use usage::{UsageMeter, UsageReports};

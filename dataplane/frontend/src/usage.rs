@@ -4,8 +4,10 @@
 //! comes once. Each node reports for itself how often a limit was exceeded.
 //!
 //! `totals` reads what a tenant has in the stores. `event_counts` sends tenants periodic events with their message counts.
+//! `meter_reader` reads what they have used, for their history and their bills.
 
 pub(crate) mod event_counts;
+pub(crate) mod meter_reader;
 pub(crate) mod totals;
 
 use std::collections::{BTreeMap, HashMap, VecDeque};

@@ -3,7 +3,7 @@
 //! There are four protocols, because they promise different things:
 //! - `check_in`: each one stands alone, and its response says whether the node may serve.
 //! - `push`: changes of the configuration arrive in order, and are made durable.
-//! - `reports`: a report is repeated until it is accepted, and counts once.
+//! - `reports`: a report is repeated until it is accepted, and counts once. `meter_reports`: the same across restarts of the node.
 //! - `requests`: a request is never repeated, and its response only for a moment.
 //!
 //! They share [`ControlPlane`], which signs what they send, and `backoff`. `endpoint` says where the control plane is.
@@ -11,6 +11,7 @@
 mod backoff;
 mod check_in;
 mod endpoint;
+mod meter_reports;
 mod push;
 mod reports;
 mod requests;
@@ -28,10 +29,11 @@ use tessera_tenancy::FrameKey;
 pub(crate) use self::check_in::CheckInClient;
 pub use self::endpoint::ControlPlaneError;
 pub(crate) use self::endpoint::Endpoint;
+pub(crate) use self::meter_reports::MeterReportSender;
 pub(crate) use self::push::{PushClient, PushProblem};
 #[cfg(test)]
 pub(crate) use self::reports::channel as report_channel;
-pub(crate) use self::reports::{ReportSender, Reporter};
+pub(crate) use self::reports::{ReportError, ReportSender, Reporter};
 pub(crate) use self::requests::{RequestHandler, RequestPoller};
 
 /// The header with the signature of a request or a response.

@@ -13,6 +13,8 @@
 //! - `credential_uses`: reports when credentials were last used.
 //! - `eraser`: removes the data of deleted tenants. `unused_data`: finds data of unknown tenants, and removes
 //!   routes without a session.
+//! - `metering`: keeps what tenants have used on disk until the control plane has it. `usage`: reports what they use of
+//!   their limits.
 //! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
 //! - `disk`: where the configuration is stored. `clock`: where the time of the stores is saved.
 //! - `admin`: `/healthz`, `/readyz`, `/metrics`, `/tenants/{id}`. `figures`: what a tenant has here.
@@ -39,6 +41,7 @@ mod events;
 mod figures;
 mod histogram;
 mod identity;
+mod metering;
 mod metrics;
 mod options;
 mod recover;

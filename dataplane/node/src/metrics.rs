@@ -2,6 +2,7 @@
 //! number of tenants.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use prometheus::core::Collector;
 use prometheus::proto::MetricFamily;
@@ -16,6 +17,7 @@ use tessera_tenancy::LIMITS;
 
 use crate::cluster::ClusterView;
 use crate::histogram::histogram;
+use crate::metering::BacklogFigures;
 
 /// The sources of the figures on `/metrics`.
 #[derive(Debug)]
@@ -30,6 +32,7 @@ pub(crate) struct NodeMetrics {
     /// `None`: they come from the control plane alone.
     pub(crate) tenant_settings: Option<TenantSettings>,
     pub(crate) tls_failures: Arc<TlsFailures>,
+    pub(crate) usage_backlog: Arc<BacklogFigures>,
 }
 
 impl NodeMetrics {
@@ -88,7 +91,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn gauges(&self) -> [(&'static str, &'static str, i64); 4] {
+    fn gauges(&self) -> [(&'static str, &'static str, i64); 5] {
         let revision = self.config.position().1.0;
         let disk = match *self.engine.disk_state().borrow() {
             DiskState::Normal => 0,
@@ -115,6 +118,14 @@ impl NodeMetrics {
                 "tessera_disk_state",
                 "0: there is room, 1: the disk is nearly full, 2: full, nothing more is stored",
                 disk,
+            ),
+            (
+                "tessera_usage_batches_waiting",
+                "batches of usage that wait for the control plane; one more every five minutes while it is away",
+                self.usage_backlog
+                    .waiting
+                    .load(Ordering::Relaxed)
+                    .cast_signed(),
             ),
         ]
     }
@@ -183,7 +194,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn counters(&self) -> [(&'static str, &'static str, u64); 10] {
+    fn counters(&self) -> [(&'static str, &'static str, u64); 11] {
         let metrics = &self.frontend;
         [
             (
@@ -237,6 +248,11 @@ impl NodeMetrics {
                 "tessera_mqtt_sent_bytes_total",
                 "bytes written to devices",
                 metrics.bytes_sent.get(),
+            ),
+            (
+                "tessera_usage_batches_lost_total",
+                "batches of usage that were not counted, because they were damaged, refused or too old",
+                self.usage_backlog.lost.load(Ordering::Relaxed),
             ),
         ]
     }

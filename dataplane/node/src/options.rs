@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use tessera_listeners::ListenerOptions;
 use tessera_tenancy::{FrameKey, ServerKey};
@@ -39,6 +40,8 @@ pub struct NodeOptions {
     pub init_cluster: bool,
     /// Key ranges that a new cluster starts with, per store kind. Ignored afterwards.
     pub initial_ranges: usize,
+    /// How often the node reports what tenants have used.
+    pub usage_interval: Duration,
 }
 
 impl NodeOptions {

@@ -25,8 +25,8 @@ use crate::backup::{BackupParts, Backups};
 use crate::clock;
 use crate::cluster::{CatchUp, ClusterLevel, ClusterMember, ServingMember};
 use crate::control_plane::{
-    CheckInClient, ControlPlane, Endpoint, PushClient, PushProblem, ReportSender, Reporter,
-    RequestPoller,
+    CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, PushProblem,
+    ReportSender, Reporter, RequestPoller,
 };
 use crate::credential_uses;
 use crate::disk::ConfigDisk;
@@ -36,6 +36,7 @@ use crate::error::NodeError;
 use crate::events::Collectors;
 use crate::figures::TenantFigures;
 use crate::identity;
+use crate::metering::{BacklogFigures, Metering};
 use crate::metrics::NodeMetrics;
 use crate::options::NodeOptions;
 use crate::tenant_settings;
@@ -207,6 +208,7 @@ impl Node {
             webhooks: collectors.webhooks(),
             tenant_settings: tenant_settings.clone(),
             tls_failures: Arc::clone(&tls_failures),
+            usage_backlog: self.start_metering(options, &frontend, &control_plane, &tasks)?,
         };
         let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
         let listener = admin_listener(options.admin_listen).await?;
@@ -353,6 +355,23 @@ impl Node {
         );
         tasks.spawn(sender.run(tasks.stop.clone()));
         reporter
+    }
+
+    /// Starts to meter what tenants use, and to report it.
+    fn start_metering(
+        &self,
+        options: &NodeOptions,
+        frontend: &Frontend,
+        control_plane: &ControlPlane,
+        tasks: &Tasks,
+    ) -> Result<Arc<BacklogFigures>, NodeError> {
+        let (reader, disk) = (frontend.meter_reader(), self.engine.disk_state());
+        let metering = Metering::open(&options.data_dir, reader, self.clock.date(), disk)
+            .map_err(|error| not_opened(format_args!("the folder `usage`: {error}")))?;
+        let figures = metering.figures();
+        let sender = MeterReportSender::new(control_plane.clone(), self.acceptance.clone());
+        tasks.spawn(metering.run(sender, options.usage_interval, tasks.stop.clone()));
+        Ok(figures)
     }
 
     /// Starts to carry out the requests of the control plane.

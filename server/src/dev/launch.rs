@@ -47,6 +47,7 @@ pub(crate) struct Launch<'a> {
     /// The path of this program.
     pub(crate) executable: &'a Path,
     pub(crate) ports: Ports,
+    pub(crate) usage_interval_seconds: u8,
 }
 
 impl Launch<'_> {
@@ -97,6 +98,10 @@ impl Launch<'_> {
         own.option("--admin-listen", local(admin).to_string());
         own.option("--control-url", self.ports.api_tls_url());
         own.option("--control-ca-file", &self.certificates.authority);
+        own.option(
+            "--usage-interval-seconds",
+            self.usage_interval_seconds.to_string(),
+        );
         own
     }
 
@@ -217,6 +222,7 @@ mod tests {
             keys: &keys,
             certificates: &certificates::make(&folder).unwrap(),
             executable: Path::new("/bin/tessera"),
+            usage_interval_seconds: 1,
             ports: Ports {
                 mqtt: 1883,
                 mqtts: 8883,

@@ -293,6 +293,7 @@ impl<'a> Session<'a> {
             keys: &self.keys,
             certificates: &self.certificates,
             executable: &self.executable,
+            usage_interval_seconds: self.args.usage_interval_seconds,
             ports,
         }
     }

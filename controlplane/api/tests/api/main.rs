@@ -62,4 +62,5 @@ mod settings;
 mod sign_up;
 mod tenants;
 mod tokens;
+mod usage;
 mod webhooks;

@@ -62,6 +62,7 @@ impl Connection {
         self.report_ended(&session, &end);
         let is_stored = session.inbox.has_queue();
         session.tenant.stored_online.add(-i64::from(is_stored));
+        session.tenant.counts.note_disconnected();
         let connections = &self.state.connections;
         connections.remove(session.tenant.id, &session.outbox);
         let identity = &session.device.identity;

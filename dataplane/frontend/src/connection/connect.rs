@@ -401,6 +401,7 @@ impl Connection {
         self.register(&session);
         let is_stored = session.inbox.has_queue();
         session.tenant.stored_online.add(i64::from(is_stored));
+        session.tenant.counts.note_connected();
         self.state
             .observe(&session.tenant.limits, LimitCode::Connections);
         if is_stored && !session_present {

@@ -91,6 +91,7 @@ impl Connection {
         }
         session.charges.add_publish(bytes);
         if !session.may_publish(&publish.message) {
+            session.tenant.counts.add_denied();
             let text = "the credential's policy does not allow publishing to this topic";
             let reason = ReasonCode::NotAuthorized;
             let outcome = PublishOutcome::refused(reason, text);

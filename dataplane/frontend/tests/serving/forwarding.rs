@@ -13,6 +13,7 @@ use tokio::net::TcpStream;
 
 use crate::client::Hello;
 use crate::harness::{ACME, BETA, Harness, tenant_id};
+use crate::meters;
 use crate::scram::{log_in, secret, set_secrets};
 
 /// Where `acme` is served, if anywhere.
@@ -62,6 +63,9 @@ async fn the_other_node_gets_every_packet_and_the_end_of_the_connection() {
         assert_eq!(device.receive_payload().await, "hello");
         device.hang_up_before(&mut watcher).await;
     }
+    assert_eq!(first.frontend.meter_reader().read(0), []);
+    let metered = meters::read(&mut second.frontend.meter_reader(), 0);
+    assert_eq!(metered.messages_in, 4);
     let _stays = first.connected(&Hello::new(BETA, "stays")).await;
     assert_eq!(first.frontend.connected_tenants(), [tenant_id(BETA)]);
 }

@@ -29,6 +29,7 @@ mod logins;
 mod management;
 mod many_subscriptions;
 mod messages;
+mod meters;
 mod once;
 mod policies;
 mod reauthorised;

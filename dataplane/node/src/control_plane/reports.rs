@@ -21,9 +21,9 @@ use crate::acceptance::{Acceptance, Verdict};
 /// Reports that wait for the control plane. Callers with more wait for room.
 const WAITING_MAX: usize = 256;
 /// Longest wait for one response.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest pause between retries.
-const RETRY_MAX: Duration = Duration::from_secs(5);
+pub(super) const RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// Why a report was not delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -37,7 +37,7 @@ pub(crate) enum ReportError {
 /// A response after which the reports are sent again.
 #[derive(Debug, thiserror::Error)]
 #[error("the control plane answers {0}")]
-struct NotTaken(StatusCode);
+pub(super) struct NotTaken(pub(super) StatusCode);
 
 /// Accepts reports, to be sent. Cheap to clone.
 #[derive(Debug, Clone)]

@@ -5,6 +5,7 @@ use tessera_mqtt::{Packet, Publish, Qos, ReasonCode};
 use super::nodes::{Cluster, NODES};
 use crate::client::{Device, Hello, id};
 use crate::harness::ACME;
+use crate::meters;
 use crate::replay::{check_live_supersedes_retained, slow_clients};
 
 const LEVELS: [Qos; 3] = [Qos::AtMostOnce, Qos::AtLeastOnce, Qos::ExactlyOnce];
@@ -48,6 +49,8 @@ async fn every_level_reaches_transient_and_persistent_sessions_of_every_node_in_
             assert!(received.iter().all(|publish| publish.qos == qos));
         }
     }
+    let metered = NODES.map(|node| meters::read(&mut cluster.frontend(node).meter_reader(), 0));
+    assert_eq!(metered.map(|meters| meters.messages_in), [30, 0, 0]);
     cluster.stop().await;
 }
 

@@ -1,0 +1,97 @@
+//! Reads what tenants have used, for their history and their bills.
+//!
+//! Traffic and time count on the node that serves the connection, so a forwarded connection and a message between nodes count
+//! once. Peaks are those of the whole cluster. Several nodes may report the same peak, because only the largest is kept.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use tessera_limits::TenantLimits;
+use tessera_tenancy::{LimitCode, MeteredTenant, Meters, TenantId};
+
+use crate::state::FrontendState;
+
+/// Tenants whose stored bytes one reading looks up although they may have no connection.
+const SWEPT_PER_READING: usize = 256;
+
+/// Reads the meters of all tenants.
+#[derive(Debug)]
+pub struct MeterReader {
+    state: Arc<FrontendState>,
+    /// The tenants that the present sweep over all of them has not reached yet.
+    unswept: Vec<Arc<TenantLimits>>,
+    day: u64,
+    /// The tenants whose stored bytes a sweep has reported on that day.
+    reported: HashSet<TenantId>,
+}
+
+impl MeterReader {
+    pub(crate) fn new(state: Arc<FrontendState>) -> Self {
+        Self {
+            state,
+            unswept: Vec::new(),
+            day: 0,
+            reported: HashSet::new(),
+        }
+    }
+
+    /// What was used since the last reading. A tenant without usage is left out, and another may be there twice. One that only
+    /// stores data is there once for each `day`.
+    ///
+    /// It reads from the stores, so call it on a thread that serves no connections.
+    pub fn read(&mut self, day: u64) -> Vec<MeteredTenant> {
+        let counts = &self.state.counts;
+        let live = counts.all().into_iter().map(|(_, counts)| counts);
+        let mut usage = Vec::new();
+        for counts in live.chain(counts.of_deleted()) {
+            let (tenant, mut meters) = (counts.limits.tenant(), counts.read_meters());
+            if !meters.is_zero() {
+                meters.merge(self.peaks(&counts.limits));
+                usage.push(MeteredTenant { tenant, meters });
+            }
+        }
+        self.sweep(day, &mut usage);
+        usage
+    }
+
+    /// Adds the stored bytes of the next tenants whose sessions this node leads. Sweeps follow each other without end, so a
+    /// change of the leader makes no tenant miss a day.
+    fn sweep(&mut self, day: u64, usage: &mut Vec<MeteredTenant>) {
+        if std::mem::replace(&mut self.day, day) != day {
+            self.reported.clear();
+        }
+        if self.unswept.is_empty() {
+            self.unswept = self.state.limits.tenants();
+        }
+        let rest = self.unswept.len().saturating_sub(SWEPT_PER_READING);
+        for limits in self.unswept.split_off(rest) {
+            let tenant = limits.tenant();
+            if self.reported.contains(&tenant) || !self.state.inbox.leads_tenant(tenant) {
+                continue;
+            }
+            let meters = Meters {
+                stored_bytes_peak: self.peaks(&limits).stored_bytes_peak,
+                ..Meters::default()
+            };
+            if !meters.is_zero() {
+                self.reported.insert(tenant);
+                usage.push(MeteredTenant { tenant, meters });
+            }
+        }
+    }
+
+    /// What the tenant has now on all nodes. Nothing if this node cannot read its stores.
+    fn peaks(&self, limits: &TenantLimits) -> Meters {
+        let totals = self.state.has_replicas(limits.tenant());
+        let totals = totals.then(|| self.state.totals(limits).ok()).flatten();
+        let sum_of = |codes: &[LimitCode]| -> u64 {
+            let wanted = totals.iter().flatten().filter(|(of, _)| codes.contains(of));
+            wanted.map(|(_, total)| total).sum()
+        };
+        Meters {
+            connections_peak: sum_of(&[LimitCode::Connections]),
+            stored_bytes_peak: sum_of(&[LimitCode::SessionBytes, LimitCode::RetainedBytes]),
+            ..Meters::default()
+        }
+    }
+}
