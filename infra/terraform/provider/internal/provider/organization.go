@@ -25,7 +25,7 @@ type organizationAnswer struct {
 
 func (*organization) schema() schema.Schema {
 	return schema.Schema{
-		Description: "A customer that owns tenants. The API can neither change nor delete it.",
+		Description: "A customer that owns tenants. The provider neither changes nor deletes it.",
 		Attributes: map[string]schema.Attribute{
 			"id": generated("Its id."),
 			// A change is an error, not a replacement: that would replace all of its tenants.
@@ -61,6 +61,6 @@ func (*organization) update(_ context.Context, _ operation, before organization,
 
 func (o *organization) delete(_ context.Context, op operation) error {
 	op.diagnostics.AddWarning("The organization still exists",
-		fmt.Sprintf("The API cannot delete organizations. To use %q again, import it.", o.Slug))
+		fmt.Sprintf("The provider does not delete organizations. To use %q again, import it.", o.Slug))
 	return nil
 }
