@@ -99,6 +99,16 @@ async fn refusals_and_short_tables(sandbox: &Sandbox) {
         ("audit --tenant shop --csv", 0, "\"patch_tenant\""),
         ("invoice get", 2, "give --tenant or --organization"),
         ("invoice list", 0, "MONTH"),
+        (
+            "api-key list --organization bakers",
+            0,
+            "\n    scopes: tokens:write\n",
+        ),
+        (
+            "member role ada@example.com viewer --organization bakers",
+            5,
+            "last_owner",
+        ),
         ("token create shop phone", 2, "--allow"),
         ("completion zsh", 0, "list_tenants"),
     ] {
