@@ -4,12 +4,15 @@
 //! 1. The leaders add replicas on the new node. It opens its session there, and says that it is ready.
 //! 2. The former node sees that, forwards new connections, and ends the old ones a few at a time.
 //! 3. It says that it does not use the slot any more. The leaders remove its replicas.
+//!
+//! A node that leaves the cluster skips the last step, because it needs its replicas to end its sessions when it stops.
+//! Otherwise every SUBACK would wait for it until its leases are over.
 
 use std::collections::VecDeque;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use tessera_shard::{Engine, Layout, Slot, Slots};
+use tessera_shard::{Engine, Layout, PlacementState, Slot, Slots};
 
 use crate::frontend::Frontend;
 
@@ -58,6 +61,10 @@ impl ServedSlots {
         self.end_moved_connections(kept);
         self.round += 1;
         self.frontend.share_limits(servers_per_slot(layout));
+        let state = layout.placement(node).map(|own| own.state);
+        if state == Some(PlacementState::Leaving) {
+            return Slots::ALL;
+        }
         let connected = self.frontend.connected_tenants().into_iter();
         kept | connected.map(Slot::of).collect() | self.engine.voting_slots()
     }

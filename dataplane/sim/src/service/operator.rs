@@ -8,7 +8,6 @@ use tessera_shard::PlacementState;
 use tessera_tenancy::ClusterLevel;
 use tokio::time::{sleep, timeout};
 
-use crate::devices::Condition;
 use crate::journal::FaultKind;
 use crate::service::node::Node;
 use crate::service::world::World;
@@ -70,11 +69,6 @@ async fn leave(world: Arc<World>, node: Arc<Node>) {
     node.draining.cancel();
     while node.process().is_none_or(|process| process.has_work()) {
         sleep(LOOK_EVERY).await;
-    }
-    if !world.env.plan.has_random_faults() {
-        // A range that has just removed the node's replica still counts its session, until the lease is over. SUBACKs
-        // wait for that, as after a crash.
-        world.env.recorder.set_condition(Condition::Faulty);
     }
     node.shut_down_for_ever();
     while node.disk.is_on() {
