@@ -24,6 +24,7 @@ use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
+use tessera_outage::Outage;
 use tessera_shard::Lane;
 use tessera_tenancy::NodeId;
 use tokio::sync::{Notify, watch};
@@ -66,6 +67,7 @@ pub struct Membership(Arc<Inner>);
 struct Inner {
     link: Link,
     file: MembersFile,
+    file_outage: Outage,
     state: Mutex<State>,
     started: Instant,
     /// There is something to store, or to do earlier than planned.
@@ -112,6 +114,7 @@ impl Membership {
         let inner = Arc::new(Inner {
             link: link.clone(),
             file,
+            file_outage: Outage::default(),
             state: Mutex::new(State {
                 list,
                 detector: Detector::new(node, life, for_detector),
@@ -343,8 +346,12 @@ impl Inner {
         let inner = Arc::clone(self);
         let stored = tokio::task::spawn_blocking(move || inner.file.write(&members)).await;
         if let Ok(Err(error)) = stored {
-            tracing::warn!(%error, "the list of members was not stored");
+            if self.file_outage.note_failure() {
+                tracing::warn!(%error, "the list of members cannot be stored");
+            }
             self.state.lock().must_store = true;
+        } else if let Some(lasted) = self.file_outage.note_success() {
+            tracing::warn!(?lasted, "the list of members is stored again");
         }
     }
 

@@ -45,6 +45,8 @@ use crate::usage;
 
 /// How often a node that does not belong looks for devices that were still logging in when it closed its ports.
 const DISCONNECT_EVERY: Duration = Duration::from_millis(100);
+/// How long a node whose disk has failed tries to send DISCONNECT to its devices.
+const FENCED_SHUTDOWN_MAX: Duration = Duration::from_millis(300);
 
 /// The tasks of a node, and what ends them.
 #[derive(Debug, Clone, Default)]
@@ -250,7 +252,15 @@ impl Node {
         if let Some(member) = &member {
             member.withdraw().await;
         }
-        frontend.shutdown().await;
+        // Without a disk, no session can be detached. The node only tells its devices, and then ends as in a crash.
+        let gives_up = async {
+            drop(fenced.wait_for(Option::is_some).await);
+            tokio::time::sleep(FENCED_SHUTDOWN_MAX).await;
+        };
+        tokio::select! {
+            () = frontend.shutdown() => {}
+            () = gives_up => {}
+        }
         tasks.end().await;
         outcome
     }
