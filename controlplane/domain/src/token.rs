@@ -161,16 +161,19 @@ mod tests {
         with("acme", all, |issuers| issuers.sign(&claims()))
     }
 
+    fn verifier_of(issuer: &TokenIssuer) -> TokenVerifier {
+        let TokenKeys::Inline(keys) = &issuer.keys else {
+            panic!("a new issuer has its keys")
+        };
+        TokenVerifier::new(issuer, keys).unwrap()
+    }
+
     fn verify(
         issuer: &TokenIssuer,
         tenant: &str,
         token: &str,
     ) -> Result<VerifiedToken, TokenError> {
-        let TokenKeys::Inline(keys) = &issuer.keys else {
-            panic!("a new issuer has its keys")
-        };
-        let verifier = TokenVerifier::new(issuer, keys).unwrap();
-        verifier.verify(token, tenant, NOW)
+        verifier_of(issuer).verify(token, tenant, NOW)
     }
 
     #[test]

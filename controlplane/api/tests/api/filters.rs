@@ -120,7 +120,7 @@ async fn a_search_examines_a_bounded_number_for_each_page() {
         assert_eq!(pages(&rig, &path, "username").await, expected);
     }
     // Of these 1,000 none is online: two pages examine 400 each, and the last one the rest.
-    let _node = AnsweringNode::start(&rig, 1, answer_from(Vec::new())).await;
+    let _node = AnsweringNode::without_clients(&rig).await;
     let path = format!("{CREDENTIALS}?online=true&prefix=u01");
     let found = pages(&rig, &path, "username").await;
     assert_eq!((found.len(), found.concat().len()), (3, 0));

@@ -41,12 +41,15 @@ async fn pushed_issuers(rig: &Rig) -> Vec<TokenIssuer> {
     issuers
 }
 
-fn verify(issuer: &TokenIssuer, token: &TestResponse) -> Result<VerifiedToken, TokenError> {
+fn verifier_of(issuer: &TokenIssuer) -> TokenVerifier {
     let TokenKeys::Inline(keys) = &issuer.keys else {
         panic!("{issuer:?} has no keys")
     };
-    let verifier = TokenVerifier::new(issuer, keys).unwrap();
-    verifier.verify(&token.field("/token"), "acme", 0)
+    TokenVerifier::new(issuer, keys).unwrap()
+}
+
+fn verify(issuer: &TokenIssuer, token: &TestResponse) -> Result<VerifiedToken, TokenError> {
+    verifier_of(issuer).verify(&token.field("/token"), "acme", 0)
 }
 
 fn expiry_of(token: &TestResponse) -> u64 {

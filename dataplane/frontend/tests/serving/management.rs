@@ -77,6 +77,11 @@ async fn a_filter_finds_connected_and_stored_clients_among_many() {
         };
         assert_eq!(find(&harness, &filter).await, expected, "{filter:?}");
     }
+    let online = ClientFilter {
+        online: Some(true),
+        ..ClientFilter::default()
+    };
+    assert_eq!(find(&harness, &online).await.len(), connected.len());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -387,7 +387,9 @@ async fn import(
             credentials: credentials.to_vec(),
         };
         // Only the last part is waited for: nodes apply changes in their order.
-        let wait = parts.peek().map_or(wait.wait(), |_| Wait::Committed);
+        let wait = parts
+            .peek()
+            .map_or_else(|| wait.wait(), |_| Wait::Committed);
         let done = tenant.import_credentials(&part, wait).await;
         let done = done.context("importing credentials")?;
         created += done.created;
