@@ -12,10 +12,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_inbox::{InsertRequest, OverflowPolicy, QueueBounds, Queued, Target};
-use tessera_mqtt::{ClientId, Message, Qos, SubscriptionId, TopicName};
-use tessera_retain::RetainedMessage;
+use tessera_mqtt::{ClientId, Message, Qos, SubscriptionId, TopicFilter, TopicName};
+use tessera_retain::{MatchCursor, Matches, RetainedMessage};
 use tessera_session::{Delivery, Grant, delivered_qos};
 use tessera_shard::{ReadError, StepBudget};
+use tessera_tenancy::TenantId;
 
 use super::completions::Completion;
 use super::replay::{Page, QueuedRetained, Replays, TopicReplay};
@@ -40,6 +41,8 @@ const AWAITING_FETCH_MAX: usize = 256;
 const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
 /// Pause before a retained message that the queue did not take is read again.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// Pause before a page is read again that the store could not give yet.
+const READ_PAUSE: Duration = Duration::from_millis(100);
 /// How long the client's packet after a SUBSCRIBE waits for the first retained messages.
 const FIRST_WAIT_MAX: Duration = Duration::from_millis(500);
 
@@ -181,7 +184,8 @@ impl Session {
         let (retain, filter) = (&state.retain, &replay.filter);
         let found =
             retain.matching_at_once(self.tenant.id, filter, PAGE_MESSAGES_MAX, now_ms, budget);
-        let Some(found) = found.transpose() else {
+        // After an error, the other way of reading tries again.
+        let Ok(Some(found)) = found else {
             replays.at_once = None;
             return false;
         };
@@ -189,7 +193,7 @@ impl Session {
             number: replay.number,
             read_at,
             mark,
-            found,
+            found: Ok(found),
         });
         true
     }
@@ -212,10 +216,7 @@ impl Session {
         replays.is_reading = true;
         self.completions.push(async move {
             mark.settled().await;
-            let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
-            let retain = &state.retain;
-            let found = retain.matching(tenant, &filter, after, PAGE_MESSAGES_MAX, now_ms);
-            let found = found.await;
+            let (read_at, found) = read_page(&state, tenant, &filter, after).await;
             Completion::Retained(Page {
                 number,
                 read_at,
@@ -348,6 +349,28 @@ impl Session {
             tokio::time::sleep(RETRY_PAUSE).await;
             Completion::RetainedQueued(Some(Box::new(again)))
         });
+    }
+}
+
+/// Reads a page, and tells when. It waits while the store cannot be read: the client has its SUBACK, and could not tell that
+/// messages are missing.
+async fn read_page(
+    state: &FrontendState,
+    tenant: TenantId,
+    filter: &TopicFilter,
+    after: Option<MatchCursor>,
+) -> (Duration, Result<Matches, ReadError>) {
+    loop {
+        let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
+        let retain = &state.retain;
+        let found = retain.matching(tenant, filter, after.clone(), PAGE_MESSAGES_MAX, now_ms);
+        match found.await {
+            Err(error) if error.is_temporary() && !state.shutdown.is_cancelled() => {
+                tracing::debug!(%error, "retained messages not read yet");
+            }
+            found => return (read_at, found),
+        }
+        tokio::time::sleep(READ_PAUSE).await;
     }
 }
 

@@ -273,7 +273,7 @@ impl Inbox {
         tenant: TenantId,
         read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
     ) -> Result<R, ReadError> {
-        self.shard(tenant).read(read)
+        self.inner.store.read(tenant, read)
     }
 }
 

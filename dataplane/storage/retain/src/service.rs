@@ -259,7 +259,7 @@ impl Retain {
         budget: &mut StepBudget,
     ) -> Result<Option<Matches>, ReadError> {
         let mut search = Search::new(tenant, filter, None, limit, now_ms);
-        let step = self.shard(tenant).read(|rows| search.step(rows, budget))?;
+        let step = self.store.read(tenant, |rows| search.step(rows, budget))?;
         Ok(step.break_value().filter(|page| page.unloaded.is_none()))
     }
 

@@ -136,6 +136,16 @@ pub enum ReadError {
     Closed,
 }
 
+impl ReadError {
+    /// Whether the same read can succeed soon: the range is being split, is catching up, or is electing a leader.
+    pub const fn is_temporary(&self) -> bool {
+        matches!(
+            self,
+            Self::Installing | Self::NotLeader { .. } | Self::Rows(RowError::OutsideRange { .. })
+        )
+    }
+}
+
 /// Why the members of a group were not changed, or its range was not split.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {

@@ -138,6 +138,25 @@ impl<M: StateMachine> Store<M> {
         self.find_shard(tenant, &[]).is_some()
     }
 
+    /// Reads a tenant's rows, as far as this node has applied the log. Only for stores that keep all rows of a tenant in one
+    /// shard.
+    ///
+    /// It fails while no shard here has the tenant, as just after a split. A scan would find nothing then, which looks like
+    /// a tenant without rows.
+    pub fn read<R>(
+        &self,
+        tenant: TenantId,
+        read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
+    ) -> Result<R, ReadError> {
+        let shard = self.shard_for(tenant, &[]);
+        shard.read(|rows| {
+            if !rows.covers(tenant.as_bytes()) {
+                return Err(RowError::OutsideRange { shard: shard.id() });
+            }
+            read(rows)
+        })
+    }
+
     /// Returns the tenant's shard, when this node has applied everything that was committed for the tenant before the
     /// call. Only for stores that keep all rows of a tenant in one shard.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<Shard<M>, ReadError> {
@@ -239,15 +258,7 @@ impl<M: StateMachine> Store<M> {
         let store = self.clone();
         let walk = move |budget: &mut StepBudget| {
             // The range may have been split since the previous step.
-            let shard = store.shard_for(tenant, &[]);
-            let stepped = shard.read(|rows| {
-                if rows.covers(tenant.as_bytes()) {
-                    step(rows, budget)
-                } else {
-                    Err(RowError::OutsideRange { shard: shard.id() })
-                }
-            });
-            match stepped {
+            match store.read(tenant, |rows| step(rows, budget)) {
                 Ok(ControlFlow::Continue(())) => ControlFlow::Continue(()),
                 Ok(ControlFlow::Break(found)) => ControlFlow::Break(Ok(found)),
                 Err(error) => ControlFlow::Break(Err(error)),

@@ -102,6 +102,32 @@ fn a_split_gives_the_later_keys_to_a_new_shard_which_survives_a_restart() {
 }
 
 #[test]
+fn a_tenant_does_not_look_empty_until_the_new_shard_of_a_split_has_started() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(22);
+        cluster.begin(&[1], 1).await;
+        let store = &cluster.nodes[&1].store;
+        let reading = async {
+            for step in 1..1_000_000 {
+                match store.read(tenant(9), |rows| Ok(rows.covers(tenant(9).as_bytes()))) {
+                    Ok(is_covered) => assert!(is_covered),
+                    Err(error) => return error,
+                }
+                // Simulated time passes only while all tasks wait.
+                match step % 200 {
+                    0 => tokio::time::sleep(Duration::from_millis(1)).await,
+                    _ => tokio::task::yield_now().await,
+                }
+            }
+            panic!("no read came between the split and the start of the new shard");
+        };
+        let ((), error) = tokio::join!(split(&cluster), reading);
+        assert!(error.is_temporary());
+        until(|| store.read(tenant(9), |_| Ok(())).ok()).await;
+    });
+}
+
+#[test]
 fn the_log_indexes_of_a_new_shard_continue_those_of_the_old_one() {
     simulate(async {
         let mut cluster = Cluster::simulated(27);
