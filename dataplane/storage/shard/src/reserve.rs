@@ -1,9 +1,10 @@
 //! A file that reserves disk space for the engine.
 //!
 //! Other programs may fill the disk completely, and if a write of redb fails, the node ends. So the
-//! node reserves some space in a file. The first write that finds no space deletes this file and is
-//! tried again. From then on nothing more is stored. The next start also deletes the file, because
-//! it has to write too. The space is reserved again when there is enough.
+//! node reserves some space in a file. A write that finds no space frees half of this file and is
+//! tried again. The other half stays, because the other program may take what was freed. From then
+//! on nothing more is stored. The next start deletes the file, because it has to write too. The
+//! space is reserved again when there is enough.
 
 use std::fs::{self, File};
 use std::io;
@@ -19,6 +20,8 @@ use rustix::fs::{FallocateFlags, fallocate};
 use crate::space::SharedDiskGauge;
 
 const RESERVE_FILE: &str = "reserve";
+/// A smaller rest of the reserve is freed whole.
+const PART_MIN: u64 = 256 * 1024;
 
 /// Frees the space that the engine has reserved in its folder. Call it at the start of the process,
 /// before anything else is written to the same disk.
@@ -41,7 +44,8 @@ pub(crate) struct Reserve(Option<Arc<Held>>);
 struct Held {
     path: PathBuf,
     bytes: u64,
-    is_held: Mutex<bool>,
+    /// The length of the file: at most `bytes`.
+    held_bytes: Mutex<u64>,
     /// Is told at once when the disk is full.
     gauge: SharedDiskGauge,
 }
@@ -52,7 +56,7 @@ impl Reserve {
         let held = Held {
             path: folder.join(RESERVE_FILE),
             bytes,
-            is_held: Mutex::new(false),
+            held_bytes: Mutex::new(0),
             gauge,
         };
         Self(Some(Arc::new(held)))
@@ -60,11 +64,10 @@ impl Reserve {
 
     /// Bytes that are reserved, and bytes that still have to be reserved.
     pub(crate) fn held_and_missing(&self) -> (u64, u64) {
-        match &self.0 {
-            Some(held) if *held.is_held.lock() => (held.bytes, 0),
-            Some(held) => (0, held.bytes),
-            None => (0, 0),
-        }
+        self.0.as_ref().map_or((0, 0), |held| {
+            let held_bytes = *held.held_bytes.lock();
+            (held_bytes, held.bytes - held_bytes)
+        })
     }
 
     /// Reserves the space, if that is not done yet and enough other space is free. Blocks.
@@ -72,44 +75,63 @@ impl Reserve {
         let Some(held) = &self.0 else {
             return Ok(());
         };
-        let mut is_held = held.is_held.lock();
-        if !*is_held && free > held.bytes / 4 * 5 {
+        let mut held_bytes = held.held_bytes.lock();
+        if *held_bytes < held.bytes && free > held.bytes / 4 * 5 {
+            *held_bytes = 0;
             let file = File::create(&held.path)?;
             if let Err(error) = fallocate(&file, FallocateFlags::empty(), 0, held.bytes) {
                 remove(&held.path)?;
                 return Err(error.into());
             }
-            *is_held = true;
+            *held_bytes = held.bytes;
         }
         Ok(())
     }
 
-    /// Runs a write. If the disk is full, frees the reserved space and tries once more.
+    /// Runs a write. While the disk is full, frees reserved space and tries again.
     fn with_room<T>(&self, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
-        match write() {
-            Err(error) if error.kind() == io::ErrorKind::StorageFull && self.release()? => write(),
-            written => written,
+        loop {
+            match write() {
+                Err(error) if error.kind() == io::ErrorKind::StorageFull => {}
+                written => return written,
+            }
+            if !self.release_half()? {
+                // Another thread may have freed the rest since the write failed.
+                return write();
+            }
         }
     }
 
-    /// Frees the space. Returns `false` if none was reserved.
-    fn release(&self) -> io::Result<bool> {
+    /// Frees half of the space. Returns `false` if none was reserved.
+    fn release_half(&self) -> io::Result<bool> {
         let Some(held) = &self.0 else {
             return Ok(false);
         };
-        let mut is_held = held.is_held.lock();
-        if !*is_held {
+        let mut held_bytes = held.held_bytes.lock();
+        let before = *held_bytes;
+        if before == 0 {
             return Ok(false);
         }
-        remove(&held.path)?;
-        *is_held = false;
+        // Some file systems need space to shorten a file, but none to remove it.
+        *held_bytes = if before / 2 >= PART_MIN && shorten(&held.path, before / 2).is_ok() {
+            before / 2
+        } else {
+            remove(&held.path)?;
+            0
+        };
         held.gauge.set_full();
+        let left = *held_bytes;
         tracing::warn!(
-            bytes = held.bytes,
+            bytes = before - left,
+            left,
             "the disk is full: the reserved space is now in use"
         );
         Ok(true)
     }
+}
+
+fn shorten(path: &Path, len: u64) -> io::Result<()> {
+    File::options().write(true).open(path)?.set_len(len)
 }
 
 /// A file of redb that can use the reserved space when the disk is full.
@@ -181,6 +203,7 @@ impl StorageBackend for ReservedFile {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
     use std::os::unix::fs::MetadataExt as _;
 
     use super::*;
@@ -208,12 +231,55 @@ mod tests {
         reserve.with_room(write).unwrap();
         assert_eq!(*gauge.subscribe().borrow(), DiskState::Full);
         assert_eq!(reserve.held_and_missing(), (0, BYTES));
-        let full = || -> io::Result<()> { Err(io::ErrorKind::StorageFull.into()) };
         let failed = reserve.with_room(full).unwrap_err();
         assert_eq!(failed.kind(), io::ErrorKind::StorageFull);
         reserve.take(2 * BYTES).unwrap();
         release_reserve(temp.path()).unwrap();
         release_reserve(temp.path()).unwrap();
         assert!(!path.exists());
+    }
+
+    fn full() -> io::Result<()> {
+        Err(io::ErrorKind::StorageFull.into())
+    }
+
+    fn taken(folder: &Path, bytes: u64) -> Reserve {
+        let reserve = Reserve::new(folder, bytes, SharedDiskGauge::default());
+        reserve.take(2 * bytes).unwrap();
+        reserve
+    }
+
+    #[test]
+    fn a_write_is_repeated_if_another_one_has_just_freed_the_reserve() {
+        let temp = tempfile::tempdir().unwrap();
+        let reserve = taken(temp.path(), BYTES);
+        let write = || match reserve.release_half().unwrap() {
+            true => full(),
+            false => Ok(()),
+        };
+        reserve.with_room(write).unwrap();
+    }
+
+    #[test]
+    fn space_is_left_if_another_program_takes_what_was_freed() {
+        let temp = tempfile::tempdir().unwrap();
+        let reserve = taken(temp.path(), 8 * PART_MIN);
+        let file_len = || fs::metadata(temp.path().join(RESERVE_FILE)).unwrap().len();
+        // The write needs a block that the reserve had when the disk was last filled.
+        let len_when_filled = Cell::new(0);
+        let write = || match file_len() < len_when_filled.get() {
+            true => Ok(()),
+            false => full(),
+        };
+        for left in [4, 2, 1] {
+            len_when_filled.set(file_len());
+            reserve.with_room(write).unwrap();
+            assert_eq!(
+                reserve.held_and_missing(),
+                (left * PART_MIN, (8 - left) * PART_MIN)
+            );
+        }
+        reserve.take(16 * PART_MIN).unwrap();
+        assert_eq!(file_len(), 8 * PART_MIN);
     }
 }
