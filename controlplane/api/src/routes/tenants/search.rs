@@ -52,11 +52,11 @@ pub(super) async fn list_tenants(
         let found = found.ok_or_else(|| read.caller.does_not_see("organization", name))?;
         filter.organizations = Some(vec![found.id]);
     }
+    // Row security hides the tenants of others in any case. This condition and the next one let an index skip them.
+    filter.id = read.caller.key_owner().and_then(KeyOwner::tenant);
     let (limit, cursor) = (params.limit, params.cursor);
     let name = format!("tenants with {filter:?}");
     let paging = Paging::new(&read.app, name, ListParams { limit, cursor })?;
-    // Row security hides the tenants of others in any case. These conditions let an index skip them.
-    filter.id = read.caller.key_owner().and_then(KeyOwner::tenant);
     filter.organizations = filter
         .organizations
         .or_else(|| read.caller.reach.organizations());
