@@ -29,8 +29,12 @@ async fn what_is_committed_is_what_the_database_says() {
 fn no_description_is_left_of_a_query_that_is_gone() {
     let store = store();
     let mut source = String::new();
-    for entry in std::fs::read_dir(store.join("src")).unwrap() {
-        source += &std::fs::read_to_string(entry.unwrap().path()).unwrap();
+    let mut paths = vec![store.join("src")];
+    while let Some(path) = paths.pop() {
+        match std::fs::read_dir(&path) {
+            Ok(entries) => paths.extend(entries.map(|entry| entry.unwrap().path())),
+            Err(_is_file) => source += &std::fs::read_to_string(path).unwrap(),
+        }
     }
     let queries: BTreeSet<_> = committed()
         .into_iter()
