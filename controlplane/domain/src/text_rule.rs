@@ -300,10 +300,23 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
     use regex::Regex;
+    use std::collections::HashMap;
+    use std::sync::LazyLock;
+
+    /// Compiling a pattern takes far longer than matching it.
+    static PATTERNS: LazyLock<HashMap<String, Regex>> = LazyLock::new(|| {
+        let patterns = text_rules()
+            .into_iter()
+            .flat_map(|rule| [Some(rule.pattern), rule.except]);
+        patterns
+            .flatten()
+            .map(|pattern| (pattern.clone(), Regex::new(&pattern).unwrap()))
+            .collect()
+    });
 
     /// Whether the API document allows a text.
     fn is_documented(rule: &TextRule, text: &str) -> bool {
-        let matches = |pattern: &str| Regex::new(pattern).unwrap().is_match(text);
+        let matches = |pattern: &str| PATTERNS[pattern].is_match(text);
         let len = text.chars().count();
         len >= rule.len_min
             && rule.len_max.is_none_or(|max| len <= max)
