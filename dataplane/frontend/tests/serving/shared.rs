@@ -194,11 +194,13 @@ async fn what_a_member_was_not_sent_is_the_others_at_once_and_the_rest_when_its_
         let mut away = member(&harness, &slow("away").watched(), qos).await;
         let mut publisher = publisher(&harness).await;
         for job in 0..6 {
-            let job = message("jobs/x", &job.to_string(), qos);
-            publisher.publish_message(job).await;
+            let message = message("jobs/x", &job.to_string(), qos);
+            publisher.publish_message(message).await;
+            // While a member has room, it can be given one message and take another at the same moment.
+            if job < 2 {
+                next_publish(&mut away).await;
+            }
         }
-        next_publish(&mut away).await;
-        next_publish(&mut away).await;
         away.expect_nothing().await;
         let mut other = member(&harness, &Hello::persistent(ACME, "other"), qos).await;
         assert_eq!(payloads(&mut other, 4).await, ["2", "3", "4", "5"]);
