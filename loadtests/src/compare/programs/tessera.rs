@@ -197,6 +197,8 @@ fn start_dev(program: &Path, folder: &Path, ready_file: &Path) -> anyhow::Result
     let data = data_folder(folder);
     let arguments = [
         "dev",
+        // As on a real node.
+        "--usage-interval-seconds=60",
         "--data-dir",
         &data.to_string_lossy(),
         "--ready-file",
