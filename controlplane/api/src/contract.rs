@@ -12,6 +12,8 @@ use axum::http::{Extensions, Method};
 use serde_json::{Map, Value};
 use tessera_domain::text::member;
 use tessera_domain::{TextRule, Violation, text_rules};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use crate::quote::shortened;
 
@@ -275,6 +277,13 @@ fn parameter_fault(schema: &Value, text: &str) -> Option<String> {
         let words: Vec<_> = words.iter().filter_map(Value::as_str).collect();
         return (!words.contains(&text)).then(|| format!("must be {}", words.join(" or ")));
     }
+    if schema["format"] == "date-time" {
+        let fault =
+            "must be a time such as 2027-01-01T00:00:00Z (RFC 3339), with %2B for a plus sign";
+        return OffsetDateTime::parse(text, &Rfc3339)
+            .is_err()
+            .then(|| fault.to_owned());
+    }
     let (Some(least), Some(most)) = (schema["minimum"].as_u64(), schema["maximum"].as_u64()) else {
         return None;
     };
@@ -405,5 +414,13 @@ mod tests {
                 .unwrap()
                 .contains("more than once")
         );
+    }
+
+    #[test]
+    fn a_wrong_time_in_a_query_is_told_with_an_example() {
+        let schema = serde_json::json!({"type": "string", "format": "date-time"});
+        assert_eq!(parameter_fault(&schema, "2027-01-01T01:00:00+01:00"), None);
+        let fault = parameter_fault(&schema, "yesterday").unwrap();
+        assert!(fault.contains("2027-01-01T00:00:00Z"), "{fault}");
     }
 }
