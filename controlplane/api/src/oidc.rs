@@ -281,7 +281,7 @@ impl OidcError {
         match &self {
             Self::Busy => return ApiError::new(ErrorCode::Overloaded, self.to_string()),
             Self::Unusable(error) => {
-                tracing::warn!(%provider, error, "an identity provider cannot be used")
+                tracing::warn!(%provider, error, "an identity provider cannot be used");
             }
             Self::CodeRefused | Self::Token(_) => {}
         }
@@ -355,7 +355,7 @@ mod tests {
             .collect();
         assert!(matches!(client.permit(&slow), Err(OidcError::Busy)));
         assert!(client.permit(&other).is_ok());
-        permits.pop();
+        drop(permits.pop());
         assert!(client.permit(&slow).is_ok());
     }
 }

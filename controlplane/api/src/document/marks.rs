@@ -17,7 +17,7 @@ pub(super) fn add(document: &mut Value) {
             member_of(&body["schema"], name, &schemas)
         };
         let items = member("next_cursor")
-            .and(member("data"))
+            .and_then(|_| member("data"))
             .and_then(|data| name_of(&data["items"]))
             .map(Value::from);
         let is_repeatable = match method.as_str() {

@@ -68,6 +68,20 @@ async fn a_user_signs_up_and_in_and_is_never_found_by_address() {
         .refused(429, "rate_limited")
         .await;
 
+    check_joining_an_account(&setup).await;
+
+    rig.patch(
+        "/v1/platform/users/ada@example.com",
+        &json!({"blocked": true}),
+    )
+    .expect(200)
+    .await;
+    refused(setup.sign_in("sso", "ada", "").await, "blocked").await;
+}
+
+/// Only a user who is signed in can join an identity to the account. Ada has signed up before.
+async fn check_joining_an_account(setup: &Setup) {
+    let rig = &setup.rig;
     let bob = rig.user("bob@example.com").await;
     setup
         .sign_in("sso", "bob", "")
@@ -115,14 +129,6 @@ async fn a_user_signs_up_and_in_and_is_never_found_by_address() {
         .await;
     assert_eq!(log.field("/data/0/before/subject"), "unverified");
     assert_eq!(log.field("/data/1/operation"), "finish_oidc_sign_in");
-
-    rig.patch(
-        "/v1/platform/users/ada@example.com",
-        &json!({"blocked": true}),
-    )
-    .expect(200)
-    .await;
-    refused(setup.sign_in("sso", "ada", "").await, "blocked").await;
 }
 
 #[tokio::test]
@@ -207,6 +213,27 @@ async fn every_fault_of_a_sign_in_is_refused() {
     begin("unknown").refused(404, "not_found").await;
 }
 
+/// The true owner of an address takes it back from the provider, whose session has this cookie.
+async fn check_taking_an_address_back(setup: &Setup, mailbox: &mut Mailbox, cookie: &str) {
+    let rig = &setup.rig;
+    rig.visit("/v1/login/reset", &json!({"email": "ada@example.com"}))
+        .expect(202)
+        .await;
+    let mail = mailbox.next_to("ada@example.com").await;
+    rig.visit(
+        "/v1/login/link",
+        &json!({"token": mail.token(), "password": PASSWORD}),
+    )
+    .expect(200)
+    .await;
+    get(rig, "/v1/me", cookie).expect(401).await;
+    setup
+        .sign_in("acme-sso", "ada", "")
+        .await
+        .refused(409, "email_taken")
+        .await;
+}
+
 #[tokio::test]
 async fn a_bound_provider_reaches_only_its_organization() {
     let mut mailbox = Mailbox::start().await;
@@ -278,23 +305,7 @@ async fn a_bound_provider_reaches_only_its_organization() {
         .refused(403, "quota_exceeded")
         .await;
 
-    // The true owner of an address takes it back from the provider.
-    rig.visit("/v1/login/reset", &json!({"email": "ada@example.com"}))
-        .expect(202)
-        .await;
-    let mail = mailbox.next_to("ada@example.com").await;
-    rig.visit(
-        "/v1/login/link",
-        &json!({"token": mail.token(), "password": PASSWORD}),
-    )
-    .expect(200)
-    .await;
-    get(rig, "/v1/me", &ada.cookie()).expect(401).await;
-    setup
-        .sign_in("acme-sso", "ada", "")
-        .await
-        .refused(409, "email_taken")
-        .await;
+    check_taking_an_address_back(&setup, &mut mailbox, &ada.cookie()).await;
 
     rig.delete("/v1/organizations/acme").expect(204).await;
     assert_eq!(

@@ -322,7 +322,7 @@ fn wrapped(text: &str, indent: &str) -> String {
     for word in text.split_whitespace() {
         match lines.last_mut() {
             Some(line) if line.len() + 1 + word.len() <= COLUMNS_MAX => {
-                *line += &format!(" {word}")
+                *line += &format!(" {word}");
             }
             Some(_) | None => lines.push(format!("{indent}{word}")),
         }
