@@ -38,8 +38,17 @@
 //! - Customers' programs write these types out, with all their members. So a released type gets no new member:
 //!   a type beside it does, as [`NodeStatus`] beside [`Node`], which is `non_exhaustive` and can grow.
 //! - An answer to a write has `applied` only if the caller asked with `?wait=applied`.
+//! - Only the feature `openapi` compiles `utoipa`, and the SDK leaves it off. Then `utoipa` is the name of a stand-in, whose
+//!   `ToSchema` derives nothing. All else that uses `utoipa` needs `#[cfg(feature = "openapi")]`.
 
 #![warn(missing_docs)]
+#![cfg_attr(
+    not(feature = "openapi"),
+    allow(unused_imports, reason = "some names stand only in `#[schema(…)]`")
+)]
+
+#[cfg(not(feature = "openapi"))]
+extern crate tessera_no_schema as utoipa;
 
 pub mod api_key_details;
 pub mod api_keys;

@@ -1,8 +1,8 @@
 //! Schemas that the API document has by name. `#[schema(value_type = Slug)]` makes a member refer to
 //! one. What they say is added where the document is made, from the rules that the server enforces.
 
+#[cfg(feature = "openapi")]
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema};
-use utoipa::{PartialSchema, ToSchema};
 
 macro_rules! named {
     ($($(#[$doc:meta])* $name:ident;)*) => {
@@ -14,13 +14,15 @@ macro_rules! named {
             #[derive(Debug, Clone, Copy)]
             pub enum $name {}
 
-            impl PartialSchema for $name {
+            #[cfg(feature = "openapi")]
+            impl utoipa::PartialSchema for $name {
                 fn schema() -> RefOr<Schema> {
                     RefOr::T(ObjectBuilder::new().into())
                 }
             }
 
-            impl ToSchema for $name {}
+            #[cfg(feature = "openapi")]
+            impl utoipa::ToSchema for $name {}
         )*
     };
 }

@@ -1,8 +1,9 @@
 //! Refusals: `application/problem+json` (RFC 9457) with a stable code.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+#[cfg(feature = "openapi")]
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
-use utoipa::{PartialSchema, ToSchema};
 
 /// Why a request was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -186,7 +187,8 @@ error_codes! {
 
 // A text and not an enumeration: generated clients refuse values that they do not know, and more
 // may come.
-impl PartialSchema for ErrorCode {
+#[cfg(feature = "openapi")]
+impl utoipa::PartialSchema for ErrorCode {
     fn schema() -> RefOr<Schema> {
         let known: Vec<_> = Self::ALL
             .iter()
@@ -203,6 +205,7 @@ impl PartialSchema for ErrorCode {
     }
 }
 
+#[cfg(feature = "openapi")]
 impl ToSchema for ErrorCode {}
 
 #[cfg(test)]
