@@ -71,10 +71,11 @@ impl Launch<'_> {
         self.program(Role::Node, own)
     }
 
-    /// A node that joins the first one. It serves MQTT over plain TCP only.
+    /// A node that joins the first one. It has no port with TLS.
     pub(crate) fn further_node(&self, number: u8, ports: NodePorts, probe: Client) -> Program {
         let role = Role::FurtherNode(number);
         let mut own = self.any_node(role, ports.mqtt, ports.admin, probe);
+        own.option("--listen", format!("ws://{}", local(ports.ws)));
         own.option(
             "--cluster-listen",
             between_nodes(number, ports.cluster).to_string(),
@@ -238,6 +239,7 @@ mod tests {
         let url = format!("postgres://tessera:{}@localhost/x", keys.postgres_password);
         let further = NodePorts {
             mqtt: 1884,
+            ws: 8085,
             admin: 7891,
             cluster: 7892,
         };

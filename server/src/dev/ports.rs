@@ -104,6 +104,7 @@ impl ChosenPorts {
             let last = state.further_nodes.get(index);
             further_nodes.push(NodePorts {
                 mqtt: self.last_or_any(last.map(|last| last.mqtt), mqtt)?,
+                ws: self.last_or_any(last.map(|last| last.ws).filter(|ws| *ws != 0), mqtt)?,
                 admin: self.last_or_any(last.map(|last| last.admin), mqtt)?,
                 cluster: self.last_or_any(last.map(|last| last.cluster), mqtt)?,
             });

@@ -34,6 +34,8 @@ pub(crate) struct Ready {
     user: User,
     /// The ports for MQTT over plain TCP of all nodes, in the order of `node_pids`.
     mqtt_ports: Vec<u16>,
+    /// The same for WebSocket and for messages over HTTP.
+    ws_ports: Vec<u16>,
     node_pids: Vec<u32>,
     control_pid: u32,
     /// `None` with `--database-url`.
@@ -51,7 +53,12 @@ pub(crate) struct Pids {
 
 impl Ready {
     /// Creates the content for the first tenant of the context. Returns `None` if there is no tenant.
-    pub(crate) fn new(context: &Context, user: &User, pids: Pids) -> Option<Self> {
+    pub(crate) fn new(
+        context: &Context,
+        user: &User,
+        ws_ports: Vec<u16>,
+        pids: Pids,
+    ) -> Option<Self> {
         let tenant = context.tenant(None)?;
         Some(Self {
             api_url: context.api_url.clone(),
@@ -66,6 +73,7 @@ impl Ready {
             organization: ORGANIZATION,
             user: user.clone(),
             mqtt_ports: context.mqtt_ports().collect(),
+            ws_ports,
             node_pids: pids.nodes,
             control_pid: pids.control,
             postgres_pid: pids.postgres,
@@ -126,8 +134,16 @@ mod tests {
             postgres: None,
         };
         let user = User::new(Secret::new("0123".into()));
-        file.write(&Ready::new(&tessera_api_types::context::example(), &user, pids).unwrap())
-            .unwrap();
+        file.write(
+            &Ready::new(
+                &tessera_api_types::context::example(),
+                &user,
+                vec![8083],
+                pids,
+            )
+            .unwrap(),
+        )
+        .unwrap();
         assert_eq!(
             fs::metadata(&path).unwrap().permissions().mode() & 0o777,
             0o600
@@ -152,6 +168,7 @@ mod tests {
             "organization": "demo",
             "user": {"email": "demo@example.com", "password": "0123"},
             "mqtt_ports": [1883],
+            "ws_ports": [8083],
             "node_pids": [3],
             "control_pid": 2,
             "postgres_pid": null,

@@ -353,7 +353,7 @@ impl<'a> Session<'a> {
     fn write_ready_file(&self, context: &Context, user: &User) -> anyhow::Result<()> {
         let ready = self
             .all_pids()
-            .and_then(|pids| Ready::new(context, user, pids));
+            .and_then(|pids| Ready::new(context, user, self.ws_ports(), pids));
         // If a process has ended in the meantime, the file is written after its restart.
         ready
             .map_or(Ok(()), |ready| self.ready_file.write(&ready))

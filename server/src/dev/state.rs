@@ -15,6 +15,9 @@ const PRIVATE: &str = "private";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct NodePorts {
     pub(crate) mqtt: u16,
+    /// It is 0 in the file of a version in which only the first node had this port.
+    #[serde(default)]
+    pub(crate) ws: u16,
     pub(crate) admin: u16,
     pub(crate) cluster: u16,
 }

@@ -57,6 +57,12 @@ impl Session<'_> {
         further.iter().map(|ports| ports.mqtt).collect()
     }
 
+    /// The port for WebSocket of each node, the first node first.
+    pub(super) fn ws_ports(&self) -> Vec<u16> {
+        let further = self.state.further_nodes.iter().map(|ports| ports.ws);
+        self.state.ws_port.into_iter().chain(further).collect()
+    }
+
     /// Starts those that do not run yet. A new node needs the join token.
     fn start_further_nodes(&mut self, ports: Ports) -> anyhow::Result<()> {
         let has_token = self.launch(ports).join_token_file().exists();
