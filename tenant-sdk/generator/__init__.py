@@ -1,0 +1,1 @@
+"""What `tenant-sdk/generate` runs: `model` reads the API documents, and each other module writes one language."""
