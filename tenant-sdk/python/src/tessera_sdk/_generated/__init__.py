@@ -1,0 +1,1 @@
+# Written by tenant-sdk/generate. Do not edit.

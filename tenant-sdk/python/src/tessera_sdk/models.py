@@ -1,0 +1,3107 @@
+# Written by tenant-sdk/generate. Do not edit.
+"""The JSON values of the API. At run time they are plain dictionaries, which may have members that are not listed here."""
+
+from typing import Any, Generic, Literal, NotRequired, TypeAlias, TypedDict, TypeVar
+
+_Item = TypeVar("_Item")
+
+
+class Page(TypedDict, Generic[_Item]):
+    """One page of a list."""
+
+    data: list[_Item]
+    """The items. A page may be empty and still have a cursor."""
+    next_cursor: NotRequired[str | None]
+    """Where the next page begins. `None` on the last page."""
+
+
+class AcceptedCertificate(TypedDict):
+    """A client certificate that is accepted."""
+
+    created_at: str
+    """When it was added."""
+    fingerprint: str
+    """SHA-256 of it: 64 hexadecimal digits."""
+
+
+PolicyAction: TypeAlias = Literal["publish", "publish_retained", "will", "subscribe", "subscribe_shared", "connect"]
+"""What a device does."""
+
+
+class AffectedConnection(TypedDict):
+    """A connection that a policy would affect."""
+
+    action: PolicyAction
+    """What the policy would not allow."""
+    client_id: str
+    """Its client identifier."""
+    effect: str
+    """`disconnected`, `refused` or `filtered`. More may be added."""
+    topic: NotRequired[str | None]
+    """The topic or topic filter of that action; null for `connect`."""
+    username: str
+    """Its user name."""
+
+
+Role: TypeAlias = Literal["platform-admin", "platform-viewer", "tenant-admin", "tenant-viewer"]
+"""What an API key may do."""
+
+
+class ApiKey(TypedDict):
+    """An API key without its secret."""
+
+    config_revision: NotRequired[int | None]
+    """In the answer to a write: the newest configuration revision. Nodes are not told of API keys, so there is
+    nothing to wait for.
+    """
+    created_at: str
+    """When it was created."""
+    created_by: NotRequired[str | None]
+    """The id of the API key or user that created it; null if that is not known."""
+    expires_at: NotRequired[str | None]
+    """From then on it is refused; null if it does not expire."""
+    id: str
+    """`key_…`"""
+    key_id: str
+    """The public part of its text: `tsk_<key id>_…`."""
+    last_used_at: NotRequired[str | None]
+    """When it was last used, up to a minute too early; null if it never was."""
+    name: str
+    """Its name for people."""
+    organization: NotRequired[str | None]
+    """The organization that it belongs to; null for a key of a tenant or of the platform."""
+    revision: int
+    """Its number: the `ETag`."""
+    role: Role
+    """What it may do."""
+    scopes: NotRequired[list[str] | None]
+    """Its only scopes; null if it has all of its role."""
+    tenant: NotRequired[str | None]
+    """The tenant that it belongs to; null for a key of an organization or of the platform."""
+
+
+DisplayName: TypeAlias = str
+"""A name for people, without invisible characters."""
+
+
+class ApiKeyCreate(TypedDict):
+    """A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it."""
+
+    expires_at: NotRequired[str | None]
+    """A time in the future from which it is refused."""
+    name: DisplayName
+    """For people. 1 to 128 characters."""
+    role: Literal["tenant-admin", "tenant-viewer"]
+    """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
+    under the platform.
+    """
+    scopes: NotRequired[list[Literal["plans:read", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "usage:read", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
+    """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
+    organization may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    """
+
+
+Secret: TypeAlias = str
+"""A secret text. Its `Debug` shows nothing of it."""
+
+
+class ApiKeyWithSecret(TypedDict):
+    """An API key with its secret: the answer to creating it. Shown once."""
+
+    config_revision: NotRequired[int | None]
+    """In the answer to a write: the newest configuration revision. Nodes are not told of API keys, so there is
+    nothing to wait for.
+    """
+    created_at: str
+    """When it was created."""
+    created_by: NotRequired[str | None]
+    """The id of the API key or user that created it; null if that is not known."""
+    expires_at: NotRequired[str | None]
+    """From then on it is refused; null if it does not expire."""
+    id: str
+    """`key_…`"""
+    key_id: str
+    """The public part of its text: `tsk_<key id>_…`."""
+    last_used_at: NotRequired[str | None]
+    """When it was last used, up to a minute too early; null if it never was."""
+    name: str
+    """Its name for people."""
+    organization: NotRequired[str | None]
+    """The organization that it belongs to; null for a key of a tenant or of the platform."""
+    revision: int
+    """Its number: the `ETag`."""
+    role: Role
+    """What it may do."""
+    scopes: NotRequired[list[str] | None]
+    """Its only scopes; null if it has all of its role."""
+    tenant: NotRequired[str | None]
+    """The tenant that it belongs to; null for a key of an organization or of the platform."""
+    secret: Secret
+    """What the program sends: `Authorization: Bearer tsk_…`."""
+
+
+class Applied(TypedDict):
+    """How many live nodes serve with a write."""
+
+    nodes: int
+    """Live nodes that have applied it."""
+    of: int
+    """Live nodes: those heard from in the last ten seconds."""
+
+
+class AtLimit(TypedDict):
+    """What a device sees at the limit."""
+
+    v3: str
+    """A device that speaks MQTT 3.1 or 3.1.1."""
+    v5: str
+    """A device that speaks MQTT 5."""
+
+
+class AuditActor(TypedDict):
+    """Who did what an entry tells."""
+
+    id: NotRequired[str | None]
+    """The id of the key or the user."""
+    name: NotRequired[str | None]
+    """The name that the key had, or the mail address that the user had."""
+    type: str
+    """`api_key`, `user`, or `system` for a job. Customers see the keys and users of the platform as `platform`.
+    More may be added.
+    """
+
+
+class AuditEntry(TypedDict):
+    """One write, order to the nodes, or login."""
+
+    actor: AuditActor
+    """Who did it."""
+    address: NotRequired[str | None]
+    """The IP address from which the request came. Null for a job, and where the actor is `platform`."""
+    after: NotRequired[dict[str, Any] | None]
+    """The resource afterwards, in the same way."""
+    before: NotRequired[dict[str, Any] | None]
+    """The resource before, without secrets and with 16 KiB at most. Null if it did not exist, or has no state."""
+    id: str
+    """Its id. Newer entries have ids that sort later."""
+    operation: str
+    """The `operationId` of the request, or the name of what a job, a backup or a restore did."""
+    organization: NotRequired[str | None]
+    """The id of the organization in which it happened, or that owned the tenant at that time."""
+    request_id: NotRequired[str | None]
+    """The `X-Request-Id` of the request. Null for a job."""
+    resource: str
+    """What was changed: its collection and its name, such as `credentials/sensor-7`."""
+    tenant: NotRequired[str | None]
+    """The id of the tenant in which it happened, which may have been deleted since."""
+    tenant_slug: NotRequired[str | None]
+    """The slug of that tenant."""
+    time: str
+    """When it was written."""
+
+
+Username: TypeAlias = str
+"""A user name without invisible characters, which does not look like an id nor like a step in a path."""
+
+
+class Ban(TypedDict):
+    """Keeps out the clients that match any one of its values, although their login is right."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    addresses: NotRequired[list[str]]
+    """IP addresses, or networks such as `192.0.2.0/24`; at most 50."""
+    client_ids: NotRequired[list[str]]
+    """Whole client identifiers; at most 50."""
+    expires_at: NotRequired[str | None]
+    """When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is
+    deleted.
+    """
+    reason: NotRequired[str]
+    """Why, for people; at most 256 characters. Devices are not told."""
+    usernames: NotRequired[list[Username]]
+    """Whole user names, without the tenant; at most 50."""
+
+
+class BanPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value."""
+
+    addresses: NotRequired[list[str]]
+    """IP addresses, or networks such as `192.0.2.0/24`; at most 50."""
+    client_ids: NotRequired[list[str]]
+    """Whole client identifiers; at most 50."""
+    expires_at: NotRequired[str | None]
+    """When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is
+    deleted.
+    """
+    reason: NotRequired[str]
+    """Why, for people; at most 256 characters. Devices are not told."""
+    usernames: NotRequired[list[Username]]
+    """Whole user names, without the tenant; at most 50."""
+
+
+ErrorCode: TypeAlias = str
+"""The fixed code of a refusal. More codes may come in v1. Known: `malformed_request`, `malformed_json`,
+`invalid_parameter`, `invalid_cursor`, `unauthenticated`, `forbidden`, `cross_origin`, `sign_up_closed`,
+`quota_exceeded`, `not_found`, `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`,
+`certificate_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
+`last_owner`, `email_taken`, `identity_taken`, `mail_or_provider_needed`, `public_url_needed`,
+`idempotency_in_progress`, `history_lost`, `currency_mismatch`, `client_offline`, `subscription_refused`,
+`cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`,
+`events_gone`, `link_expired`, `stale_revision`, `body_too_large`, `unsupported_media_type`,
+`validation_failed`, `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`,
+`internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+"""
+
+
+class MessageError(TypedDict):
+    """Why one message of a batch has failed."""
+
+    code: ErrorCode
+    """A fixed code for programs."""
+    detail: str
+    """The reason for people."""
+    limit: NotRequired[str | None]
+    """The name of the limit or setting that refuses it."""
+    retry_after_seconds: NotRequired[int | None]
+    """After this time, the limit would let it pass."""
+    status: int
+    """The HTTP status that the message alone would have got."""
+
+
+class PublishResult(TypedDict):
+    """What has become of a message."""
+
+    error: NotRequired[MessageError | None]
+    """With `refused` and `unknown`: why."""
+    outcome: str
+    """`accepted`, or `no_receivers` if it has QoS 1 and no subscription matches. In a batch also `refused`, and
+    `unknown` if it may have been published.
+    """
+
+
+class BatchResults(TypedDict):
+    """What has become of the messages of a batch."""
+
+    results: list[PublishResult]
+    """One for each message, in their order."""
+
+
+PolicyEffect: TypeAlias = Literal["allow", "deny"]
+"""What a statement does."""
+
+
+TopicFilter: TypeAlias = str
+"""A topic filter. A level may be `{username}` or `{client_id}`."""
+
+
+class PolicyStatement(TypedDict):
+    """Allows or denies something."""
+
+    actions: list[PolicyAction]
+    """What it is about: at least one. `connect` stands alone."""
+    effect: PolicyEffect
+    """Which of the two."""
+    topics: NotRequired[list[TopicFilter]]
+    """1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`,
+    which stand for the device's own.
+    """
+
+
+class Policy(TypedDict):
+    """What devices may do. What no statement allows is denied; what one denies is, whatever others allow. Their
+    order means nothing.
+    """
+
+    statements: list[PolicyStatement]
+    """At most 16, of at most 1,024 bytes together (JSON without white space). None: nothing is allowed but to
+    connect.
+    """
+
+
+CertificateField: TypeAlias = Literal["common_name", "dns_name", "uri"]
+"""A part of a certificate that can be a user name."""
+
+
+class CertificateAuthority(TypedDict):
+    """Who issues certificates for devices."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    certificate: str
+    """Its own certificate, in PEM form."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username_from: NotRequired[CertificateField | None]
+    """What in a device's certificate is its user name; `common_name` if it is absent."""
+
+
+class CertificateAuthorityPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`"""
+
+    certificate: str
+    """Its own certificate, in PEM form."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username_from: NotRequired[CertificateField | None]
+    """What in a device's certificate is its user name; `common_name` if it is absent."""
+    verification: NotRequired[str | None]
+    """A certificate that the authority issued, whose common name is a verification code: it shows that the
+    authority is yours. Needed whenever `certificate` is new.
+    """
+
+
+CheckResult: TypeAlias = Literal["passed", "failed", "unknown"]
+"""The result of one check."""
+
+
+class Client(TypedDict):
+    """A client that is connected or has a stored session."""
+
+    address: NotRequired[str | None]
+    """Its IP address. Behind a proxy: what the proxy says. Null if it is offline."""
+    client_id: str
+    """Its client identifier."""
+    expires_at: NotRequired[str | None]
+    """When its session ends if it does not connect before; null while it is online, and if the session never
+    ends.
+    """
+    node: NotRequired[str | None]
+    """The node that it is connected to: a number of 64 bits, as text. Null if it is offline."""
+    online: bool
+    """Whether it is connected."""
+    protocol: NotRequired[str | None]
+    """The version of MQTT that it speaks: `3.1`, `3.1.1` or `5`. Null if it is offline."""
+    queued_messages: int
+    """Messages that wait for it, or that it has not acknowledged."""
+    session_expiry_seconds: int
+    """How long its session lasts without a connection. 0: it ends with the connection. 4294967295: it never
+    ends.
+    """
+    since: NotRequired[str | None]
+    """When it connected or, if it is offline, when its connection ended; null if that is not known."""
+    subscriptions: int
+    """How many subscriptions it has."""
+    username: NotRequired[str | None]
+    """The user name of its credential or token, without the tenant; null if the credential was deleted."""
+
+
+class ClientPage(TypedDict):
+    """A page of clients."""
+
+    data: list[Client]
+    """The clients, at most `limit`: shorter identifiers first."""
+    next_cursor: NotRequired[str | None]
+    """Send it as `cursor` to get the next page; null on the last page. Valid for one day."""
+    nodes_missing: int
+    """Live nodes that did not answer. If it is not 0, clients that are connected to them may be missing here."""
+
+
+class ClientPresence(TypedDict):
+    """Whether a client is connected, and when it was last seen."""
+
+    address: str
+    """The IP address of its last connection."""
+    cause: NotRequired[str | None]
+    """Why that connection ended, as in its event `client.disconnected`. Null while it is online."""
+    client_id: str
+    """Its client identifier."""
+    online: bool
+    """Whether it is connected."""
+    since: str
+    """When it connected or, if it is offline, when its connection ended."""
+    username: str
+    """The user name of its last connection, without the tenant."""
+
+
+class ClientSubscription(TypedDict):
+    """A subscription of a client."""
+
+    filter: str
+    """The topic filter, with `$share/` and the name of the group if it is shared."""
+    qos: int
+    """The highest QoS with which messages are sent to it: 0, 1 or 2."""
+
+
+class RelayedMember(TypedDict):
+    """A member that another one reaches only through a third."""
+
+    node: str
+    """Its id."""
+    relay: str
+    """The id of the member that relays the calls."""
+
+
+MemberState: TypeAlias = Literal["active", "leaving", "removed"]
+"""Whether a node belongs to its cluster."""
+
+
+class ClusterMember(TypedDict):
+    """A member of a cluster. Its figures are 0 if it does not answer."""
+
+    address: str
+    """Where other nodes reach it."""
+    bytes: int
+    """Approximate bytes of their keys and values."""
+    connections: int
+    """Devices that it serves."""
+    connections_passed_on: int
+    """Devices that are connected to it, and that another node serves."""
+    disk: str
+    """`ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead."""
+    entries_behind: int
+    """Committed log entries that it has not applied, in the range where these are most."""
+    is_behind: NotRequired[bool]
+    """Whether it needs more than a second to apply what is committed. The cluster is not settled then."""
+    is_reachable: bool
+    """Whether it has answered."""
+    level_max: int
+    """The highest level at which it can work."""
+    node: str
+    """Its id: a number of 64 bits, as text."""
+    relayed: NotRequired[list[RelayedMember]]
+    """The members that it cannot reach directly. The cluster is not settled while there are any."""
+    replicas: int
+    """Ranges of which it has a replica."""
+    roles: list[str]
+    """What it may do: `devices`, `dist`, `inbox`, `retain`."""
+    state: MemberState
+    """Whether it stays."""
+    version: str
+    """The version of its program."""
+
+
+class ClusterRange(TypedDict):
+    """A range of keys of one store. Each is a Raft group."""
+
+    bytes: NotRequired[int | None]
+    """Approximate bytes of its keys and values; null for a moment after a split."""
+    first_key: str
+    """Where it begins, in hexadecimal digits."""
+    id: str
+    """16 hexadecimal digits."""
+    is_placed: bool
+    """Whether it has the members that it should have. If not, it is moving."""
+    leader: NotRequired[str | None]
+    """The node that leads it; null if there is none that a majority answers."""
+    learners: list[str]
+    """The nodes that have a replica and do not vote."""
+    store: str
+    """`dist`, `inbox` or `retain`."""
+    voters: list[str]
+    """The nodes that vote."""
+
+
+class Cluster(TypedDict):
+    """The members of a cluster and its key ranges."""
+
+    is_settled: bool
+    """Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it
+    before you stop a node.
+    """
+    level: int
+    """What all members must be able to do. 1: every node has all data. 2: a node has only the data of its
+    tenants.
+    """
+    members: list[ClusterMember]
+    """All nodes that belong to the cluster, or did."""
+    ranges: list[ClusterRange]
+    """The ranges of which a member that answers has a replica."""
+
+
+class ClusterLevelPut(TypedDict):
+    """The level that a cluster is to have."""
+
+    level: int
+    """At most the `level_max` of every member."""
+
+
+class ConfigHead(TypedDict):
+    """The head of the configuration."""
+
+    empty_allowed: NotRequired[bool]
+    """Whether nodes that serve tenants may take this configuration although it has none: an operator has allowed
+    it, and nothing was changed since.
+    """
+    oldest_change: NotRequired[int | None]
+    """The oldest change that is kept; a node that is further behind gets a snapshot."""
+    revision: int
+    """The newest committed revision."""
+    timeline: str
+    """The database that the revision belongs to. A restored copy and a standby have the same one."""
+
+
+class ConnectAttempt(TypedDict):
+    """A device could not connect. Equal attempts within a minute are one, with a count."""
+
+    address: str
+    """Its IP address."""
+    cause: str
+    """A name for the cause, for programs. More may be added."""
+    client_id: str
+    """The client identifier that the device sent; empty if it sent none."""
+    count: int
+    """How many."""
+    explanation: str
+    """What was wrong, what was expected, and what to do."""
+    first_at: str
+    """When the first of them was refused."""
+    last_at: str
+    """When the last was refused."""
+    username: str
+    """The user name that it sent; empty if it sent none."""
+
+
+class LivePassword(TypedDict):
+    """A valid password, without anything that it could be found by."""
+
+    created_at: str
+    """When it was set."""
+    method: str
+    """How it is hashed, such as `argon2id`."""
+
+
+class LiveSecret(TypedDict):
+    """A valid secret, without its secret part."""
+
+    created_at: str
+    """When it was generated."""
+    key_id: str
+    """The public part of its text: `tsd_<key id>_…`."""
+
+
+class Credential(TypedDict):
+    """A credential without its secrets."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    certificates: NotRequired[list[AcceptedCertificate]]
+    """The client certificates that it accepts: at most two."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`crd_…`"""
+    labels: NotRequired[dict[str, str]]
+    """Labels that the caller chose, by name."""
+    last_used_at: NotRequired[str | None]
+    """When a device last logged in with it; null if none is known to have. It advances at most once an hour, and
+    once a day for a device that stays connected. It does not change the `ETag`.
+    """
+    mqtt_username: str
+    """What the device sends as MQTT user name: `<tenant slug>.<username>`."""
+    passwords: NotRequired[list[LivePassword]]
+    """Its valid passwords that were chosen or imported, the newest first: at most two."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; null is everything in their tenant."""
+    policy_name: NotRequired[str | None]
+    """The shared policy that `policy` comes from; absent if the credential has its own."""
+    revision: int
+    """The number in its `ETag`."""
+    secrets: list[LiveSecret]
+    """Its valid generated secrets, the newest first: one, or two after a rotation."""
+    updated_at: str
+    """When it was last changed."""
+    username: str
+    """Its name inside the tenant."""
+
+
+LabelValue: TypeAlias = str
+"""The value of a label, without invisible characters; it may be empty."""
+
+
+Labels: TypeAlias = dict[str, LabelValue]
+"""The caller's own marks, by name."""
+
+
+Password: TypeAlias = str
+"""A password, without invisible characters."""
+
+
+SecretForm: TypeAlias = Literal["long", "short"]
+"""How long a generated secret is."""
+
+
+class CredentialCreate(TypedDict):
+    """`POST /v1/tenants/{tenant}/credentials`. Make one with [`NewCredential::new`], then set what it needs
+    besides.
+    """
+
+    certificates: NotRequired[list[str]]
+    """At most two client certificates: each in PEM form, or its SHA-256 fingerprint."""
+    labels: NotRequired[Labels | None]
+    """At most 32 labels, with at most 2,048 bytes of names and values together."""
+    password: NotRequired[Password | None]
+    """A password of your choice."""
+    password_hash: NotRequired[Secret | None]
+    """The hash of a password, in place of `password`: `$argon2id$…`, `$2b$…`, `$pbkdf2-sha512$…` or
+    `$salted-sha512$…`.
+    """
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    secret: NotRequired[bool | None]
+    """Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a
+    certificate.
+    """
+    secret_form: NotRequired[SecretForm]
+    """How long the generated secret is."""
+    username: Username
+    """1 to 256 characters, none of them invisible; unique in the tenant."""
+
+
+class ImportedCredential(TypedDict):
+    """One credential of an import. It gets no generated secret."""
+
+    labels: NotRequired[dict[str, str] | None]
+    """As for a new credential."""
+    password_hash: Secret
+    """The hash of its password, as for a new credential."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username: str
+    """As for a new credential."""
+
+
+class CredentialImport(TypedDict):
+    """`POST /v1/tenants/{tenant}/credentials/import`"""
+
+    credentials: list[ImportedCredential]
+    """1 to 1,000."""
+
+
+LabelsPatch: TypeAlias = dict[str, LabelValue | None]
+"""The caller's own marks, by name."""
+
+
+class CredentialPatch(TypedDict):
+    """`PATCH /v1/tenants/{tenant}/credentials/{credential}`, a merge patch: what is absent stays."""
+
+    certificates: NotRequired[list[str]]
+    """All client certificates that it accepts from now on."""
+    labels: NotRequired[LabelsPatch | None]
+    """Labels to set, by name; one that is null is removed. Null removes all."""
+    password: NotRequired[Password | None]
+    """A new password. The one before stays valid until the next. Null ends all passwords."""
+    password_hash: NotRequired[Secret]
+    """The hash of a new password, in place of `password`."""
+    policy: NotRequired[Policy | None]
+    """Another policy, whole; null is everything in their tenant."""
+    policy_name: NotRequired[str]
+    """The name of a shared policy, in place of `policy`."""
+    secret: NotRequired[bool]
+    """`false` ends all generated secrets. To get a new one, rotate the credential."""
+
+
+class CredentialWithSecret(TypedDict):
+    """A credential, with its newest generated secret if it just got one. Shown once."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    certificates: NotRequired[list[AcceptedCertificate]]
+    """The client certificates that it accepts: at most two."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`crd_…`"""
+    labels: NotRequired[dict[str, str]]
+    """Labels that the caller chose, by name."""
+    last_used_at: NotRequired[str | None]
+    """When a device last logged in with it; null if none is known to have. It advances at most once an hour, and
+    once a day for a device that stays connected. It does not change the `ETag`.
+    """
+    mqtt_username: str
+    """What the device sends as MQTT user name: `<tenant slug>.<username>`."""
+    passwords: NotRequired[list[LivePassword]]
+    """Its valid passwords that were chosen or imported, the newest first: at most two."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; null is everything in their tenant."""
+    policy_name: NotRequired[str | None]
+    """The shared policy that `policy` comes from; absent if the credential has its own."""
+    revision: int
+    """The number in its `ETag`."""
+    secrets: list[LiveSecret]
+    """Its valid generated secrets, the newest first: one, or two after a rotation."""
+    updated_at: str
+    """When it was last changed."""
+    username: str
+    """Its name inside the tenant."""
+    secret: NotRequired[Secret]
+    """What the device sends as MQTT password: `tsd_…`. Absent if none was generated."""
+
+
+class DeliveryCheck(TypedDict):
+    """One step on the way of a message."""
+
+    advice: NotRequired[str | None]
+    """What to do about them; null if there is nothing to do."""
+    detail: str
+    """The facts, in whole sentences."""
+    name: str
+    """`tenant`, `message`, `publisher`, `limits`, `admission`, `connection`, `subscription`, `reader`, `group`,
+    `qos`, `queue`, `retained` or `drops`. More may be added.
+    """
+    result: CheckResult
+    """Whether the message would pass this step now."""
+
+
+class RecentDrop(TypedDict):
+    """A message that a node has refused or dropped."""
+
+    at: str
+    """When."""
+    client_id: NotRequired[str | None]
+    """That publisher or receiver; null if it is not known."""
+    detail: str
+    """The reason in words."""
+    node: str
+    """The node: a number of 64 bits, as text."""
+    reason: str
+    """A name for programs, such as `queue_full` or `rate_limited`. More may be added."""
+    refused: bool
+    """Whether the publisher was refused. Otherwise one receiver did not get the message."""
+    topic: NotRequired[str | None]
+    """The topic of the message; null if it is not known."""
+
+
+DeliveryVerdict: TypeAlias = Literal["delivered", "queued", "shared", "not_delivered", "unknown"]
+"""What would become of a message. Read a value that you do not know as `unknown`."""
+
+
+class DeliveryExplanation(TypedDict):
+    """Whether a client would get a message now, and if not, why."""
+
+    advice: str
+    """What to do first."""
+    as_of: str
+    """The time whose state was judged. An earlier message may have met another one."""
+    cause: NotRequired[str | None]
+    """The `name` of the check that decides the verdict, or that warns despite it. Null if there is nothing to
+    note.
+    """
+    checks: list[DeliveryCheck]
+    """In the order of a publish."""
+    drops: list[RecentDrop]
+    """The tenant's last drops, of all clients, the newest first. Each node keeps 64, and at most one a second
+    for each reason.
+    """
+    nodes_missing: int
+    """Live nodes that did not answer."""
+    summary: str
+    """The answer in a few sentences."""
+    verdict: DeliveryVerdict
+    """The answer in one word."""
+
+
+class DeliveryQuestion(TypedDict):
+    """`POST /v1/tenants/{tenant}/explain`: would this client get this message now?"""
+
+    client_id: str
+    """The client identifier of the device that should get it: at most 256 bytes."""
+    publisher: NotRequired[str | None]
+    """The id or user name of the credential that publishes it. Without it, no publisher's policy is checked."""
+    publisher_client_id: NotRequired[str | None]
+    """The client identifier of the publisher, for policies with `{client_id}` and for subscriptions with No
+    Local.
+    """
+    qos: NotRequired[int | None]
+    """The QoS at which it is published; 1 if it is absent."""
+    retain: NotRequired[bool | None]
+    """Whether it is published as a retained message; false if it is absent."""
+    topic: str
+    """The topic to which the message is published: at most 1,024 bytes, without wildcards."""
+
+
+class DroppedMessages(TypedDict):
+    """What one call has dropped from a queue."""
+
+    dropped: int
+    """How many messages it has dropped: at most 1,000."""
+    more: bool
+    """Whether some of those were to be dropped too. Then call again."""
+    remaining: int
+    """How many the queue still has."""
+
+
+EmailAddress: TypeAlias = str
+"""A mail address. Upper and lower case mean the same."""
+
+
+class Endpoint(TypedDict):
+    """One address for devices."""
+
+    host: str
+    """A name or an IP address."""
+    http_url: NotRequired[str | None]
+    """With `ws` and `wss`: where messages are published over HTTP, such as `https://acme.mqtt.example.com:8084`."""
+    port: int
+    """The TCP port."""
+    scheme: str
+    """`mqtt`, `mqtts`, `ws` or `wss`."""
+    url: str
+    """The whole address, such as `mqtts://acme.mqtt.example.com:8883`."""
+
+
+class Endpoints(TypedDict):
+    """The addresses for the devices of a tenant."""
+
+    data: list[Endpoint]
+    """In the order in which the operator has named them. Empty if the operator has named none."""
+
+
+class EventData(TypedDict):
+    """The details of an event. Which members it has depends on the event's type."""
+
+    address: NotRequired[str]
+    """Its IP address."""
+    cause: NotRequired[str]
+    """Why a connection has ended or was refused, as a fixed code such as `taken_over`."""
+    client_id: NotRequired[str]
+    """The client identifier of the device."""
+    count: NotRequired[int]
+    """How many messages, refusals or lost events this event stands for."""
+    ended_by: NotRequired[str]
+    """`client.disconnected`: `client`, `server` or `network`."""
+    expiry_seconds: NotRequired[int]
+    """`session.begun`: how long the session lasts without a connection."""
+    explanation: NotRequired[str]
+    """`connection.refused`: what was wrong, and what to do."""
+    filter: NotRequired[str]
+    """`subscription.refused`: the topic filter."""
+    limit: NotRequired[str]
+    """`limit.reached` and `limit.usage`: the name of the limit."""
+    limit_of: NotRequired[str]
+    """`spend.reached`: whose limit it is, `tenant` or `organization`."""
+    month: NotRequired[str]
+    """`spend.reached`: the month, such as `2027-01`."""
+    percent: NotRequired[int]
+    """`limit.usage` and `spend.reached`: the share that was reached."""
+    protocol: NotRequired[str]
+    """`client.connected`: the version of MQTT, such as `MQTT 5`."""
+    reason: NotRequired[str]
+    """Why something has ended, was refused or was dropped."""
+    sequence: NotRequired[int]
+    """In events of the log: a number that rises with each event of the same client."""
+    session_present: NotRequired[bool]
+    """`client.connected`: whether its former session goes on."""
+    stopped: NotRequired[bool]
+    """`spend.reached`: whether the limit stops the tenant now."""
+    usage: NotRequired[int]
+    """`limit.usage`: how much of the limit is used."""
+    username: NotRequired[str]
+    """Its user name, without the tenant."""
+    value: NotRequired[int]
+    """The value of that limit."""
+
+
+class Event(TypedDict):
+    """Something that happened in a tenant, in the form of `CloudEvents` 1.0. The body of a webhook's request is
+    a list of these.
+    """
+
+    cursor: NotRequired[str]
+    """In lists and streams: send it as `after` to go on behind this event. It is opaque, and does not expire."""
+    data: EventData
+    """The details. Which members it has depends on the type."""
+    datacontenttype: str
+    """Always `application/json`."""
+    id: str
+    """Unique in the tenant. An event that comes again has the same id."""
+    source: str
+    """`/tenants/` and the id of the tenant."""
+    specversion: str
+    """Always `1.0`."""
+    subject: NotRequired[str]
+    """The client identifier that it is about, if there is one."""
+    time: str
+    """When it happened."""
+    type: str
+    """What happened, such as `tessera.client.connected.v1`. More types may come."""
+
+
+EventLog: TypeAlias = Literal["off", "on"]
+"""Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this
+needs level 4.
+"""
+
+
+class EventResend(TypedDict):
+    """Where in the event log a webhook is to go on. It has one member at most; without any, that is the oldest
+    event.
+    """
+
+    after: NotRequired[str]
+    """Behind the event with this `cursor`."""
+    from_time: NotRequired[str]
+    """At the first event of this time or later."""
+
+
+EventType: TypeAlias = str
+"""A type of events."""
+
+
+class EventWebhook(TypedDict):
+    """A web service that gets the tenant's events."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    event_log: NotRequired[bool]
+    """Whether the tenant's setting `event_log` is on. Without the log, events of clients and sessions can be
+    lost.
+    """
+    events: NotRequired[list[EventType]]
+    """The types of events that it gets; all if there are none."""
+    former_secret_expires_at: NotRequired[str]
+    """After a rotation: until when requests are also signed with the former secret."""
+    secret: NotRequired[Secret]
+    """Signs the requests: `whsec_…`. Shown only when it is new."""
+    url: str
+    """Its address: `https://…`"""
+
+
+class EventWebhookPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`"""
+
+    events: NotRequired[list[Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.connection.refused.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.subscription.refused.v1", "tessera.publish.refused.v1", "tessera.limit.reached.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.messages.received.v1", "tessera.messages.retained.v1", "tessera.messages.delivered.v1", "tessera.messages.dropped.v1", "tessera.events.dropped.v1"]]]
+    """The types of events that it gets; all if there are none."""
+    url: str
+    """Its address: `https://…`"""
+
+
+class WebhookAttempt(TypedDict):
+    """One request to a webhook."""
+
+    accepted: bool
+    """Whether the status of the response was 200 to 299."""
+    error: NotRequired[str | None]
+    """Why it has failed; null if it was accepted."""
+    events: int
+    """How many events it had."""
+    status: NotRequired[int | None]
+    """The status of the response; null if there was none."""
+    time: str
+    """When it was sent."""
+
+
+class EventWebhookStatus(TypedDict):
+    """How far an event webhook has got, and how its last requests went."""
+
+    attempts: list[WebhookAttempt]
+    """Its last 20 requests, the newest first. A node forgets its own when it restarts."""
+    backlog: int
+    """Events of the log that it has not got past yet, also those of types that it does not want."""
+    cursor: NotRequired[str | None]
+    """The position in the log after which it goes on, as `after` takes it. Null without a log."""
+    event_log: bool
+    """Whether the tenant has an event log. Without it, events can be lost."""
+    nodes_missing: int
+    """Live nodes that did not answer. If it is not 0, attempts may be missing."""
+
+
+class FieldError(TypedDict):
+    """One wrong member of a body."""
+
+    code: str
+    """A fixed code."""
+    detail: str
+    """What is wrong with it."""
+    pointer: str
+    """Where it stands (RFC 6901). The empty text is the whole body."""
+
+
+HealthStatus: TypeAlias = Literal["ok", "unavailable"]
+"""A state of health."""
+
+
+class Health(TypedDict):
+    """`GET /healthz` and `GET /readyz`"""
+
+    status: HealthStatus
+    """`ok`, or `unavailable` with status 503."""
+    version: str
+    """The version of the control plane."""
+
+
+class Identity(TypedDict):
+    """An account at an identity provider with which a user can sign in."""
+
+    created_at: str
+    """When it was joined to the user."""
+    provider: str
+    """The name of the provider."""
+    subject: str
+    """The `sub` by which the provider knows the user."""
+
+
+class IdentityProvider(TypedDict):
+    """An identity provider. Its secret is never shown."""
+
+    client_id: str
+    """The client that Tessera is at the provider."""
+    config_revision: NotRequired[int | None]
+    """In the response to a write: the newest configuration revision. Nodes are not told of identity providers."""
+    created_at: str
+    """When it was created."""
+    display_name: str
+    """Its name for people."""
+    issuer: str
+    """The `iss` of its ID tokens."""
+    name: str
+    """Its name in paths."""
+    organization: NotRequired[str | None]
+    """The organization to which it is bound, if any."""
+    redirect_uri: NotRequired[str | None]
+    """Where the provider must send people back to. Null without `--public-url`."""
+    revision: int
+    """The number in its `ETag`."""
+
+
+TokenText: TypeAlias = str
+"""What a token must hold, or the name of a claim in it."""
+
+
+OrganizationName: TypeAlias = str
+"""The id or slug of an organization."""
+
+
+class IdentityProviderPut(TypedDict):
+    """`PUT /v1/platform/identity-providers/{identity_provider}`"""
+
+    client_id: TokenText
+    """The client that Tessera is at the provider."""
+    client_secret: TokenText
+    """The secret of that client."""
+    display_name: NotRequired[DisplayName | None]
+    """For people; the name unless given."""
+    issuer: str
+    """The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read
+    from `/.well-known/openid-configuration` below it.
+    """
+    organization: NotRequired[OrganizationName | None]
+    """Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no
+    other.
+    """
+
+
+class ImportResult(TypedDict):
+    """What became of one credential of an import."""
+
+    errors: NotRequired[list[FieldError]]
+    """Why it was not created."""
+    id: NotRequired[str]
+    """The new credential: `crd_…`. Absent if it was not created."""
+
+
+class ImportedCredentials(TypedDict):
+    """What became of an import."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    created: int
+    """How many were created."""
+    results: list[ImportResult]
+    """One for each credential of the request, in its order."""
+
+
+class Link(TypedDict):
+    """A link that can be used once, by posting its token to its URL. It is shown only here."""
+
+    expires_at: str
+    """Until when it can be used."""
+    token: Secret
+    """`tsl_…`"""
+    url: str
+    """Where to post it."""
+
+
+class Invitation(TypedDict):
+    """An invitation that was neither used nor withdrawn."""
+
+    created_at: str
+    """When it was created."""
+    email: str
+    """The mail address of the person who is invited."""
+    expires_at: str
+    """Until when it can be used."""
+    id: str
+    """`lnk_…`"""
+    link: NotRequired[Link | None]
+    """Only in the response that creates it, and only if it was not mailed: pass it on yourself."""
+    mailed: bool
+    """Whether its link was sent by mail."""
+    revision: int
+    """The number in its `ETag`."""
+    role: str
+    """The role that it gives, in the organization or in the platform."""
+
+
+MemberRole: TypeAlias = Literal["viewer", "developer", "admin", "owner"]
+"""What a member may do. Each role may do all that the one before it may."""
+
+
+class InvitationCreate(TypedDict):
+    """`POST /v1/organizations/{organization}/invitations`"""
+
+    email: EmailAddress
+    """The mail address of the person to invite."""
+    role: MemberRole
+    """The role that the person gets in the organization."""
+    show_link: NotRequired[bool]
+    """True shows the link instead of mailing it. It needs the scope `users:write` of the platform."""
+
+
+class InvoiceLine(TypedDict):
+    """What one tenant is charged for one item."""
+
+    charge: int
+    """(`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is
+    included.
+    """
+    included: int
+    """What is free."""
+    item: str
+    """`base`, `messages`, `traffic`, `connection_time` or `storage`."""
+    per: int
+    """How many units the price is for."""
+    plan: str
+    """The plan whose prices apply."""
+    plan_version: int
+    """The version of that plan."""
+    price: int
+    """Millionths for `per` further units."""
+    tenant: str
+    """`ten_…`"""
+    tenant_slug: str
+    """Its slug in that month."""
+    unit: str
+    """What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`."""
+    used: int
+    """What was used."""
+
+
+InvoiceStatus: TypeAlias = Literal["preview", "closed"]
+"""Whether an invoice can still change."""
+
+
+class Invoice(TypedDict):
+    """What an organization or a tenant is charged for one month."""
+
+    base_charges: int
+    """The sum of the base prices, in millionths."""
+    currency: NotRequired[str | None]
+    """A code of ISO 4217; null while no plan has had prices."""
+    forecast: NotRequired[int | None]
+    """The total at the end of the month if usage goes on at its average rate; null once the month has ended."""
+    lines: NotRequired[list[InvoiceLine] | None]
+    """Five for each tenant. Lists of payers and of months leave them out."""
+    month: str
+    """A calendar month in UTC, such as `2027-01`."""
+    next_cursor: NotRequired[str | None]
+    """The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants."""
+    organization: NotRequired[str | None]
+    """The organization that pays; null for a tenant without one."""
+    slug: NotRequired[str | None]
+    """The slug of the tenant, or else of the organization; null if the organization was deleted before the
+    invoice was closed.
+    """
+    status: InvoiceStatus
+    """Whether it can still change."""
+    tenant: NotRequired[str | None]
+    """Null in the invoice of a whole organization."""
+    total: int
+    """What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`."""
+    usage_charges: int
+    """The sum of all other lines, in millionths."""
+    waived: int
+    """The part of `usage_charges` that is not charged, because it lies above a spend limit with `stop`."""
+
+
+class JsonWebKey(TypedDict):
+    """A JSON Web Key (RFC 7517, 4). Numbers and keys are in Base64 URL form."""
+
+    alg: NotRequired[str]
+    """The only algorithm that it is used with."""
+    crv: NotRequired[str]
+    """`EC` and `OKP`: the curve."""
+    e: NotRequired[str]
+    """`RSA`: the exponent."""
+    k: NotRequired[str]
+    """`oct`: the shared key. Answers leave it out."""
+    kid: NotRequired[str]
+    """The name by which a token selects it."""
+    kty: NotRequired[str]
+    """The kind of key: `RSA`, `EC`, `OKP` or `oct`."""
+    n: NotRequired[str]
+    """`RSA`: the modulus."""
+    use: NotRequired[str]
+    """What it is for. Keys with another use than `sig` are ignored."""
+    x: NotRequired[str]
+    """`EC`: the x coordinate. `OKP`: the public key."""
+    y: NotRequired[str]
+    """`EC`: the y coordinate."""
+
+
+class JsonWebKeySet(TypedDict):
+    """A JSON Web Key Set (RFC 7517, 5)."""
+
+    keys: NotRequired[list[JsonWebKey]]
+
+
+LabelName: TypeAlias = str
+"""The name of a label: a-z, 0-9 and . _ -, a letter first."""
+
+
+UserPassword: TypeAlias = str
+"""The password of a user, without invisible characters."""
+
+
+class LinkUse(TypedDict):
+    """`POST /v1/login/link`"""
+
+    name: NotRequired[DisplayName | None]
+    """The name of a new user; the part of the address before the `@` unless given."""
+    password: NotRequired[UserPassword | None]
+    """The password to set. An invitation of an existing account sets none: it needs the password of that
+    account, or its cookie.
+    """
+    token: Secret
+    """The token of the link: `tsl_…`."""
+
+
+class LoginWebhook(TypedDict):
+    """A web service that decides who may connect."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    cache_seconds: NotRequired[int | None]
+    """How long an answer holds that allows a login: up to 86,400; 60 if it is absent."""
+    former_secret_expires_at: NotRequired[str]
+    """After a rotation: until when requests are also signed with the former secret."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do at most; everything in their tenant if it is null or absent."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    secret: NotRequired[Secret]
+    """Signs the requests: `whsec_…`. Shown only when it is new."""
+    url: str
+    """Its address: `https://…`"""
+
+
+class LoginWebhookPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`"""
+
+    cache_seconds: NotRequired[int | None]
+    """How long an answer holds that allows a login: up to 86,400; 60 if it is absent."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do at most; everything in their tenant if it is null or absent."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    url: str
+    """Its address: `https://…`"""
+
+
+MailDomain: TypeAlias = str
+"""The domain of mail addresses, in lower case."""
+
+
+MaximumQos: TypeAlias = Literal["0", "1", "2"]
+"""The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
+(version 3: it is acknowledged and dropped).
+"""
+
+
+PlatformRole: TypeAlias = Literal["platform-admin", "platform-viewer"]
+"""A role in the whole installation."""
+
+
+class Membership(TypedDict):
+    """What a user is in one organization."""
+
+    name: str
+    """The name of the organization."""
+    organization: str
+    """`org_…`"""
+    role: MemberRole
+    """The user's role in it."""
+    scopes: list[str]
+    """What that role may do."""
+    slug: str
+    """The slug of the organization."""
+
+
+class Me(TypedDict):
+    """The user who is calling, and what this session may do."""
+
+    blocked: bool
+    """A blocked user cannot sign in."""
+    created_at: str
+    """When the account was created."""
+    email: str
+    """The mail address with which the user signs in."""
+    email_verified: bool
+    """Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it."""
+    has_password: bool
+    """Whether the user can sign in with a password."""
+    id: str
+    """`usr_…`"""
+    name: str
+    """The name that others see."""
+    platform_role: NotRequired[PlatformRole | None]
+    """The user's role in the whole installation; null for a customer."""
+    revision: int
+    """The number in its `ETag`."""
+    memberships: list[Membership]
+    """The organizations that this session reaches as a member, by slug."""
+    platform_scopes: list[str]
+    """What this session may do in the whole installation."""
+
+
+class MePatch(TypedDict):
+    """`PATCH /v1/me`"""
+
+    current_password: NotRequired[str]
+    """The password until now."""
+    name: NotRequired[DisplayName]
+    """The name that others see."""
+    password: NotRequired[UserPassword]
+    """A new password. It needs `current_password`, and ends all other sessions of the user."""
+
+
+class Member(TypedDict):
+    """A user as a member of one organization."""
+
+    created_at: str
+    """When the user joined."""
+    email: str
+    """The user's mail address."""
+    email_verified: bool
+    """Whether the user has shown that mail to this address reaches them."""
+    name: str
+    """The user's name."""
+    revision: int
+    """The number in its `ETag`."""
+    role: MemberRole
+    """What the user may do in the organization."""
+    user: str
+    """`usr_…`"""
+
+
+class MemberPatch(TypedDict):
+    """`PATCH /v1/organizations/{organization}/members/{user}`"""
+
+    role: NotRequired[MemberRole]
+    """The new role."""
+
+
+class MemberStatePut(TypedDict):
+    """What is to become of a member."""
+
+    state: MemberState
+    """The new state."""
+
+
+class UserProperty(TypedDict):
+    """A User Property of MQTT 5."""
+
+    name: str
+    """Its name, which others may have too."""
+    value: str
+    """Its value."""
+
+
+class NewMessage(TypedDict):
+    """A message to publish."""
+
+    content_type: NotRequired[str | None]
+    """The Content Type of MQTT 5."""
+    correlation_data: NotRequired[str | None]
+    """The Correlation Data of MQTT 5, as text."""
+    correlation_data_base64: NotRequired[str | None]
+    """The same in Base64, in place of `correlation_data`."""
+    expiry_seconds: NotRequired[int | None]
+    """After this time it is not delivered any more."""
+    payload: NotRequired[str | None]
+    """The payload as text. Give either this or `payload_base64`."""
+    payload_base64: NotRequired[str | None]
+    """The payload in Base64, with padding."""
+    payload_is_utf8: NotRequired[bool | None]
+    """Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5."""
+    qos: NotRequired[int | None]
+    """0, 1 or 2; 1 unless given. QoS 2 needs an `Idempotency-Key`."""
+    response_topic: NotRequired[str | None]
+    """The Response Topic of MQTT 5."""
+    retain: NotRequired[bool | None]
+    """Whether it becomes the retained message of its topic."""
+    topic: str
+    """The topic name. It has no wildcard, and does not begin with `$SYS`."""
+    user_properties: NotRequired[list[UserProperty] | None]
+    """The User Properties of MQTT 5, in their order. At most 128."""
+
+
+class MessageBatch(TypedDict):
+    """Messages to publish in this order."""
+
+    messages: list[NewMessage]
+    """1 to 100."""
+
+
+class NearLimit(TypedDict):
+    """A quota of which a tenant uses 80 percent or more."""
+
+    name: str
+    """The name of the quota."""
+    percent: int
+    """How much of the limit that is."""
+    tenant: str
+    """The slug of the tenant."""
+    usage: int
+    """What is used of it."""
+
+
+class NewToken(TypedDict):
+    """`POST /v1/tenants/{tenant}/tokens`"""
+
+    expires_in_seconds: NotRequired[int | None]
+    """How long it is valid: 60 to 86,400 seconds, 900 unless given."""
+    statements: list[PolicyStatement]
+    """What its holder may do, if the policy of the token issuer allows it too. At most 16, of at most 1,024
+    bytes together (JSON without white space). None: nothing is allowed but to connect.
+    """
+    username: Username
+    """Who its holder is. It needs no credential."""
+
+
+class Node(TypedDict):
+    """A data node, as the control plane knows it."""
+
+    applied_revision: NotRequired[int | None]
+    """The newest configuration revision that it reported; null if none yet."""
+    cluster: NotRequired[str | None]
+    """The id of its cluster; null if its version does not report it."""
+    gone: NotRequired[bool]
+    """Whether it has left, was removed, or belongs to another cluster than the accepted one. Nothing waits for
+    it then.
+    """
+    id: str
+    """A number of 64 bits, as text, since JSON readers round such numbers."""
+    incarnation: int
+    """Larger at each start of its process."""
+    last_seen_at: str
+    """When it was last heard from."""
+    live: bool
+    """Whether it was heard from in the last ten seconds."""
+    problem: NotRequired[str | None]
+    """Why it serves no device, or refuses the configuration that it is sent, or what is wrong with its keys;
+    null if nothing is wrong.
+    """
+    push_key_fingerprints: NotRequired[list[str]]
+    """A fingerprint of each key in its `push.key`."""
+    server_key_fingerprints: NotRequired[list[str]]
+    """A fingerprint of each key in its `server.key`. The control plane logs its own when it starts."""
+
+
+class NodeData(TypedDict):
+    """What a node has of a tenant."""
+
+    node: str
+    """The node: a number of 64 bits, as text."""
+    queued_messages: int
+    """Messages in their queues."""
+    reported_at: str
+    """When the node last said so."""
+    retained_messages: int
+    """Retained messages."""
+    sessions: int
+    """Stored sessions."""
+
+
+class ObjectInfo(TypedDict):
+    """What each of them has."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+
+
+class OfferedProvider(TypedDict):
+    """A provider as everybody may see it."""
+
+    display_name: str
+    """Its name for people."""
+    name: str
+    """What `POST /v1/login/oidc` takes as `provider`."""
+
+
+class OidcBegin(TypedDict):
+    """`POST /v1/login/oidc`"""
+
+    organization: NotRequired[DisplayName | None]
+    """The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the
+    mail address.
+    """
+    provider: str
+    """The name of an identity provider."""
+
+
+class OidcFinish(TypedDict):
+    """`POST /v1/login/oidc/finish`: the parts of the address to which the provider has sent the browser back."""
+
+    code: Secret
+    """Its parameter `code`."""
+    provider: str
+    """The last segment of its path."""
+    state: str
+    """Its parameter `state`."""
+
+
+class OidcRedirect(TypedDict):
+    """Where a sign-in goes on."""
+
+    authorization_url: str
+    """The page of the provider to which the browser is to go."""
+
+
+class OlderSecrets(TypedDict):
+    """Valid secrets that were created before a moment."""
+
+    api_keys: int
+    """API keys, of tenants and of the platform, counted up to 100,000."""
+    credential_secrets: int
+    """Generated secrets of credentials, counted up to 100,000."""
+
+
+OperationKind: TypeAlias = Literal["delete_tenant"]
+"""What an operation does."""
+
+
+OperationState: TypeAlias = Literal["running", "finished"]
+"""How far an operation is, as a whole or on one node."""
+
+
+class OperationNode(TypedDict):
+    """One node's part of an operation."""
+
+    finished_at: NotRequired[str | None]
+    """When it had finished; null before that."""
+    id: str
+    """A number of 64 bits, as text, since JSON readers round such numbers."""
+    rows_removed: int
+    """Stored rows that it has removed so far."""
+    state: OperationState
+    """How far it is."""
+    updated_at: NotRequired[str | None]
+    """When it last reported; null before that."""
+
+
+class Operation(TypedDict):
+    """Work that goes on after its request was answered."""
+
+    created_at: str
+    """When it was asked for."""
+    finished_at: NotRequired[str | None]
+    """When the last node had finished; null before that."""
+    id: str
+    """`op_…`, from the `Location` of the answer."""
+    kind: OperationKind
+    """What is done."""
+    nodes: list[OperationNode]
+    """Each node that takes part, by id."""
+    state: OperationState
+    """How far it is."""
+    tenant: str
+    """The id of the tenant that it is done to."""
+
+
+class Organization(TypedDict):
+    """An organization."""
+
+    billing_address: NotRequired[str | None]
+    """Its postal address for bills."""
+    config_revision: NotRequired[int | None]
+    """In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so there
+    is nothing to wait for.
+    """
+    created_at: str
+    """When it was created."""
+    id: str
+    """`org_…`"""
+    name: str
+    """Its name for people."""
+    revision: int
+    """The number in its `ETag`."""
+    slug: str
+    """Its name in paths, unique in the installation."""
+
+
+Slug: TypeAlias = str
+"""A DNS label that is not reserved: a-z, 0-9 and -, a letter first, no - last."""
+
+
+class OrganizationCreate(TypedDict):
+    """`POST /v1/organizations`"""
+
+    name: NotRequired[DisplayName | None]
+    """For people; the slug unless given. 1 to 128 characters."""
+    slug: Slug
+    """A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last."""
+
+
+class OrganizationKeyCreate(TypedDict):
+    """A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it."""
+
+    expires_at: NotRequired[str | None]
+    """A time in the future from which it is refused."""
+    name: DisplayName
+    """For people. 1 to 128 characters."""
+    role: Literal["tenant-admin", "tenant-viewer"]
+    """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
+    under the platform.
+    """
+    scopes: NotRequired[list[Literal["organizations:read", "plans:read", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "tenants:create", "tenants:delete", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
+    """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
+    organization may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    """
+
+
+class OrganizationLimits(TypedDict):
+    """What the members and keys of an organization may create. These limits do not bind the platform."""
+
+    config_revision: NotRequired[int | None]
+    """In the answer to a write: the newest configuration revision. Nodes are not told of these limits, so there
+    is nothing to wait for.
+    """
+    members: NotRequired[int | None]
+    """Members at most; null is unlimited."""
+    plans: list[str]
+    """The plans that a new tenant may have."""
+    revision: int
+    """The number in its `ETag`, which is that of the organization."""
+    tenants: NotRequired[int | None]
+    """Tenants at most; null is unlimited."""
+
+
+PlanName: TypeAlias = str
+"""The slug of a plan."""
+
+
+class OrganizationLimitsPut(TypedDict):
+    """`PUT /v1/platform/organizations/{organization}/limits`. What is absent becomes as in a new organization."""
+
+    members: NotRequired[int | None]
+    """Members at most: 10 unless given; null is unlimited."""
+    plans: NotRequired[list[PlanName]]
+    """The plans that a new tenant may have: only `free` unless given."""
+    tenants: NotRequired[int | None]
+    """Tenants at most: 3 unless given; null is unlimited."""
+
+
+PostalAddress: TypeAlias = str
+"""A postal address. Line feeds are its only invisible characters."""
+
+
+class OrganizationPatch(TypedDict):
+    """`PATCH /v1/organizations/{organization}`, a merge patch: what is absent stays."""
+
+    billing_address: NotRequired[PostalAddress | None]
+    """Its postal address for bills; null removes it."""
+    name: NotRequired[DisplayName]
+    """Its name for people."""
+
+
+OverRate: TypeAlias = Literal["refuse", "wait"]
+"""What happens to a message that has waited a second for a limit of publishes per second."""
+
+
+class PasswordResetRequest(TypedDict):
+    """`POST /v1/login/reset`"""
+
+    email: EmailAddress
+    """The user's mail address."""
+
+
+class PlanLimit(TypedDict):
+    """What a plan grants of one quota."""
+
+    limit: NotRequired[int | None]
+    """How much; null is unlimited."""
+    name: str
+    """The quota's name."""
+    unit: str
+    """What it counts."""
+
+
+class Price(TypedDict):
+    """What one kind of usage costs."""
+
+    included: NotRequired[int]
+    """Units that are free each month."""
+    per: NotRequired[int]
+    """How many units the price is for; 1 unless given."""
+    price: int
+    """Millionths for `per` further units. A part of them costs that part of the price."""
+
+
+class Prices(TypedDict):
+    """What a tenant pays in a month. What has no price is free."""
+
+    base: NotRequired[int]
+    """Millionths for each month in which the tenant has connections or data."""
+    connection_minutes: NotRequired[Price]
+    """For the minutes of all connections."""
+    currency: str
+    """A code of ISO 4217, such as `EUR`. The first prices decide it for the whole installation."""
+    messages: NotRequired[Price]
+    """For messages from and to devices."""
+    storage_gib_days: NotRequired[Price]
+    """For stored GiB: the sum of each day's largest size."""
+    traffic_gib: NotRequired[Price]
+    """For GiB from and to devices."""
+
+
+class Plan(TypedDict):
+    """One version of a plan."""
+
+    limits: list[PlanLimit]
+    """What it grants: one row for every quota."""
+    prices: NotRequired[Prices | None]
+    """Its prices, if it has any. Only the routes under `/v1/platform` show them."""
+    slug: str
+    """Its name, such as `free`."""
+    version: NotRequired[int]
+    """1, 2, 3, … New tenants get the newest."""
+
+
+class PlanQuota(TypedDict):
+    """What a plan grants of one quota; null is unlimited."""
+
+    limit: int | None
+
+
+class PlanQuotas(TypedDict):
+    """By name of the quota."""
+
+    api_requests_per_second: NotRequired[PlanQuota]
+    client_connects_per_minute: NotRequired[PlanQuota]
+    client_deliveries_per_second: NotRequired[PlanQuota]
+    client_id_bytes_max: NotRequired[PlanQuota]
+    client_inbound_bytes_per_second: NotRequired[PlanQuota]
+    client_outbound_bytes_per_second: NotRequired[PlanQuota]
+    client_publishes_per_second: NotRequired[PlanQuota]
+    client_subscriptions_max: NotRequired[PlanQuota]
+    clients_remembered: NotRequired[PlanQuota]
+    connections: NotRequired[PlanQuota]
+    connects_per_second: NotRequired[PlanQuota]
+    credential_connections_max: NotRequired[PlanQuota]
+    credentials: NotRequired[PlanQuota]
+    deliveries_per_second: NotRequired[PlanQuota]
+    events_kept: NotRequired[PlanQuota]
+    filters_per_packet_max: NotRequired[PlanQuota]
+    inbound_bytes_per_second: NotRequired[PlanQuota]
+    keep_alive_max_seconds: NotRequired[PlanQuota]
+    memory_bytes: NotRequired[PlanQuota]
+    message_expiry_max_seconds: NotRequired[PlanQuota]
+    outbound_bytes_per_second: NotRequired[PlanQuota]
+    packet_bytes_max: NotRequired[PlanQuota]
+    publishes_per_second: NotRequired[PlanQuota]
+    queue_bytes: NotRequired[PlanQuota]
+    queue_messages: NotRequired[PlanQuota]
+    receive_maximum: NotRequired[PlanQuota]
+    retained_bytes: NotRequired[PlanQuota]
+    retained_messages: NotRequired[PlanQuota]
+    session_bytes: NotRequired[PlanQuota]
+    session_expiry_max_seconds: NotRequired[PlanQuota]
+    sessions: NotRequired[PlanQuota]
+    share_members_max: NotRequired[PlanQuota]
+    stored_bytes_per_second: NotRequired[PlanQuota]
+    subscribes_per_second: NotRequired[PlanQuota]
+    subscriptions: NotRequired[PlanQuota]
+    topic_aliases_max: NotRequired[PlanQuota]
+    topic_bytes_max: NotRequired[PlanQuota]
+    topic_levels_max: NotRequired[PlanQuota]
+    transient_subscriptions: NotRequired[PlanQuota]
+    will_bytes_max: NotRequired[PlanQuota]
+
+
+class PlanChange(TypedDict):
+    """`POST /v1/platform/plans/{plan}/versions`"""
+
+    prices: NotRequired[Prices | None]
+    """All its prices. Null removes them. If it is absent, those of the newest version stay."""
+    quotas: NotRequired[PlanQuotas]
+    """What differs from the newest version, by name of the quota."""
+
+
+class PlanMove(TypedDict):
+    """`PUT /v1/platform/tenants/{tenant}/plan-version`"""
+
+    version: NotRequired[int | None]
+    """A version of the tenant's plan; null or absent is the newest."""
+
+
+class PlanPrices(TypedDict):
+    """The prices of one version of a plan."""
+
+    plan: str
+    """The slug of the plan."""
+    prices: NotRequired[Prices | None]
+    """Null if this version has none."""
+    version: int
+    """Its version."""
+
+
+class PlatformInvitationCreate(TypedDict):
+    """`POST /v1/platform/invitations`"""
+
+    email: EmailAddress
+    """The mail address of the person to invite."""
+    role: PlatformRole
+    """The role that the person gets in the platform."""
+    show_link: NotRequired[bool]
+    """True shows the link instead of mailing it."""
+
+
+class PlatformKeyCreate(TypedDict):
+    """A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it."""
+
+    expires_at: NotRequired[str | None]
+    """A time in the future from which it is refused."""
+    name: DisplayName
+    """For people. 1 to 128 characters."""
+    role: Literal["platform-admin", "platform-viewer"]
+    """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
+    under the platform.
+    """
+    scopes: NotRequired[list[Literal["organizations:read", "organizations:write", "plans:read", "plans:assign", "tenants:read", "tenants:write", "tenants:manage", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "quotas:write", "platform:read", "platform_api_keys:read", "platform_api_keys:write", "tenants:create", "tenants:delete", "organization_api_keys:read", "organization_api_keys:write", "members:read", "members:write", "users:read", "users:write", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
+    """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
+    organization may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    """
+
+
+class PolicyDecision(TypedDict):
+    """What a policy says."""
+
+    allowed: bool
+    """Whether the device may do it."""
+    applied: NotRequired[Applied | None]
+    """After a request with `?wait=applied`."""
+    nearest: NotRequired[PolicyStatement]
+    """If nothing allows it: the statement that comes nearest."""
+    reason: str
+    """Why, in a sentence."""
+    statement: NotRequired[PolicyStatement]
+    """The statement that decides; absent if none does."""
+
+
+class PolicyPreview(TypedDict):
+    """What other statements would do to the connections that use a shared policy. Each counts once, for its
+    gravest effect.
+    """
+
+    disconnected: int
+    """Among them, those that would end: they may not connect, or may not keep a subscription."""
+    examined: int
+    """Connections that use the policy, and were judged."""
+    examples: list[AffectedConnection]
+    """At most 20 of the affected connections, the gravest first."""
+    filtered: int
+    """Those with a subscription that would get only a part of what it matches (setting `wide_subscriptions`)."""
+    nodes_missing: int
+    """Live nodes that did not answer. Their connections are in no count."""
+    not_examined: int
+    """Connections that may use the policy, but were not judged: they were too busy, or beyond the 10,000 of
+    their node.
+    """
+    refused: int
+    """Those that may publish to their last topic now, but could not then."""
+
+
+class PolicyPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/policies/{policy}`"""
+
+    statements: list[PolicyStatement]
+    """At most 16, of at most 1,024 bytes together (JSON without white space). None: nothing is allowed but to
+    connect.
+    """
+
+
+class PolicyRename(TypedDict):
+    """`POST /v1/tenants/{tenant}/policies/{policy}/rename`"""
+
+    name: str
+    """The new name: a-z, 0-9 and -, a letter first, no - last."""
+
+
+class PolicyTest(TypedDict):
+    """`POST /v1/tenants/{tenant}/policies/test`: may a device do this?"""
+
+    action: PolicyAction
+    """What it wants to do."""
+    client_id: NotRequired[str | None]
+    """The client identifier of the device; its user name if it is absent."""
+    credential: NotRequired[str | None]
+    """The id or user name of a credential."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of that of the credential. Without a credential, `username` says who
+    asks.
+    """
+    topic: NotRequired[str | None]
+    """The topic or, to subscribe, the topic filter. Absent for `connect`."""
+    username: NotRequired[str | None]
+    """The user name of the device, if no credential is named."""
+
+
+class Problem(TypedDict):
+    """Why a request was refused."""
+
+    code: ErrorCode
+    """A fixed code for programs."""
+    current_etag: NotRequired[str | None]
+    """With `stale_revision`: the `ETag` that is current."""
+    detail: str
+    """What is wrong with this request, and what would be right."""
+    errors: NotRequired[list[FieldError]]
+    """Each wrong member of the body; empty for other refusals."""
+    instance: str
+    """The path that was asked for."""
+    missing_scope: NotRequired[str | None]
+    """With `forbidden`: the scope that the caller lacks."""
+    request_id: str
+    """The id of the request. Name it when you ask for help."""
+    status: int
+    """The HTTP status again."""
+    title: str
+    """The code in words."""
+    type: str
+    """A page about the code, relative to the API's address."""
+    limit: NotRequired[str]
+    """The name of the limit or setting that refuses it."""
+
+
+ProtocolVersions: TypeAlias = Literal["all", "only_3", "from_3_1_1", "only_5"]
+"""The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01)."""
+
+
+class PurgeResult(TypedDict):
+    """What one call of a purge has done."""
+
+    count: int
+    """How many messages it has removed, or with `dry_run` would remove: at most 1,000."""
+    more: bool
+    """Whether further topics may match. Then call again with `next_cursor`."""
+    next_cursor: NotRequired[str | None]
+    """With `more`: send it as `cursor`. Valid for one day."""
+
+
+QueueOverflow: TypeAlias = Literal["drop_oldest", "drop_newest", "refuse_publisher"]
+"""What gives way when the queue of a persistent session is full."""
+
+
+class QueuedMessage(TypedDict):
+    """A message that waits for a client, or that the client has not acknowledged."""
+
+    content_type: NotRequired[str]
+    """The Content Type of MQTT 5."""
+    correlation_data: NotRequired[str]
+    """The Correlation Data of MQTT 5, if it is text."""
+    correlation_data_base64: NotRequired[str]
+    """Otherwise the Correlation Data in Base64."""
+    expires_at: NotRequired[str | None]
+    """When it expires; null if it never does."""
+    next_offset: NotRequired[int | None]
+    """The byte at which the rest of the payload begins; null if the payload ends here."""
+    payload: NotRequired[str]
+    """The part of the payload, if it is text: UTF-8 without control characters other than tabs and line breaks."""
+    payload_base64: NotRequired[str]
+    """Otherwise that part in Base64."""
+    payload_is_utf8: NotRequired[bool]
+    """Whether its publisher has marked the payload as UTF-8: the Payload Format Indicator of MQTT 5."""
+    properties_omitted: NotRequired[bool]
+    """Whether the properties of MQTT 5 are left out here, because they have more than 32 KiB."""
+    qos: int
+    """Its QoS. In a queue: the QoS with which it is delivered."""
+    response_topic: NotRequired[str]
+    """The Response Topic of MQTT 5."""
+    size: int
+    """The length of the whole payload, in bytes."""
+    stored_at: str
+    """When it was stored."""
+    topic: str
+    """Its topic."""
+    user_properties: NotRequired[list[UserProperty]]
+    """The User Properties of MQTT 5, in their order."""
+    version: str
+    """An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile."""
+    sequence: int
+    """Its number in the session. Later messages have higher ones."""
+
+
+QuotaSource: TypeAlias = Literal["plan", "override"]
+"""Where the effective value of a quota comes from."""
+
+
+class Quota(TypedDict):
+    """One quota of a tenant."""
+
+    at_limit: AtLimit
+    """What a device sees at the limit."""
+    description: str
+    """One sentence for people."""
+    ends_at: NotRequired[str | None]
+    """When the override ends; null if there is none, or it stays."""
+    exceeded: NotRequired[int | None]
+    """How often it has refused or delayed something, or would have; null if that is not counted."""
+    limit: NotRequired[int | None]
+    """The effective value; null is unlimited."""
+    name: str
+    """Its name, such as `connections`."""
+    observe: NotRequired[bool]
+    """The limit is not enforced. What exceeds it is only counted."""
+    peak: NotRequired[int | None]
+    """The highest usage that nodes have reported."""
+    plan_limit: NotRequired[int | None]
+    """What the plan grants; null is unlimited."""
+    reason: NotRequired[str | None]
+    """Why it is overridden, in the words of who did it."""
+    reported_at: NotRequired[str | None]
+    """When a node last reported a change of these figures."""
+    scope: str
+    """Whose total it bounds."""
+    source: QuotaSource
+    """Where the effective value comes from."""
+    unit: str
+    """What it counts."""
+    usage: NotRequired[int | None]
+    """What is used of it; null if that is not measured."""
+
+
+class QuotaOverride(TypedDict):
+    """What overrides the plan for one quota."""
+
+    ends_after_seconds: NotRequired[int | None]
+    """After this time the plan's value holds again."""
+    limit: int | None
+    """At least 1 and at most the platform's maximum; null is unlimited. Never absent."""
+    observe: NotRequired[bool]
+    """Only counts what exceeds the limit, and enforces none. For totals and rates of the whole tenant."""
+
+
+class QuotaOverrides(TypedDict):
+    """By name of the quota."""
+
+    api_requests_per_second: NotRequired[QuotaOverride]
+    client_connects_per_minute: NotRequired[QuotaOverride]
+    client_deliveries_per_second: NotRequired[QuotaOverride]
+    client_id_bytes_max: NotRequired[QuotaOverride]
+    client_inbound_bytes_per_second: NotRequired[QuotaOverride]
+    client_outbound_bytes_per_second: NotRequired[QuotaOverride]
+    client_publishes_per_second: NotRequired[QuotaOverride]
+    client_subscriptions_max: NotRequired[QuotaOverride]
+    clients_remembered: NotRequired[QuotaOverride]
+    connections: NotRequired[QuotaOverride]
+    connects_per_second: NotRequired[QuotaOverride]
+    credential_connections_max: NotRequired[QuotaOverride]
+    credentials: NotRequired[QuotaOverride]
+    deliveries_per_second: NotRequired[QuotaOverride]
+    events_kept: NotRequired[QuotaOverride]
+    filters_per_packet_max: NotRequired[QuotaOverride]
+    inbound_bytes_per_second: NotRequired[QuotaOverride]
+    keep_alive_max_seconds: NotRequired[QuotaOverride]
+    memory_bytes: NotRequired[QuotaOverride]
+    message_expiry_max_seconds: NotRequired[QuotaOverride]
+    outbound_bytes_per_second: NotRequired[QuotaOverride]
+    packet_bytes_max: NotRequired[QuotaOverride]
+    publishes_per_second: NotRequired[QuotaOverride]
+    queue_bytes: NotRequired[QuotaOverride]
+    queue_messages: NotRequired[QuotaOverride]
+    receive_maximum: NotRequired[QuotaOverride]
+    retained_bytes: NotRequired[QuotaOverride]
+    retained_messages: NotRequired[QuotaOverride]
+    session_bytes: NotRequired[QuotaOverride]
+    session_expiry_max_seconds: NotRequired[QuotaOverride]
+    sessions: NotRequired[QuotaOverride]
+    share_members_max: NotRequired[QuotaOverride]
+    stored_bytes_per_second: NotRequired[QuotaOverride]
+    subscribes_per_second: NotRequired[QuotaOverride]
+    subscriptions: NotRequired[QuotaOverride]
+    topic_aliases_max: NotRequired[QuotaOverride]
+    topic_bytes_max: NotRequired[QuotaOverride]
+    topic_levels_max: NotRequired[QuotaOverride]
+    transient_subscriptions: NotRequired[QuotaOverride]
+    will_bytes_max: NotRequired[QuotaOverride]
+
+
+class QuotaOverridesPatch(TypedDict):
+    """By name of the quota."""
+
+    api_requests_per_second: NotRequired[QuotaOverride | None]
+    client_connects_per_minute: NotRequired[QuotaOverride | None]
+    client_deliveries_per_second: NotRequired[QuotaOverride | None]
+    client_id_bytes_max: NotRequired[QuotaOverride | None]
+    client_inbound_bytes_per_second: NotRequired[QuotaOverride | None]
+    client_outbound_bytes_per_second: NotRequired[QuotaOverride | None]
+    client_publishes_per_second: NotRequired[QuotaOverride | None]
+    client_subscriptions_max: NotRequired[QuotaOverride | None]
+    clients_remembered: NotRequired[QuotaOverride | None]
+    connections: NotRequired[QuotaOverride | None]
+    connects_per_second: NotRequired[QuotaOverride | None]
+    credential_connections_max: NotRequired[QuotaOverride | None]
+    credentials: NotRequired[QuotaOverride | None]
+    deliveries_per_second: NotRequired[QuotaOverride | None]
+    events_kept: NotRequired[QuotaOverride | None]
+    filters_per_packet_max: NotRequired[QuotaOverride | None]
+    inbound_bytes_per_second: NotRequired[QuotaOverride | None]
+    keep_alive_max_seconds: NotRequired[QuotaOverride | None]
+    memory_bytes: NotRequired[QuotaOverride | None]
+    message_expiry_max_seconds: NotRequired[QuotaOverride | None]
+    outbound_bytes_per_second: NotRequired[QuotaOverride | None]
+    packet_bytes_max: NotRequired[QuotaOverride | None]
+    publishes_per_second: NotRequired[QuotaOverride | None]
+    queue_bytes: NotRequired[QuotaOverride | None]
+    queue_messages: NotRequired[QuotaOverride | None]
+    receive_maximum: NotRequired[QuotaOverride | None]
+    retained_bytes: NotRequired[QuotaOverride | None]
+    retained_messages: NotRequired[QuotaOverride | None]
+    session_bytes: NotRequired[QuotaOverride | None]
+    session_expiry_max_seconds: NotRequired[QuotaOverride | None]
+    sessions: NotRequired[QuotaOverride | None]
+    share_members_max: NotRequired[QuotaOverride | None]
+    stored_bytes_per_second: NotRequired[QuotaOverride | None]
+    subscribes_per_second: NotRequired[QuotaOverride | None]
+    subscriptions: NotRequired[QuotaOverride | None]
+    topic_aliases_max: NotRequired[QuotaOverride | None]
+    topic_bytes_max: NotRequired[QuotaOverride | None]
+    topic_levels_max: NotRequired[QuotaOverride | None]
+    transient_subscriptions: NotRequired[QuotaOverride | None]
+    will_bytes_max: NotRequired[QuotaOverride | None]
+
+
+class Quotas(TypedDict):
+    """Every quota of a tenant."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The pushed change that made them so."""
+    data: list[Quota]
+    """One row for every quota there is."""
+    plan: str
+    """The plan of the tenant."""
+    plan_version: NotRequired[int]
+    """The version of the plan that the tenant has."""
+    revision: int
+    """Their number: the `ETag`. A change of plan moves it too; usage does not."""
+
+
+Reason: TypeAlias = str
+"""Why it is so, for people."""
+
+
+class QuotasPatch(TypedDict):
+    """`PATCH /v1/platform/tenants/{tenant}/quotas`: a merge patch over the names of quotas. A name that is
+    absent stays, `null` removes its override (back to the plan), `{"limit": null}` makes it unlimited.
+    """
+
+    quotas: QuotaOverridesPatch
+    """By name of the quota."""
+    reason: NotRequired[Reason | None]
+    """Why. 1 to 256 characters."""
+
+
+class QuotasPut(TypedDict):
+    """`PUT /v1/platform/tenants/{tenant}/quotas`: these are all the overrides. A quota that is not named falls
+    back to the plan.
+    """
+
+    quotas: QuotaOverrides
+    """By name of the quota."""
+    reason: NotRequired[Reason | None]
+    """Why. 1 to 256 characters."""
+
+
+class RangeLeaderPut(TypedDict):
+    """Who is to lead a range."""
+
+    node: str
+    """The id of one of its voters."""
+
+
+class Receiver(TypedDict):
+    """A client whose subscriptions match a topic."""
+
+    client_id: str
+    """Its client identifier."""
+    direct: bool
+    """Whether one of them is not shared, so that it gets every message."""
+    groups: list[str]
+    """The shared ones, such as `$share/workers/jobs/#`; at most 16."""
+    online: bool
+    """Whether it is connected."""
+    qos: int
+    """The highest QoS of those subscriptions."""
+
+
+class Receivers(TypedDict):
+    """The clients whose subscriptions match a topic."""
+
+    clients: int
+    """How many there are. Each counts once, however many of its subscriptions match."""
+    complete: bool
+    """False if more than 100,000 subscriptions match on a node. Then there are more receivers than these."""
+    data: list[Receiver]
+    """The first 100: shorter identifiers first."""
+    groups: int
+    """How many shared subscriptions match. One member of each gets a message."""
+    nodes_missing: int
+    """Live nodes that did not answer. If it is not 0, clients with a transient session may be missing here."""
+    offline: int
+    """How many are not. Their sessions keep messages of QoS 1 and 2 for them."""
+    online: int
+    """How many of them are connected."""
+
+
+RetainAvailable: TypeAlias = Literal["yes", "no"]
+"""Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+acknowledged and dropped).
+"""
+
+
+class RetainedMessagePut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/retained/message`"""
+
+    content_type: NotRequired[str | None]
+    """The Content Type of MQTT 5."""
+    correlation_data: NotRequired[str | None]
+    """The Correlation Data of MQTT 5, as text."""
+    correlation_data_base64: NotRequired[str | None]
+    """The same in Base64, in place of `correlation_data`."""
+    expiry_seconds: NotRequired[int | None]
+    """After this time it is removed."""
+    payload: NotRequired[str | None]
+    """The payload as text; not empty. Give either this or `payload_base64`."""
+    payload_base64: NotRequired[str | None]
+    """The payload in Base64, with padding."""
+    payload_is_utf8: NotRequired[bool | None]
+    """Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5."""
+    qos: NotRequired[int | None]
+    """0, 1 or 2; 1 unless given. With 0, the response does not wait until the message is stored."""
+    response_topic: NotRequired[str | None]
+    """The Response Topic of MQTT 5."""
+    user_properties: NotRequired[list[UserProperty] | None]
+    """The User Properties of MQTT 5, in their order. At most 128."""
+
+
+class RetainedPurge(TypedDict):
+    """`POST /v1/tenants/{tenant}/retained/purge`"""
+
+    cursor: NotRequired[str | None]
+    """The `next_cursor` of the call before, which had the same `filter` and `dry_run`."""
+    dry_run: NotRequired[bool]
+    """Only count the messages."""
+    filter: str
+    """The topic filter, of at most 1,900 bytes. `#` does not match topics that begin with `$`."""
+
+
+SessionHandover: TypeAlias = Literal["same_login", "credentials_and_authorities", "all_logins"]
+"""Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3:
+0x02).
+"""
+
+
+class SharedPolicy(TypedDict):
+    """A policy that credentials share."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    statements: list[PolicyStatement]
+    """At most 16, of at most 1,024 bytes together (JSON without white space). None: nothing is allowed but to
+    connect.
+    """
+
+
+SharedSubscriptionStrategy: TypeAlias = Literal["random", "round_robin", "sticky"]
+"""Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
+(`$oshare`) is always sticky.
+"""
+
+
+SharedSubscriptionsAvailable: TypeAlias = Literal["yes", "no"]
+"""Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80)."""
+
+
+class SignIn(TypedDict):
+    """`POST /v1/login`"""
+
+    email: EmailAddress
+    """The user's mail address."""
+    password: Secret
+    """The user's password."""
+
+
+class SignInOptions(TypedDict):
+    """What a page for signing in can offer."""
+
+    mail: bool
+    """Whether mail is sent. Resetting a password and signing up without a provider need that."""
+    providers: list[OfferedProvider]
+    """The first 50 providers that are bound to no organization, by name."""
+    sign_up: bool
+    """Whether newcomers may sign up through these providers."""
+
+
+class SignUp(TypedDict):
+    """`POST /v1/sign-up`"""
+
+    email: EmailAddress
+    """Where the link is mailed to."""
+    organization: NotRequired[DisplayName | None]
+    """The name of the new organization. Unless given, it is made from the address."""
+
+
+class SignUpSettings(TypedDict):
+    """Who may sign up, and what they get."""
+
+    config_revision: NotRequired[int | None]
+    """In the response to a write: the newest configuration revision. Nodes are not told of sign-up."""
+    enabled: bool
+    """Whether sign-up is open."""
+    mail_domains: list[str]
+    """The domains that mail addresses may have. If there is none, every domain is allowed."""
+    plan: str
+    """The one plan that a new organization may choose for its tenants."""
+    revision: int
+    """The number in its `ETag`."""
+    sign_ups_per_day: int
+    """The most sign-ups in 24 hours."""
+
+
+class SignUpSettingsPut(TypedDict):
+    """`PUT /v1/platform/sign-up`. A member that is left out gets its default."""
+
+    enabled: bool
+    """Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no
+    organization.
+    """
+    mail_domains: NotRequired[list[MailDomain]]
+    """The domains that mail addresses may have, without their subdomains. If there is none, every domain is
+    allowed.
+    """
+    plan: NotRequired[PlanName | None]
+    """The one plan that a new organization may choose for its tenants; `free` unless given."""
+    sign_ups_per_day: NotRequired[int | None]
+    """The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent."""
+
+
+SpendAction: TypeAlias = Literal["notify", "stop"]
+"""What happens when a spend limit is reached. With either, owners are notified at 50, 80 and 100 percent."""
+
+
+class SpendLimit(TypedDict):
+    """A bound on the charges for usage in each month. Base prices do not count."""
+
+    action: SpendAction
+    """What happens when it is reached."""
+    amount: int
+    """In millionths. 0 allows only what the plan includes."""
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    cap: NotRequired[int | None]
+    """With `stop`, the most that this month is charged for usage. It is above `amount` if more was spent when
+    the limit was set.
+    """
+    config_revision: NotRequired[int | None]
+    """After a write: the number of the newest configuration change."""
+    currency: NotRequired[str | None]
+    """A code of ISO 4217; null while no plan has had prices."""
+    month: str
+    """The running month, such as `2027-01`."""
+    reached: bool
+    """Whether `spent` has reached `amount`."""
+    revision: int
+    """The number in its `ETag`. Usage does not change it."""
+    spent: int
+    """The charges for usage in that month at the last check, in millionths, before this limit caps them."""
+
+
+class SpendLimitPut(TypedDict):
+    """`PUT …/spend-limit`"""
+
+    action: SpendAction
+    """What happens when it is reached."""
+    amount: int
+    """Charges for usage in a month, in millionths. 0 allows only what the plan includes."""
+
+
+class StoredMessage(TypedDict):
+    """A stored message with a part of its payload."""
+
+    content_type: NotRequired[str]
+    """The Content Type of MQTT 5."""
+    correlation_data: NotRequired[str]
+    """The Correlation Data of MQTT 5, if it is text."""
+    correlation_data_base64: NotRequired[str]
+    """Otherwise the Correlation Data in Base64."""
+    expires_at: NotRequired[str | None]
+    """When it expires; null if it never does."""
+    next_offset: NotRequired[int | None]
+    """The byte at which the rest of the payload begins; null if the payload ends here."""
+    payload: NotRequired[str]
+    """The part of the payload, if it is text: UTF-8 without control characters other than tabs and line breaks."""
+    payload_base64: NotRequired[str]
+    """Otherwise that part in Base64."""
+    payload_is_utf8: NotRequired[bool]
+    """Whether its publisher has marked the payload as UTF-8: the Payload Format Indicator of MQTT 5."""
+    properties_omitted: NotRequired[bool]
+    """Whether the properties of MQTT 5 are left out here, because they have more than 32 KiB."""
+    qos: int
+    """Its QoS. In a queue: the QoS with which it is delivered."""
+    response_topic: NotRequired[str]
+    """The Response Topic of MQTT 5."""
+    size: int
+    """The length of the whole payload, in bytes."""
+    stored_at: str
+    """When it was stored."""
+    topic: str
+    """Its topic."""
+    user_properties: NotRequired[list[UserProperty]]
+    """The User Properties of MQTT 5, in their order."""
+    version: str
+    """An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile."""
+
+
+SubscriptionIdsAvailable: TypeAlias = Literal["yes", "no"]
+"""Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1."""
+
+
+class SubscriptionPut(TypedDict):
+    """How a client is subscribed."""
+
+    qos: int
+    """The highest QoS with which messages are sent to it: 0, 1 or 2."""
+
+
+SuspensionCause: TypeAlias = Literal["operator", "spend_limit", "organization_spend_limit", "unknown"]
+"""Why a tenant is suspended. More causes may come in v1."""
+
+
+WideSubscriptions: TypeAlias = Literal["refuse", "filter"]
+"""What happens to a subscription of which the policy allows only some topics. A shared one is always
+refused.
+"""
+
+
+WildcardSubscriptionsAvailable: TypeAlias = Literal["yes", "no"]
+"""Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80)."""
+
+
+class TenantSettings(TypedDict):
+    """How a tenant behaves, as its owner wants it."""
+
+    event_log: NotRequired[EventLog]
+    """Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this
+    needs level 4.
+    """
+    maximum_qos: NotRequired[MaximumQos]
+    """The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
+    (version 3: it is acknowledged and dropped).
+    """
+    over_rate: NotRequired[OverRate]
+    """What happens to a message that has waited a second for a limit of publishes per second."""
+    protocol_versions: NotRequired[ProtocolVersions]
+    """The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01)."""
+    queue_overflow: NotRequired[QueueOverflow]
+    """What gives way when the queue of a persistent session is full."""
+    retain_available: NotRequired[RetainAvailable]
+    """Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+    acknowledged and dropped).
+    """
+    session_handover: NotRequired[SessionHandover]
+    """Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3:
+    0x02).
+    """
+    shared_subscription_strategy: NotRequired[SharedSubscriptionStrategy]
+    """Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
+    (`$oshare`) is always sticky.
+    """
+    shared_subscriptions_available: NotRequired[SharedSubscriptionsAvailable]
+    """Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80)."""
+    subscription_ids_available: NotRequired[SubscriptionIdsAvailable]
+    """Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1."""
+    wide_subscriptions: NotRequired[WideSubscriptions]
+    """What happens to a subscription of which the policy allows only some topics. A shared one is always
+    refused.
+    """
+    wildcard_subscriptions_available: NotRequired[WildcardSubscriptionsAvailable]
+    """Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80)."""
+
+
+TenantStatus: TypeAlias = Literal["active", "suspended"]
+"""Whether a tenant serves devices."""
+
+
+class Tenant(TypedDict):
+    """A tenant."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    deletion_protection: NotRequired[bool]
+    """While it is true, a request to delete the tenant is refused."""
+    id: str
+    """`ten_…`"""
+    labels: dict[str, str]
+    """Labels that the caller chose, by name."""
+    organization: NotRequired[str | None]
+    """The organization that owns it."""
+    plan: str
+    """The plan that grants its quotas."""
+    revision: int
+    """The number in its `ETag`."""
+    settings: NotRequired[TenantSettings]
+    """How it behaves."""
+    slug: str
+    """Its name in paths and in MQTT user names, unique in the installation."""
+    status: TenantStatus
+    """Whether it serves devices."""
+    suspended_for: NotRequired[SuspensionCause | None]
+    """Why it is suspended; absent while it is active. If there are several causes, this is the first that its
+    type lists.
+    """
+    updated_at: str
+    """When it was last changed."""
+
+
+class TenantCreate(TypedDict):
+    """`POST /v1/tenants`"""
+
+    deletion_protection: NotRequired[bool]
+    """Refuses requests to delete the tenant until it is set to false again."""
+    labels: NotRequired[Labels | None]
+    """At most 32; a key is 1 to 63 of `a-z 0-9 . _ -`, a letter first; a value has at most 256 characters."""
+    organization: NotRequired[OrganizationName | None]
+    """The id or slug of the organization that owns it. Only the platform may leave it out."""
+    plan: PlanName
+    """The slug of a plan."""
+    slug: Slug
+    """A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last."""
+
+
+class TenantEnsure(TypedDict):
+    """`PUT /v1/tenants/{slug}`: creates the tenant, or returns the one that has the slug, unchanged."""
+
+    deletion_protection: NotRequired[bool]
+    """Refuses requests to delete the tenant until it is set to false again."""
+    labels: NotRequired[Labels | None]
+    """As in `POST /v1/tenants`."""
+    organization: NotRequired[OrganizationName | None]
+    """The id or slug of the organization that owns it. Only the platform may leave it out."""
+    plan: PlanName
+    """The slug of a plan."""
+
+
+class TenantOrganizationPut(TypedDict):
+    """`PUT /v1/platform/tenants/{tenant}/organization`"""
+
+    organization: OrganizationName | None
+    """The id or slug of the organization that is to own the tenant; null for none."""
+
+
+class TenantSettingsPatch(TypedDict):
+    """Settings to change, by name. One that is null goes back to its default."""
+
+    event_log: NotRequired[Literal["off", "on"] | None]
+    maximum_qos: NotRequired[Literal["0", "1", "2"] | None]
+    over_rate: NotRequired[Literal["refuse", "wait"] | None]
+    protocol_versions: NotRequired[Literal["all", "only_3", "from_3_1_1", "only_5"] | None]
+    queue_overflow: NotRequired[Literal["drop_oldest", "drop_newest", "refuse_publisher"] | None]
+    retain_available: NotRequired[Literal["yes", "no"] | None]
+    session_handover: NotRequired[Literal["same_login", "credentials_and_authorities", "all_logins"] | None]
+    shared_subscription_strategy: NotRequired[Literal["random", "round_robin", "sticky"] | None]
+    shared_subscriptions_available: NotRequired[Literal["yes", "no"] | None]
+    subscription_ids_available: NotRequired[Literal["yes", "no"] | None]
+    wide_subscriptions: NotRequired[Literal["refuse", "filter"] | None]
+    wildcard_subscriptions_available: NotRequired[Literal["yes", "no"] | None]
+
+
+class TenantPatch(TypedDict):
+    """`PATCH /v1/tenants/{tenant}`, a merge patch: what is absent stays."""
+
+    deletion_protection: NotRequired[bool]
+    """Whether requests to delete the tenant are refused. Needs the scope `tenants:delete`, as deleting does."""
+    labels: NotRequired[LabelsPatch | None]
+    """Labels to set; a label that is null is removed. Null in place of them all removes all."""
+    plan: NotRequired[PlanName]
+    """The slug of another plan. Needs the scope `plans:assign`."""
+    settings: NotRequired[TenantSettingsPatch]
+    """Settings to change, by name; one that is null goes back to its default."""
+
+
+class Token(TypedDict):
+    """A token with which a browser or app connects. It is stored nowhere."""
+
+    applied: NotRequired[Applied | None]
+    """How many nodes have that issuer, and so accept the token."""
+    expires_at: str
+    """When it expires. Clocks differ, so nodes accept it for 30 seconds longer. Then its connections end."""
+    mqtt_username: str
+    """What the client sends as MQTT user name: `<tenant slug>.<username>`."""
+    token: Secret
+    """What the client sends as MQTT password: a JWT."""
+    token_issuer: str
+    """The name of the token issuer that has signed it. Deleting that issuer ends all its tokens."""
+    username: str
+    """Who its holder is."""
+
+
+TokenAlgorithm: TypeAlias = Literal["HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "EdDSA"]
+"""How a token is signed (RFC 7518, 3.1)."""
+
+
+class TokenIssuer(TypedDict):
+    """Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its
+    `exp`.
+    """
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    algorithms: NotRequired[list[TokenAlgorithm]]
+    """The algorithms that may be used. If there are none: RS256 and ES256."""
+    any_audience: NotRequired[bool | None]
+    """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
+    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
+    warning about its audience keeps its behaviour until one of the two is given.
+    """
+    audience: NotRequired[TokenText | None]
+    """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
+    names its tenant, whoever else registers the same issuer.
+    """
+    client_id_claim: NotRequired[TokenText | None]
+    """The claim that the client identifier must be equal to."""
+    issuer: TokenText
+    """What the claim `iss` must be."""
+    keys: NotRequired[JsonWebKeySet | None]
+    """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
+    value that the issuer has under its `kid`.
+    """
+    keys_url: NotRequired[str | None]
+    """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_claim: NotRequired[TokenText | None]
+    """The claim with the statements of a policy. The device may do what both policies allow."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username_claim: NotRequired[TokenText]
+    """The claim that is the device's user name; `sub` if it is absent."""
+    warnings: NotRequired[list[str]]
+    """What is unsafe about it, and what to do. For people."""
+
+
+class TokenIssuerPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`"""
+
+    algorithms: NotRequired[list[TokenAlgorithm]]
+    """The algorithms that may be used. If there are none: RS256 and ES256."""
+    any_audience: NotRequired[bool | None]
+    """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
+    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
+    warning about its audience keeps its behaviour until one of the two is given.
+    """
+    audience: NotRequired[TokenText | None]
+    """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
+    names its tenant, whoever else registers the same issuer.
+    """
+    client_id_claim: NotRequired[TokenText | None]
+    """The claim that the client identifier must be equal to."""
+    issuer: TokenText
+    """What the claim `iss` must be."""
+    keys: NotRequired[JsonWebKeySet | None]
+    """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
+    value that the issuer has under its `kid`.
+    """
+    keys_url: NotRequired[str | None]
+    """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_claim: NotRequired[TokenText | None]
+    """The claim with the statements of a policy. The device may do what both policies allow."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username_claim: NotRequired[TokenText]
+    """The claim that is the device's user name; `sub` if it is absent."""
+
+
+class TraceRecord(TypedDict):
+    """One thing that a trace shows. Members that do not apply are absent."""
+
+    at: str
+    """When, by the clock of its node."""
+    client_id: NotRequired[str | None]
+    """The client."""
+    count: NotRequired[int | None]
+    """With `skipped`: how many records are missing at most, if that is known."""
+    detail: str
+    """What else there is to say, for people. It may be empty."""
+    kind: str
+    """`started` (always the first), `received` (a packet from the client), `sent` (one to it), `refused` (a
+    login or a message), `dropped` (a message), `closed` (a connection) or `skipped` (records are missing).
+    More may be added.
+    """
+    node: NotRequired[str | None]
+    """The node: a number of 64 bits, as text."""
+    packet: NotRequired[str | None]
+    """The type of the packet, such as `PUBLISH`."""
+    packet_id: NotRequired[int | None]
+    """Its packet identifier."""
+    payload: NotRequired[str | None]
+    """The first 256 bytes of its payload, if they are UTF-8."""
+    payload_base64: NotRequired[str | None]
+    """The same in Base64, if they are not."""
+    payload_bytes: NotRequired[int | None]
+    """The length of the whole payload."""
+    qos: NotRequired[int | None]
+    """The QoS of the message."""
+    reason: NotRequired[str | None]
+    """Why, for programs: the name of a reason code, or of the cause of a refusal, drop or close."""
+    retain: NotRequired[bool | None]
+    """Its retain flag."""
+    topic: NotRequired[str | None]
+    """The topic of the message. One of more than 1,024 bytes is cut, and ends with `…`."""
+
+
+class UnknownTenant(TypedDict):
+    """A tenant that nodes have data of and that the control plane does not know: its database was restored. Its
+    devices are refused, and its data stays until the tenant is deleted or adopted.
+    """
+
+    id: str
+    """`ten_…`, as it was."""
+    nodes: list[NodeData]
+    """What each node has of it."""
+
+
+class UnknownTenantAdopt(TypedDict):
+    """What an unknown tenant becomes when it is adopted: a tenant with the id and the data that it had."""
+
+    plan: PlanName
+    """The slug of its plan."""
+    slug: Slug
+    """Its slug from now on. A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first."""
+
+
+class Usage(TypedDict):
+    """What was used in some time: one point of a time series, or with `by=tenant` the sum of one tenant."""
+
+    bytes_in: int
+    """Bytes of MQTT that were read from clients after their CONNECT, without TLS and WebSocket."""
+    bytes_out: int
+    """Bytes of MQTT that were written to clients."""
+    connection_seconds: int
+    """The durations of all connections together."""
+    connections_peak: int
+    """The most connections at one moment. For several tenants: the sum of their peaks."""
+    end: str
+    """The first moment after it."""
+    messages_dropped: int
+    """Messages that were dropped, or refused by a policy."""
+    messages_in: int
+    """Messages that clients published, and that their rates and policies allowed."""
+    messages_out: int
+    """Messages that were written to clients."""
+    start: str
+    """The first moment of that time."""
+    stored_bytes_peak: int
+    """The most bytes of queued and retained messages at one moment. For several tenants: the sum of their peaks
+    of that day.
+    """
+    tenant: NotRequired[str | None]
+    """With `by=tenant`: the id of the tenant. It may have been deleted since."""
+    tenant_slug: NotRequired[str | None]
+    """With `by=tenant`: its slug."""
+
+
+class User(TypedDict):
+    """A user."""
+
+    blocked: bool
+    """A blocked user cannot sign in."""
+    created_at: str
+    """When the account was created."""
+    email: str
+    """The mail address with which the user signs in."""
+    email_verified: bool
+    """Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it."""
+    has_password: bool
+    """Whether the user can sign in with a password."""
+    id: str
+    """`usr_…`"""
+    name: str
+    """The name that others see."""
+    platform_role: NotRequired[PlatformRole | None]
+    """The user's role in the whole installation; null for a customer."""
+    revision: int
+    """The number in its `ETag`."""
+
+
+class UserPatch(TypedDict):
+    """`PATCH /v1/platform/users/{user}`"""
+
+    blocked: NotRequired[bool]
+    """True ends the user's sessions and links, and refuses further sign-ins."""
+    platform_role: NotRequired[PlatformRole | None]
+    """The new role; null takes the role away."""
+
+
+class UserSession(TypedDict):
+    """One sign-in of a user that has not ended."""
+
+    address: str
+    """The network address from which the user signed in."""
+    created_at: str
+    """When the user signed in."""
+    current: bool
+    """Whether this request was made with it."""
+    expires_at: str
+    """When it ends unless it is used again."""
+    id: str
+    """`ses_…`"""
+    last_used_at: str
+    """When it was last used, to the minute."""
+    user_agent: str
+    """What the browser or program called itself then."""
+
+
+class VerificationCode(TypedDict):
+    """`POST /v1/tenants/{tenant}/certificate-authorities/verification-code`"""
+
+    code: str
+    """The common name of the certificate that shows who the authority belongs to."""
+    expires_at: str
+    """Until when it is accepted."""
+
+
+class WhoamiOrganization(TypedDict):
+    """The organization of an organization's key."""
+
+    id: str
+    """`org_…`"""
+    slug: str
+    """Its slug."""
+
+
+class WhoamiTenant(TypedDict):
+    """The tenant of a tenant's key."""
+
+    id: str
+    """`ten_…`"""
+    slug: str
+    """Its slug."""
+
+
+class Whoami(TypedDict):
+    """`GET /v1/whoami`"""
+
+    api_key: str
+    """The API key of this request."""
+    expires_at: NotRequired[str | None]
+    """From then on it is refused; null if it does not expire."""
+    name: str
+    """Its name for people."""
+    organization: NotRequired[WhoamiOrganization | None]
+    """The organization that it belongs to; null for a key of a tenant or of the platform."""
+    role: Role
+    """Its role."""
+    scopes: list[str]
+    """What it may do: `credentials:write`, …"""
+    tenant: NotRequired[WhoamiTenant | None]
+    """The tenant that it belongs to; null for a key of an organization or of the platform."""
+
+
+class WriteAccepted(TypedDict):
+    """The answer 202 to a DELETE that some live node had not applied after five seconds."""
+
+    applied: Applied
+    """How many nodes have it by now."""
+    config_revision: int
+    """The number of the pushed change. It is committed, and every node will get it."""
+
+
+ResponseMatch: TypeAlias = Literal["correlation", "any"]
+"""Which message on the response topic is the response: the one with the Correlation Data of the request
+(`correlation`, unless given), or the first one (`any`, for devices with MQTT 3).
+"""
+
+
+class NewRequest(TypedDict):
+    """A message to which a device is to respond."""
+
+    topic: str
+    """The topic name. It has no wildcard, and does not begin with `$SYS`."""
+    payload: NotRequired[str]
+    """The payload as text. Give either this or `payload_base64`."""
+    payload_base64: NotRequired[str]
+    """The payload in Base64, with padding."""
+    response_topic: str
+    """The topic name to which the device publishes its response. It differs from `topic`."""
+    timeout_seconds: NotRequired[int]
+    """How long to wait for the response. The message expires then."""
+    match: NotRequired[ResponseMatch]
+    qos: NotRequired[int]
+    """0 or 1; 1 unless given."""
+    content_type: NotRequired[str]
+    """The Content Type of MQTT 5."""
+    payload_is_utf8: NotRequired[bool]
+    """Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5."""
+    user_properties: NotRequired[list[UserProperty]]
+    """The User Properties of MQTT 5, in their order."""
+
+
+class ReceivedMessage(TypedDict):
+    """The response of a device."""
+
+    topic: str
+    """The response topic."""
+    payload: NotRequired[str]
+    """The payload, if it is UTF-8."""
+    payload_base64: NotRequired[str]
+    """Otherwise the payload in Base64."""
+    content_type: NotRequired[str]
+    """The Content Type of MQTT 5."""
+    user_properties: NotRequired[list[UserProperty]]
+    """The User Properties of MQTT 5, in their order."""
+
+
+class MessageOptions(TypedDict):
+    """The members of `NewMessage` besides its topic and its payload."""
+
+    content_type: NotRequired[str | None]
+    """The Content Type of MQTT 5."""
+    correlation_data: NotRequired[str | None]
+    """The Correlation Data of MQTT 5, as text."""
+    correlation_data_base64: NotRequired[str | None]
+    """The same in Base64, in place of `correlation_data`."""
+    expiry_seconds: NotRequired[int | None]
+    """After this time it is not delivered any more."""
+    payload_is_utf8: NotRequired[bool | None]
+    """Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5."""
+    qos: NotRequired[int | None]
+    """0, 1 or 2; 1 unless given. QoS 2 needs an `Idempotency-Key`."""
+    response_topic: NotRequired[str | None]
+    """The Response Topic of MQTT 5."""
+    retain: NotRequired[bool | None]
+    """Whether it becomes the retained message of its topic."""
+    user_properties: NotRequired[list[UserProperty] | None]
+    """The User Properties of MQTT 5, in their order. At most 128."""
+
+
+class RequestOptions(TypedDict):
+    """The members of `NewRequest` besides its topic and its payload."""
+
+    response_topic: str
+    """The topic name to which the device publishes its response. It differs from `topic`."""
+    timeout_seconds: NotRequired[int]
+    """How long to wait for the response. The message expires then."""
+    match: NotRequired[ResponseMatch]
+    qos: NotRequired[int]
+    """0 or 1; 1 unless given."""
+    content_type: NotRequired[str]
+    """The Content Type of MQTT 5."""
+    payload_is_utf8: NotRequired[bool]
+    """Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5."""
+    user_properties: NotRequired[list[UserProperty]]
+    """The User Properties of MQTT 5, in their order."""

@@ -1,0 +1,2866 @@
+// Written by tenant-sdk/generate. Do not edit.
+
+/** A client certificate that is accepted. */
+export interface AcceptedCertificate {
+  /** When it was added. */
+  created_at: string;
+  /** SHA-256 of it: 64 hexadecimal digits. */
+  fingerprint: string;
+}
+
+/** A connection that a policy would affect. */
+export interface AffectedConnection {
+  /** What the policy would not allow. */
+  action: PolicyAction;
+  /** Its client identifier. */
+  client_id: string;
+  /** `disconnected`, `refused` or `filtered`. More may be added. */
+  effect: string;
+  /** The topic or topic filter of that action; null for `connect`. */
+  topic?: string | null | undefined;
+  /** Its user name. */
+  username: string;
+}
+
+/** An API key without its secret. */
+export interface ApiKey {
+  /**
+   * In the answer to a write: the newest configuration revision. Nodes are not told of API keys, so there is
+   * nothing to wait for.
+   */
+  config_revision?: number | null | undefined;
+  /** When it was created. */
+  created_at: string;
+  /** The id of the API key or user that created it; null if that is not known. */
+  created_by?: string | null | undefined;
+  /** From then on it is refused; null if it does not expire. */
+  expires_at?: string | null | undefined;
+  /** `key_…` */
+  id: string;
+  /** The public part of its text: `tsk_<key id>_…`. */
+  key_id: string;
+  /** When it was last used, up to a minute too early; null if it never was. */
+  last_used_at?: string | null | undefined;
+  /** Its name for people. */
+  name: string;
+  /** The organization that it belongs to; null for a key of a tenant or of the platform. */
+  organization?: string | null | undefined;
+  /** Its number: the `ETag`. */
+  revision: number;
+  /** What it may do. */
+  role: Role;
+  /** Its only scopes; null if it has all of its role. */
+  scopes?: string[] | null | undefined;
+  /** The tenant that it belongs to; null for a key of an organization or of the platform. */
+  tenant?: string | null | undefined;
+}
+
+/** A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it. */
+export interface ApiKeyCreate {
+  /** A time in the future from which it is refused. */
+  expires_at?: string | null | undefined;
+  /** For people. 1 to 128 characters. */
+  name: DisplayName;
+  /**
+   * `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
+   * under the platform.
+   */
+  role: "tenant-admin" | "tenant-viewer";
+  /**
+   * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
+   * may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+   */
+  scopes?: ("plans:read" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "usage:read" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
+}
+
+/** An API key with its secret: the answer to creating it. Shown once. */
+export interface ApiKeyWithSecret {
+  /**
+   * In the answer to a write: the newest configuration revision. Nodes are not told of API keys, so there is
+   * nothing to wait for.
+   */
+  config_revision?: number | null | undefined;
+  /** When it was created. */
+  created_at: string;
+  /** The id of the API key or user that created it; null if that is not known. */
+  created_by?: string | null | undefined;
+  /** From then on it is refused; null if it does not expire. */
+  expires_at?: string | null | undefined;
+  /** `key_…` */
+  id: string;
+  /** The public part of its text: `tsk_<key id>_…`. */
+  key_id: string;
+  /** When it was last used, up to a minute too early; null if it never was. */
+  last_used_at?: string | null | undefined;
+  /** Its name for people. */
+  name: string;
+  /** The organization that it belongs to; null for a key of a tenant or of the platform. */
+  organization?: string | null | undefined;
+  /** Its number: the `ETag`. */
+  revision: number;
+  /** What it may do. */
+  role: Role;
+  /** Its only scopes; null if it has all of its role. */
+  scopes?: string[] | null | undefined;
+  /** The tenant that it belongs to; null for a key of an organization or of the platform. */
+  tenant?: string | null | undefined;
+  /** What the program sends: `Authorization: Bearer tsk_…`. */
+  secret: Secret;
+}
+
+/** How many live nodes serve with a write. */
+export interface Applied {
+  /** Live nodes that have applied it. */
+  nodes: number;
+  /** Live nodes: those heard from in the last ten seconds. */
+  of: number;
+}
+
+/** What a device sees at the limit. */
+export interface AtLimit {
+  /** A device that speaks MQTT 3.1 or 3.1.1. */
+  v3: string;
+  /** A device that speaks MQTT 5. */
+  v5: string;
+}
+
+/** Who did what an entry tells. */
+export interface AuditActor {
+  /** The id of the key or the user. */
+  id?: string | null | undefined;
+  /** The name that the key had, or the mail address that the user had. */
+  name?: string | null | undefined;
+  /**
+   * `api_key`, `user`, or `system` for a job. Customers see the keys and users of the platform as `platform`. More
+   * may be added.
+   */
+  type: string;
+}
+
+/** One write, order to the nodes, or login. */
+export interface AuditEntry {
+  /** Who did it. */
+  actor: AuditActor;
+  /** The IP address from which the request came. Null for a job, and where the actor is `platform`. */
+  address?: string | null | undefined;
+  /** The resource afterwards, in the same way. */
+  after?: Record<string, unknown> | null | undefined;
+  /** The resource before, without secrets and with 16 KiB at most. Null if it did not exist, or has no state. */
+  before?: Record<string, unknown> | null | undefined;
+  /** Its id. Newer entries have ids that sort later. */
+  id: string;
+  /** The `operationId` of the request, or the name of what a job, a backup or a restore did. */
+  operation: string;
+  /** The id of the organization in which it happened, or that owned the tenant at that time. */
+  organization?: string | null | undefined;
+  /** The `X-Request-Id` of the request. Null for a job. */
+  request_id?: string | null | undefined;
+  /** What was changed: its collection and its name, such as `credentials/sensor-7`. */
+  resource: string;
+  /** The id of the tenant in which it happened, which may have been deleted since. */
+  tenant?: string | null | undefined;
+  /** The slug of that tenant. */
+  tenant_slug?: string | null | undefined;
+  /** When it was written. */
+  time: string;
+}
+
+/** Keeps out the clients that match any one of its values, although their login is right. */
+export interface Ban {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** IP addresses, or networks such as `192.0.2.0/24`; at most 50. */
+  addresses?: string[] | undefined;
+  /** Whole client identifiers; at most 50. */
+  client_ids?: string[] | undefined;
+  /** When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted. */
+  expires_at?: string | null | undefined;
+  /** Why, for people; at most 256 characters. Devices are not told. */
+  reason?: string | undefined;
+  /** Whole user names, without the tenant; at most 50. */
+  usernames?: Username[] | undefined;
+}
+
+/** `PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value. */
+export interface BanPut {
+  /** IP addresses, or networks such as `192.0.2.0/24`; at most 50. */
+  addresses?: string[] | undefined;
+  /** Whole client identifiers; at most 50. */
+  client_ids?: string[] | undefined;
+  /** When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted. */
+  expires_at?: string | null | undefined;
+  /** Why, for people; at most 256 characters. Devices are not told. */
+  reason?: string | undefined;
+  /** Whole user names, without the tenant; at most 50. */
+  usernames?: Username[] | undefined;
+}
+
+/** What has become of the messages of a batch. */
+export interface BatchResults {
+  /** One for each message, in their order. */
+  results: PublishResult[];
+}
+
+/** Who issues certificates for devices. */
+export interface CertificateAuthority {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** Its own certificate, in PEM form. */
+  certificate: string;
+  /** What its devices may do; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** What in a device's certificate is its user name; `common_name` if it is absent. */
+  username_from?: CertificateField | null | undefined;
+}
+
+/** `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}` */
+export interface CertificateAuthorityPut {
+  /** Its own certificate, in PEM form. */
+  certificate: string;
+  /** What its devices may do; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** What in a device's certificate is its user name; `common_name` if it is absent. */
+  username_from?: CertificateField | null | undefined;
+  /**
+   * A certificate that the authority issued, whose common name is a verification code: it shows that the authority
+   * is yours. Needed whenever `certificate` is new.
+   */
+  verification?: string | null | undefined;
+}
+
+/** A part of a certificate that can be a user name. */
+export type CertificateField = "common_name" | "dns_name" | "uri";
+
+/** The result of one check. */
+export type CheckResult = "passed" | "failed" | "unknown";
+
+/** A client that is connected or has a stored session. */
+export interface Client {
+  /** Its IP address. Behind a proxy: what the proxy says. Null if it is offline. */
+  address?: string | null | undefined;
+  /** Its client identifier. */
+  client_id: string;
+  /** When its session ends if it does not connect before; null while it is online, and if the session never ends. */
+  expires_at?: string | null | undefined;
+  /** The node that it is connected to: a number of 64 bits, as text. Null if it is offline. */
+  node?: string | null | undefined;
+  /** Whether it is connected. */
+  online: boolean;
+  /** The version of MQTT that it speaks: `3.1`, `3.1.1` or `5`. Null if it is offline. */
+  protocol?: string | null | undefined;
+  /** Messages that wait for it, or that it has not acknowledged. */
+  queued_messages: number;
+  /** How long its session lasts without a connection. 0: it ends with the connection. 4294967295: it never ends. */
+  session_expiry_seconds: number;
+  /** When it connected or, if it is offline, when its connection ended; null if that is not known. */
+  since?: string | null | undefined;
+  /** How many subscriptions it has. */
+  subscriptions: number;
+  /** The user name of its credential or token, without the tenant; null if the credential was deleted. */
+  username?: string | null | undefined;
+}
+
+/** A page of clients. */
+export interface ClientPage {
+  /** The clients, at most `limit`: shorter identifiers first. */
+  data: Client[];
+  /** Send it as `cursor` to get the next page; null on the last page. Valid for one day. */
+  next_cursor?: string | null | undefined;
+  /** Live nodes that did not answer. If it is not 0, clients that are connected to them may be missing here. */
+  nodes_missing: number;
+}
+
+/** Whether a client is connected, and when it was last seen. */
+export interface ClientPresence {
+  /** The IP address of its last connection. */
+  address: string;
+  /** Why that connection ended, as in its event `client.disconnected`. Null while it is online. */
+  cause?: string | null | undefined;
+  /** Its client identifier. */
+  client_id: string;
+  /** Whether it is connected. */
+  online: boolean;
+  /** When it connected or, if it is offline, when its connection ended. */
+  since: string;
+  /** The user name of its last connection, without the tenant. */
+  username: string;
+}
+
+/** A subscription of a client. */
+export interface ClientSubscription {
+  /** The topic filter, with `$share/` and the name of the group if it is shared. */
+  filter: string;
+  /** The highest QoS with which messages are sent to it: 0, 1 or 2. */
+  qos: number;
+}
+
+/** The members of a cluster and its key ranges. */
+export interface Cluster {
+  /**
+   * Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before
+   * you stop a node.
+   */
+  is_settled: boolean;
+  /** What all members must be able to do. 1: every node has all data. 2: a node has only the data of its tenants. */
+  level: number;
+  /** All nodes that belong to the cluster, or did. */
+  members: ClusterMember[];
+  /** The ranges of which a member that answers has a replica. */
+  ranges: ClusterRange[];
+}
+
+/** The level that a cluster is to have. */
+export interface ClusterLevelPut {
+  /** At most the `level_max` of every member. */
+  level: number;
+}
+
+/** A member of a cluster. Its figures are 0 if it does not answer. */
+export interface ClusterMember {
+  /** Where other nodes reach it. */
+  address: string;
+  /** Approximate bytes of their keys and values. */
+  bytes: number;
+  /** Devices that it serves. */
+  connections: number;
+  /** Devices that are connected to it, and that another node serves. */
+  connections_passed_on: number;
+  /** `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead. */
+  disk: string;
+  /** Committed log entries that it has not applied, in the range where these are most. */
+  entries_behind: number;
+  /** Whether it needs more than a second to apply what is committed. The cluster is not settled then. */
+  is_behind?: boolean | undefined;
+  /** Whether it has answered. */
+  is_reachable: boolean;
+  /** The highest level at which it can work. */
+  level_max: number;
+  /** Its id: a number of 64 bits, as text. */
+  node: string;
+  /** The members that it cannot reach directly. The cluster is not settled while there are any. */
+  relayed?: RelayedMember[] | undefined;
+  /** Ranges of which it has a replica. */
+  replicas: number;
+  /** What it may do: `devices`, `dist`, `inbox`, `retain`. */
+  roles: string[];
+  /** Whether it stays. */
+  state: MemberState;
+  /** The version of its program. */
+  version: string;
+}
+
+/** A range of keys of one store. Each is a Raft group. */
+export interface ClusterRange {
+  /** Approximate bytes of its keys and values; null for a moment after a split. */
+  bytes?: number | null | undefined;
+  /** Where it begins, in hexadecimal digits. */
+  first_key: string;
+  /** 16 hexadecimal digits. */
+  id: string;
+  /** Whether it has the members that it should have. If not, it is moving. */
+  is_placed: boolean;
+  /** The node that leads it; null if there is none that a majority answers. */
+  leader?: string | null | undefined;
+  /** The nodes that have a replica and do not vote. */
+  learners: string[];
+  /** `dist`, `inbox` or `retain`. */
+  store: string;
+  /** The nodes that vote. */
+  voters: string[];
+}
+
+/** The head of the configuration. */
+export interface ConfigHead {
+  /**
+   * Whether nodes that serve tenants may take this configuration although it has none: an operator has allowed it,
+   * and nothing was changed since.
+   */
+  empty_allowed?: boolean | undefined;
+  /** The oldest change that is kept; a node that is further behind gets a snapshot. */
+  oldest_change?: number | null | undefined;
+  /** The newest committed revision. */
+  revision: number;
+  /** The database that the revision belongs to. A restored copy and a standby have the same one. */
+  timeline: string;
+}
+
+/** A device could not connect. Equal attempts within a minute are one, with a count. */
+export interface ConnectAttempt {
+  /** Its IP address. */
+  address: string;
+  /** A name for the cause, for programs. More may be added. */
+  cause: string;
+  /** The client identifier that the device sent; empty if it sent none. */
+  client_id: string;
+  /** How many. */
+  count: number;
+  /** What was wrong, what was expected, and what to do. */
+  explanation: string;
+  /** When the first of them was refused. */
+  first_at: string;
+  /** When the last was refused. */
+  last_at: string;
+  /** The user name that it sent; empty if it sent none. */
+  username: string;
+}
+
+/** A credential without its secrets. */
+export interface Credential {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The client certificates that it accepts: at most two. */
+  certificates?: AcceptedCertificate[] | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `crd_…` */
+  id: string;
+  /** Labels that the caller chose, by name. */
+  labels?: Record<string, string> | undefined;
+  /**
+   * When a device last logged in with it; null if none is known to have. It advances at most once an hour, and once
+   * a day for a device that stays connected. It does not change the `ETag`.
+   */
+  last_used_at?: string | null | undefined;
+  /** What the device sends as MQTT user name: `<tenant slug>.<username>`. */
+  mqtt_username: string;
+  /** Its valid passwords that were chosen or imported, the newest first: at most two. */
+  passwords?: LivePassword[] | undefined;
+  /** What its devices may do; null is everything in their tenant. */
+  policy?: Policy | null | undefined;
+  /** The shared policy that `policy` comes from; absent if the credential has its own. */
+  policy_name?: string | null | undefined;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** Its valid generated secrets, the newest first: one, or two after a rotation. */
+  secrets: LiveSecret[];
+  /** When it was last changed. */
+  updated_at: string;
+  /** Its name inside the tenant. */
+  username: string;
+}
+
+/** `POST /v1/tenants/{tenant}/credentials`. Make one with [`NewCredential::new`], then set what it needs besides. */
+export interface CredentialCreate {
+  /** At most two client certificates: each in PEM form, or its SHA-256 fingerprint. */
+  certificates?: string[] | undefined;
+  /** At most 32 labels, with at most 2,048 bytes of names and values together. */
+  labels?: Labels | null | undefined;
+  /** A password of your choice. */
+  password?: Password | null | undefined;
+  /**
+   * The hash of a password, in place of `password`: `$argon2id$…`, `$2b$…`, `$pbkdf2-sha512$…` or
+   * `$salted-sha512$…`.
+   */
+  password_hash?: Secret | null | undefined;
+  /** What its devices may do; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a certificate. */
+  secret?: boolean | null | undefined;
+  /** How long the generated secret is. */
+  secret_form?: SecretForm | undefined;
+  /** 1 to 256 characters, none of them invisible; unique in the tenant. */
+  username: Username;
+}
+
+/** `POST /v1/tenants/{tenant}/credentials/import` */
+export interface CredentialImport {
+  /** 1 to 1,000. */
+  credentials: ImportedCredential[];
+}
+
+/** `PATCH /v1/tenants/{tenant}/credentials/{credential}`, a merge patch: what is absent stays. */
+export interface CredentialPatch {
+  /** All client certificates that it accepts from now on. */
+  certificates?: string[] | undefined;
+  /** Labels to set, by name; one that is null is removed. Null removes all. */
+  labels?: LabelsPatch | null | undefined;
+  /** A new password. The one before stays valid until the next. Null ends all passwords. */
+  password?: Password | null | undefined;
+  /** The hash of a new password, in place of `password`. */
+  password_hash?: Secret | undefined;
+  /** Another policy, whole; null is everything in their tenant. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | undefined;
+  /** `false` ends all generated secrets. To get a new one, rotate the credential. */
+  secret?: boolean | undefined;
+}
+
+/** A credential, with its newest generated secret if it just got one. Shown once. */
+export interface CredentialWithSecret {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The client certificates that it accepts: at most two. */
+  certificates?: AcceptedCertificate[] | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `crd_…` */
+  id: string;
+  /** Labels that the caller chose, by name. */
+  labels?: Record<string, string> | undefined;
+  /**
+   * When a device last logged in with it; null if none is known to have. It advances at most once an hour, and once
+   * a day for a device that stays connected. It does not change the `ETag`.
+   */
+  last_used_at?: string | null | undefined;
+  /** What the device sends as MQTT user name: `<tenant slug>.<username>`. */
+  mqtt_username: string;
+  /** Its valid passwords that were chosen or imported, the newest first: at most two. */
+  passwords?: LivePassword[] | undefined;
+  /** What its devices may do; null is everything in their tenant. */
+  policy?: Policy | null | undefined;
+  /** The shared policy that `policy` comes from; absent if the credential has its own. */
+  policy_name?: string | null | undefined;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** Its valid generated secrets, the newest first: one, or two after a rotation. */
+  secrets: LiveSecret[];
+  /** When it was last changed. */
+  updated_at: string;
+  /** Its name inside the tenant. */
+  username: string;
+  /** What the device sends as MQTT password: `tsd_…`. Absent if none was generated. */
+  secret?: Secret | undefined;
+}
+
+/** One step on the way of a message. */
+export interface DeliveryCheck {
+  /** What to do about them; null if there is nothing to do. */
+  advice?: string | null | undefined;
+  /** The facts, in whole sentences. */
+  detail: string;
+  /**
+   * `tenant`, `message`, `publisher`, `limits`, `admission`, `connection`, `subscription`, `reader`, `group`,
+   * `qos`, `queue`, `retained` or `drops`. More may be added.
+   */
+  name: string;
+  /** Whether the message would pass this step now. */
+  result: CheckResult;
+}
+
+/** Whether a client would get a message now, and if not, why. */
+export interface DeliveryExplanation {
+  /** What to do first. */
+  advice: string;
+  /** The time whose state was judged. An earlier message may have met another one. */
+  as_of: string;
+  /** The `name` of the check that decides the verdict, or that warns despite it. Null if there is nothing to note. */
+  cause?: string | null | undefined;
+  /** In the order of a publish. */
+  checks: DeliveryCheck[];
+  /**
+   * The tenant's last drops, of all clients, the newest first. Each node keeps 64, and at most one a second for
+   * each reason.
+   */
+  drops: RecentDrop[];
+  /** Live nodes that did not answer. */
+  nodes_missing: number;
+  /** The answer in a few sentences. */
+  summary: string;
+  /** The answer in one word. */
+  verdict: DeliveryVerdict;
+}
+
+/** `POST /v1/tenants/{tenant}/explain`: would this client get this message now? */
+export interface DeliveryQuestion {
+  /** The client identifier of the device that should get it: at most 256 bytes. */
+  client_id: string;
+  /** The id or user name of the credential that publishes it. Without it, no publisher's policy is checked. */
+  publisher?: string | null | undefined;
+  /** The client identifier of the publisher, for policies with `{client_id}` and for subscriptions with No Local. */
+  publisher_client_id?: string | null | undefined;
+  /** The QoS at which it is published; 1 if it is absent. */
+  qos?: number | null | undefined;
+  /** Whether it is published as a retained message; false if it is absent. */
+  retain?: boolean | null | undefined;
+  /** The topic to which the message is published: at most 1,024 bytes, without wildcards. */
+  topic: string;
+}
+
+/** What would become of a message. Read a value that you do not know as `unknown`. */
+export type DeliveryVerdict = "delivered" | "queued" | "shared" | "not_delivered" | "unknown";
+
+/** A name for people, without invisible characters. */
+export type DisplayName = string;
+
+/** What one call has dropped from a queue. */
+export interface DroppedMessages {
+  /** How many messages it has dropped: at most 1,000. */
+  dropped: number;
+  /** Whether some of those were to be dropped too. Then call again. */
+  more: boolean;
+  /** How many the queue still has. */
+  remaining: number;
+}
+
+/** A mail address. Upper and lower case mean the same. */
+export type EmailAddress = string;
+
+/** One address for devices. */
+export interface Endpoint {
+  /** A name or an IP address. */
+  host: string;
+  /** With `ws` and `wss`: where messages are published over HTTP, such as `https://acme.mqtt.example.com:8084`. */
+  http_url?: string | null | undefined;
+  /** The TCP port. */
+  port: number;
+  /** `mqtt`, `mqtts`, `ws` or `wss`. */
+  scheme: string;
+  /** The whole address, such as `mqtts://acme.mqtt.example.com:8883`. */
+  url: string;
+}
+
+/** The addresses for the devices of a tenant. */
+export interface Endpoints {
+  /** In the order in which the operator has named them. Empty if the operator has named none. */
+  data: Endpoint[];
+}
+
+/**
+ * The fixed code of a refusal. More codes may come in v1. Known: `malformed_request`, `malformed_json`,
+ * `invalid_parameter`, `invalid_cursor`, `unauthenticated`, `forbidden`, `cross_origin`, `sign_up_closed`,
+ * `quota_exceeded`, `not_found`, `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`,
+ * `certificate_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
+ * `last_owner`, `email_taken`, `identity_taken`, `mail_or_provider_needed`, `public_url_needed`,
+ * `idempotency_in_progress`, `history_lost`, `currency_mismatch`, `client_offline`, `subscription_refused`,
+ * `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`,
+ * `link_expired`, `stale_revision`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
+ * `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
+ * `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+ */
+export type ErrorCode = string;
+
+/**
+ * Something that happened in a tenant, in the form of `CloudEvents` 1.0. The body of a webhook's request is a
+ * list of these.
+ */
+export interface Event {
+  /** In lists and streams: send it as `after` to go on behind this event. It is opaque, and does not expire. */
+  cursor?: string | undefined;
+  /** The details. Which members it has depends on the type. */
+  data: EventData;
+  /** Always `application/json`. */
+  datacontenttype: string;
+  /** Unique in the tenant. An event that comes again has the same id. */
+  id: string;
+  /** `/tenants/` and the id of the tenant. */
+  source: string;
+  /** Always `1.0`. */
+  specversion: string;
+  /** The client identifier that it is about, if there is one. */
+  subject?: string | undefined;
+  /** When it happened. */
+  time: string;
+  /** What happened, such as `tessera.client.connected.v1`. More types may come. */
+  type: string;
+}
+
+/** The details of an event. Which members it has depends on the event's type. */
+export interface EventData {
+  /** Its IP address. */
+  address?: string | undefined;
+  /** Why a connection has ended or was refused, as a fixed code such as `taken_over`. */
+  cause?: string | undefined;
+  /** The client identifier of the device. */
+  client_id?: string | undefined;
+  /** How many messages, refusals or lost events this event stands for. */
+  count?: number | undefined;
+  /** `client.disconnected`: `client`, `server` or `network`. */
+  ended_by?: string | undefined;
+  /** `session.begun`: how long the session lasts without a connection. */
+  expiry_seconds?: number | undefined;
+  /** `connection.refused`: what was wrong, and what to do. */
+  explanation?: string | undefined;
+  /** `subscription.refused`: the topic filter. */
+  filter?: string | undefined;
+  /** `limit.reached` and `limit.usage`: the name of the limit. */
+  limit?: string | undefined;
+  /** `spend.reached`: whose limit it is, `tenant` or `organization`. */
+  limit_of?: string | undefined;
+  /** `spend.reached`: the month, such as `2027-01`. */
+  month?: string | undefined;
+  /** `limit.usage` and `spend.reached`: the share that was reached. */
+  percent?: number | undefined;
+  /** `client.connected`: the version of MQTT, such as `MQTT 5`. */
+  protocol?: string | undefined;
+  /** Why something has ended, was refused or was dropped. */
+  reason?: string | undefined;
+  /** In events of the log: a number that rises with each event of the same client. */
+  sequence?: number | undefined;
+  /** `client.connected`: whether its former session goes on. */
+  session_present?: boolean | undefined;
+  /** `spend.reached`: whether the limit stops the tenant now. */
+  stopped?: boolean | undefined;
+  /** `limit.usage`: how much of the limit is used. */
+  usage?: number | undefined;
+  /** Its user name, without the tenant. */
+  username?: string | undefined;
+  /** The value of that limit. */
+  value?: number | undefined;
+}
+
+/**
+ * Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs
+ * level 4.
+ */
+export type EventLog = "off" | "on";
+
+/** Where in the event log a webhook is to go on. It has one member at most; without any, that is the oldest event. */
+export interface EventResend {
+  /** Behind the event with this `cursor`. */
+  after?: string | undefined;
+  /** At the first event of this time or later. */
+  from_time?: string | undefined;
+}
+
+/** A type of events. */
+export type EventType = string;
+
+/** A web service that gets the tenant's events. */
+export interface EventWebhook {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** Whether the tenant's setting `event_log` is on. Without the log, events of clients and sessions can be lost. */
+  event_log?: boolean | undefined;
+  /** The types of events that it gets; all if there are none. */
+  events?: EventType[] | undefined;
+  /** After a rotation: until when requests are also signed with the former secret. */
+  former_secret_expires_at?: string | undefined;
+  /** Signs the requests: `whsec_…`. Shown only when it is new. */
+  secret?: Secret | undefined;
+  /** Its address: `https://…` */
+  url: string;
+}
+
+/** `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}` */
+export interface EventWebhookPut {
+  /** The types of events that it gets; all if there are none. */
+  events?: ("tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.connection.refused.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.subscription.refused.v1" | "tessera.publish.refused.v1" | "tessera.limit.reached.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.messages.received.v1" | "tessera.messages.retained.v1" | "tessera.messages.delivered.v1" | "tessera.messages.dropped.v1" | "tessera.events.dropped.v1")[] | undefined;
+  /** Its address: `https://…` */
+  url: string;
+}
+
+/** How far an event webhook has got, and how its last requests went. */
+export interface EventWebhookStatus {
+  /** Its last 20 requests, the newest first. A node forgets its own when it restarts. */
+  attempts: WebhookAttempt[];
+  /** Events of the log that it has not got past yet, also those of types that it does not want. */
+  backlog: number;
+  /** The position in the log after which it goes on, as `after` takes it. Null without a log. */
+  cursor?: string | null | undefined;
+  /** Whether the tenant has an event log. Without it, events can be lost. */
+  event_log: boolean;
+  /** Live nodes that did not answer. If it is not 0, attempts may be missing. */
+  nodes_missing: number;
+}
+
+/** One wrong member of a body. */
+export interface FieldError {
+  /** A fixed code. */
+  code: string;
+  /** What is wrong with it. */
+  detail: string;
+  /** Where it stands (RFC 6901). The empty text is the whole body. */
+  pointer: string;
+}
+
+/** `GET /healthz` and `GET /readyz` */
+export interface Health {
+  /** `ok`, or `unavailable` with status 503. */
+  status: HealthStatus;
+  /** The version of the control plane. */
+  version: string;
+}
+
+/** A state of health. */
+export type HealthStatus = "ok" | "unavailable";
+
+/** An account at an identity provider with which a user can sign in. */
+export interface Identity {
+  /** When it was joined to the user. */
+  created_at: string;
+  /** The name of the provider. */
+  provider: string;
+  /** The `sub` by which the provider knows the user. */
+  subject: string;
+}
+
+/** An identity provider. Its secret is never shown. */
+export interface IdentityProvider {
+  /** The client that Tessera is at the provider. */
+  client_id: string;
+  /** In the response to a write: the newest configuration revision. Nodes are not told of identity providers. */
+  config_revision?: number | null | undefined;
+  /** When it was created. */
+  created_at: string;
+  /** Its name for people. */
+  display_name: string;
+  /** The `iss` of its ID tokens. */
+  issuer: string;
+  /** Its name in paths. */
+  name: string;
+  /** The organization to which it is bound, if any. */
+  organization?: string | null | undefined;
+  /** Where the provider must send people back to. Null without `--public-url`. */
+  redirect_uri?: string | null | undefined;
+  /** The number in its `ETag`. */
+  revision: number;
+}
+
+/** `PUT /v1/platform/identity-providers/{identity_provider}` */
+export interface IdentityProviderPut {
+  /** The client that Tessera is at the provider. */
+  client_id: TokenText;
+  /** The secret of that client. */
+  client_secret: TokenText;
+  /** For people; the name unless given. */
+  display_name?: DisplayName | null | undefined;
+  /**
+   * The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read from
+   * `/.well-known/openid-configuration` below it.
+   */
+  issuer: string;
+  /**
+   * Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no
+   * other.
+   */
+  organization?: OrganizationName | null | undefined;
+}
+
+/** What became of one credential of an import. */
+export interface ImportResult {
+  /** Why it was not created. */
+  errors?: FieldError[] | undefined;
+  /** The new credential: `crd_…`. Absent if it was not created. */
+  id?: string | undefined;
+}
+
+/** One credential of an import. It gets no generated secret. */
+export interface ImportedCredential {
+  /** As for a new credential. */
+  labels?: Record<string, string> | null | undefined;
+  /** The hash of its password, as for a new credential. */
+  password_hash: Secret;
+  /** What its devices may do; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** As for a new credential. */
+  username: string;
+}
+
+/** What became of an import. */
+export interface ImportedCredentials {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** How many were created. */
+  created: number;
+  /** One for each credential of the request, in its order. */
+  results: ImportResult[];
+}
+
+/** An invitation that was neither used nor withdrawn. */
+export interface Invitation {
+  /** When it was created. */
+  created_at: string;
+  /** The mail address of the person who is invited. */
+  email: string;
+  /** Until when it can be used. */
+  expires_at: string;
+  /** `lnk_…` */
+  id: string;
+  /** Only in the response that creates it, and only if it was not mailed: pass it on yourself. */
+  link?: Link | null | undefined;
+  /** Whether its link was sent by mail. */
+  mailed: boolean;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** The role that it gives, in the organization or in the platform. */
+  role: string;
+}
+
+/** `POST /v1/organizations/{organization}/invitations` */
+export interface InvitationCreate {
+  /** The mail address of the person to invite. */
+  email: EmailAddress;
+  /** The role that the person gets in the organization. */
+  role: MemberRole;
+  /** True shows the link instead of mailing it. It needs the scope `users:write` of the platform. */
+  show_link?: boolean | undefined;
+}
+
+/** What an organization or a tenant is charged for one month. */
+export interface Invoice {
+  /** The sum of the base prices, in millionths. */
+  base_charges: number;
+  /** A code of ISO 4217; null while no plan has had prices. */
+  currency?: string | null | undefined;
+  /** The total at the end of the month if usage goes on at its average rate; null once the month has ended. */
+  forecast?: number | null | undefined;
+  /** Five for each tenant. Lists of payers and of months leave them out. */
+  lines?: InvoiceLine[] | null | undefined;
+  /** A calendar month in UTC, such as `2027-01`. */
+  month: string;
+  /** The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants. */
+  next_cursor?: string | null | undefined;
+  /** The organization that pays; null for a tenant without one. */
+  organization?: string | null | undefined;
+  /**
+   * The slug of the tenant, or else of the organization; null if the organization was deleted before the invoice
+   * was closed.
+   */
+  slug?: string | null | undefined;
+  /** Whether it can still change. */
+  status: InvoiceStatus;
+  /** Null in the invoice of a whole organization. */
+  tenant?: string | null | undefined;
+  /** What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`. */
+  total: number;
+  /** The sum of all other lines, in millionths. */
+  usage_charges: number;
+  /** The part of `usage_charges` that is not charged, because it lies above a spend limit with `stop`. */
+  waived: number;
+}
+
+/** What one tenant is charged for one item. */
+export interface InvoiceLine {
+  /**
+   * (`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is
+   * included.
+   */
+  charge: number;
+  /** What is free. */
+  included: number;
+  /** `base`, `messages`, `traffic`, `connection_time` or `storage`. */
+  item: string;
+  /** How many units the price is for. */
+  per: number;
+  /** The plan whose prices apply. */
+  plan: string;
+  /** The version of that plan. */
+  plan_version: number;
+  /** Millionths for `per` further units. */
+  price: number;
+  /** `ten_…` */
+  tenant: string;
+  /** Its slug in that month. */
+  tenant_slug: string;
+  /** What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. */
+  unit: string;
+  /** What was used. */
+  used: number;
+}
+
+/** Whether an invoice can still change. */
+export type InvoiceStatus = "preview" | "closed";
+
+/** A JSON Web Key (RFC 7517, 4). Numbers and keys are in Base64 URL form. */
+export interface JsonWebKey {
+  /** The only algorithm that it is used with. */
+  alg?: string | undefined;
+  /** `EC` and `OKP`: the curve. */
+  crv?: string | undefined;
+  /** `RSA`: the exponent. */
+  e?: string | undefined;
+  /** `oct`: the shared key. Answers leave it out. */
+  k?: string | undefined;
+  /** The name by which a token selects it. */
+  kid?: string | undefined;
+  /** The kind of key: `RSA`, `EC`, `OKP` or `oct`. */
+  kty?: string | undefined;
+  /** `RSA`: the modulus. */
+  n?: string | undefined;
+  /** What it is for. Keys with another use than `sig` are ignored. */
+  use?: string | undefined;
+  /** `EC`: the x coordinate. `OKP`: the public key. */
+  x?: string | undefined;
+  /** `EC`: the y coordinate. */
+  y?: string | undefined;
+  [member: string]: unknown;
+}
+
+/** A JSON Web Key Set (RFC 7517, 5). */
+export interface JsonWebKeySet {
+  keys?: JsonWebKey[] | undefined;
+  [member: string]: unknown;
+}
+
+/** The name of a label: a-z, 0-9 and . _ -, a letter first. */
+export type LabelName = string;
+
+/** The value of a label, without invisible characters; it may be empty. */
+export type LabelValue = string;
+
+/** The caller's own marks, by name. */
+export type Labels = Record<string, LabelValue>;
+
+/** The caller's own marks, by name. */
+export type LabelsPatch = Record<string, LabelValue | null>;
+
+/** A link that can be used once, by posting its token to its URL. It is shown only here. */
+export interface Link {
+  /** Until when it can be used. */
+  expires_at: string;
+  /** `tsl_…` */
+  token: Secret;
+  /** Where to post it. */
+  url: string;
+}
+
+/** `POST /v1/login/link` */
+export interface LinkUse {
+  /** The name of a new user; the part of the address before the `@` unless given. */
+  name?: DisplayName | null | undefined;
+  /**
+   * The password to set. An invitation of an existing account sets none: it needs the password of that account, or
+   * its cookie.
+   */
+  password?: UserPassword | null | undefined;
+  /** The token of the link: `tsl_…`. */
+  token: Secret;
+}
+
+/** A valid password, without anything that it could be found by. */
+export interface LivePassword {
+  /** When it was set. */
+  created_at: string;
+  /** How it is hashed, such as `argon2id`. */
+  method: string;
+}
+
+/** A valid secret, without its secret part. */
+export interface LiveSecret {
+  /** When it was generated. */
+  created_at: string;
+  /** The public part of its text: `tsd_<key id>_…`. */
+  key_id: string;
+}
+
+/** A web service that decides who may connect. */
+export interface LoginWebhook {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** How long an answer holds that allows a login: up to 86,400; 60 if it is absent. */
+  cache_seconds?: number | null | undefined;
+  /** After a rotation: until when requests are also signed with the former secret. */
+  former_secret_expires_at?: string | undefined;
+  /** What its devices may do at most; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** Signs the requests: `whsec_…`. Shown only when it is new. */
+  secret?: Secret | undefined;
+  /** Its address: `https://…` */
+  url: string;
+}
+
+/** `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}` */
+export interface LoginWebhookPut {
+  /** How long an answer holds that allows a login: up to 86,400; 60 if it is absent. */
+  cache_seconds?: number | null | undefined;
+  /** What its devices may do at most; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** Its address: `https://…` */
+  url: string;
+}
+
+/** The domain of mail addresses, in lower case. */
+export type MailDomain = string;
+
+/**
+ * The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version
+ * 3: it is acknowledged and dropped).
+ */
+export type MaximumQos = "0" | "1" | "2";
+
+/** The user who is calling, and what this session may do. */
+export interface Me {
+  /** A blocked user cannot sign in. */
+  blocked: boolean;
+  /** When the account was created. */
+  created_at: string;
+  /** The mail address with which the user signs in. */
+  email: string;
+  /** Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it. */
+  email_verified: boolean;
+  /** Whether the user can sign in with a password. */
+  has_password: boolean;
+  /** `usr_…` */
+  id: string;
+  /** The name that others see. */
+  name: string;
+  /** The user's role in the whole installation; null for a customer. */
+  platform_role?: PlatformRole | null | undefined;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** The organizations that this session reaches as a member, by slug. */
+  memberships: Membership[];
+  /** What this session may do in the whole installation. */
+  platform_scopes: string[];
+}
+
+/** `PATCH /v1/me` */
+export interface MePatch {
+  /** The password until now. */
+  current_password?: string | undefined;
+  /** The name that others see. */
+  name?: DisplayName | undefined;
+  /** A new password. It needs `current_password`, and ends all other sessions of the user. */
+  password?: UserPassword | undefined;
+}
+
+/** A user as a member of one organization. */
+export interface Member {
+  /** When the user joined. */
+  created_at: string;
+  /** The user's mail address. */
+  email: string;
+  /** Whether the user has shown that mail to this address reaches them. */
+  email_verified: boolean;
+  /** The user's name. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** What the user may do in the organization. */
+  role: MemberRole;
+  /** `usr_…` */
+  user: string;
+}
+
+/** `PATCH /v1/organizations/{organization}/members/{user}` */
+export interface MemberPatch {
+  /** The new role. */
+  role?: MemberRole | undefined;
+}
+
+/** What a member may do. Each role may do all that the one before it may. */
+export type MemberRole = "viewer" | "developer" | "admin" | "owner";
+
+/** Whether a node belongs to its cluster. */
+export type MemberState = "active" | "leaving" | "removed";
+
+/** What is to become of a member. */
+export interface MemberStatePut {
+  /** The new state. */
+  state: MemberState;
+}
+
+/** What a user is in one organization. */
+export interface Membership {
+  /** The name of the organization. */
+  name: string;
+  /** `org_…` */
+  organization: string;
+  /** The user's role in it. */
+  role: MemberRole;
+  /** What that role may do. */
+  scopes: string[];
+  /** The slug of the organization. */
+  slug: string;
+}
+
+/** Messages to publish in this order. */
+export interface MessageBatch {
+  /** 1 to 100. */
+  messages: NewMessage[];
+}
+
+/** Why one message of a batch has failed. */
+export interface MessageError {
+  /** A fixed code for programs. */
+  code: ErrorCode;
+  /** The reason for people. */
+  detail: string;
+  /** The name of the limit or setting that refuses it. */
+  limit?: string | null | undefined;
+  /** After this time, the limit would let it pass. */
+  retry_after_seconds?: number | null | undefined;
+  /** The HTTP status that the message alone would have got. */
+  status: number;
+}
+
+/** A quota of which a tenant uses 80 percent or more. */
+export interface NearLimit {
+  /** The name of the quota. */
+  name: string;
+  /** How much of the limit that is. */
+  percent: number;
+  /** The slug of the tenant. */
+  tenant: string;
+  /** What is used of it. */
+  usage: number;
+}
+
+/** A message to publish. */
+export interface NewMessage {
+  /** The Content Type of MQTT 5. */
+  content_type?: string | null | undefined;
+  /** The Correlation Data of MQTT 5, as text. */
+  correlation_data?: string | null | undefined;
+  /** The same in Base64, in place of `correlation_data`. */
+  correlation_data_base64?: string | null | undefined;
+  /** After this time it is not delivered any more. */
+  expiry_seconds?: number | null | undefined;
+  /** The payload as text. Give either this or `payload_base64`. */
+  payload?: string | null | undefined;
+  /** The payload in Base64, with padding. */
+  payload_base64?: string | null | undefined;
+  /** Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5. */
+  payload_is_utf8?: boolean | null | undefined;
+  /** 0, 1 or 2; 1 unless given. QoS 2 needs an `Idempotency-Key`. */
+  qos?: number | null | undefined;
+  /** The Response Topic of MQTT 5. */
+  response_topic?: string | null | undefined;
+  /** Whether it becomes the retained message of its topic. */
+  retain?: boolean | null | undefined;
+  /** The topic name. It has no wildcard, and does not begin with `$SYS`. */
+  topic: string;
+  /** The User Properties of MQTT 5, in their order. At most 128. */
+  user_properties?: UserProperty[] | null | undefined;
+}
+
+/** A message to which a device is to respond. */
+export interface NewRequest {
+  /** The topic name. It has no wildcard, and does not begin with `$SYS`. */
+  topic: string;
+  /** The payload as text. Give either this or `payload_base64`. */
+  payload?: string | undefined;
+  /** The payload in Base64, with padding. */
+  payload_base64?: string | undefined;
+  /** The topic name to which the device publishes its response. It differs from `topic`. */
+  response_topic: string;
+  /** How long to wait for the response. The message expires then. */
+  timeout_seconds?: number | undefined;
+  match?: ResponseMatch | undefined;
+  /** 0 or 1; 1 unless given. */
+  qos?: number | undefined;
+  /** The Content Type of MQTT 5. */
+  content_type?: string | undefined;
+  /** Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5. */
+  payload_is_utf8?: boolean | undefined;
+  /** The User Properties of MQTT 5, in their order. */
+  user_properties?: UserProperty[] | undefined;
+}
+
+/** `POST /v1/tenants/{tenant}/tokens` */
+export interface NewToken {
+  /** How long it is valid: 60 to 86,400 seconds, 900 unless given. */
+  expires_in_seconds?: number | null | undefined;
+  /**
+   * What its holder may do, if the policy of the token issuer allows it too. At most 16, of at most 1,024 bytes
+   * together (JSON without white space). None: nothing is allowed but to connect.
+   */
+  statements: PolicyStatement[];
+  /** Who its holder is. It needs no credential. */
+  username: Username;
+}
+
+/** A data node, as the control plane knows it. */
+export interface Node {
+  /** The newest configuration revision that it reported; null if none yet. */
+  applied_revision?: number | null | undefined;
+  /** The id of its cluster; null if its version does not report it. */
+  cluster?: string | null | undefined;
+  /**
+   * Whether it has left, was removed, or belongs to another cluster than the accepted one. Nothing waits for it
+   * then.
+   */
+  gone?: boolean | undefined;
+  /** A number of 64 bits, as text, since JSON readers round such numbers. */
+  id: string;
+  /** Larger at each start of its process. */
+  incarnation: number;
+  /** When it was last heard from. */
+  last_seen_at: string;
+  /** Whether it was heard from in the last ten seconds. */
+  live: boolean;
+  /**
+   * Why it serves no device, or refuses the configuration that it is sent, or what is wrong with its keys; null if
+   * nothing is wrong.
+   */
+  problem?: string | null | undefined;
+  /** A fingerprint of each key in its `push.key`. */
+  push_key_fingerprints?: string[] | undefined;
+  /** A fingerprint of each key in its `server.key`. The control plane logs its own when it starts. */
+  server_key_fingerprints?: string[] | undefined;
+}
+
+/** What a node has of a tenant. */
+export interface NodeData {
+  /** The node: a number of 64 bits, as text. */
+  node: string;
+  /** Messages in their queues. */
+  queued_messages: number;
+  /** When the node last said so. */
+  reported_at: string;
+  /** Retained messages. */
+  retained_messages: number;
+  /** Stored sessions. */
+  sessions: number;
+}
+
+/** What each of them has. */
+export interface ObjectInfo {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+}
+
+/** A provider as everybody may see it. */
+export interface OfferedProvider {
+  /** Its name for people. */
+  display_name: string;
+  /** What `POST /v1/login/oidc` takes as `provider`. */
+  name: string;
+}
+
+/** `POST /v1/login/oidc` */
+export interface OidcBegin {
+  /**
+   * The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the mail
+   * address.
+   */
+  organization?: DisplayName | null | undefined;
+  /** The name of an identity provider. */
+  provider: string;
+}
+
+/** `POST /v1/login/oidc/finish`: the parts of the address to which the provider has sent the browser back. */
+export interface OidcFinish {
+  /** Its parameter `code`. */
+  code: Secret;
+  /** The last segment of its path. */
+  provider: string;
+  /** Its parameter `state`. */
+  state: string;
+}
+
+/** Where a sign-in goes on. */
+export interface OidcRedirect {
+  /** The page of the provider to which the browser is to go. */
+  authorization_url: string;
+}
+
+/** Valid secrets that were created before a moment. */
+export interface OlderSecrets {
+  /** API keys, of tenants and of the platform, counted up to 100,000. */
+  api_keys: number;
+  /** Generated secrets of credentials, counted up to 100,000. */
+  credential_secrets: number;
+}
+
+/** Work that goes on after its request was answered. */
+export interface Operation {
+  /** When it was asked for. */
+  created_at: string;
+  /** When the last node had finished; null before that. */
+  finished_at?: string | null | undefined;
+  /** `op_…`, from the `Location` of the answer. */
+  id: string;
+  /** What is done. */
+  kind: OperationKind;
+  /** Each node that takes part, by id. */
+  nodes: OperationNode[];
+  /** How far it is. */
+  state: OperationState;
+  /** The id of the tenant that it is done to. */
+  tenant: string;
+}
+
+/** What an operation does. */
+export type OperationKind = "delete_tenant";
+
+/** One node's part of an operation. */
+export interface OperationNode {
+  /** When it had finished; null before that. */
+  finished_at?: string | null | undefined;
+  /** A number of 64 bits, as text, since JSON readers round such numbers. */
+  id: string;
+  /** Stored rows that it has removed so far. */
+  rows_removed: number;
+  /** How far it is. */
+  state: OperationState;
+  /** When it last reported; null before that. */
+  updated_at?: string | null | undefined;
+}
+
+/** How far an operation is, as a whole or on one node. */
+export type OperationState = "running" | "finished";
+
+/** An organization. */
+export interface Organization {
+  /** Its postal address for bills. */
+  billing_address?: string | null | undefined;
+  /**
+   * In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so there is
+   * nothing to wait for.
+   */
+  config_revision?: number | null | undefined;
+  /** When it was created. */
+  created_at: string;
+  /** `org_…` */
+  id: string;
+  /** Its name for people. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** Its name in paths, unique in the installation. */
+  slug: string;
+}
+
+/** `POST /v1/organizations` */
+export interface OrganizationCreate {
+  /** For people; the slug unless given. 1 to 128 characters. */
+  name?: DisplayName | null | undefined;
+  /** A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last. */
+  slug: Slug;
+}
+
+/** A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it. */
+export interface OrganizationKeyCreate {
+  /** A time in the future from which it is refused. */
+  expires_at?: string | null | undefined;
+  /** For people. 1 to 128 characters. */
+  name: DisplayName;
+  /**
+   * `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
+   * under the platform.
+   */
+  role: "tenant-admin" | "tenant-viewer";
+  /**
+   * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
+   * may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+   */
+  scopes?: ("organizations:read" | "plans:read" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "tenants:create" | "tenants:delete" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
+}
+
+/** What the members and keys of an organization may create. These limits do not bind the platform. */
+export interface OrganizationLimits {
+  /**
+   * In the answer to a write: the newest configuration revision. Nodes are not told of these limits, so there is
+   * nothing to wait for.
+   */
+  config_revision?: number | null | undefined;
+  /** Members at most; null is unlimited. */
+  members?: number | null | undefined;
+  /** The plans that a new tenant may have. */
+  plans: string[];
+  /** The number in its `ETag`, which is that of the organization. */
+  revision: number;
+  /** Tenants at most; null is unlimited. */
+  tenants?: number | null | undefined;
+}
+
+/** `PUT /v1/platform/organizations/{organization}/limits`. What is absent becomes as in a new organization. */
+export interface OrganizationLimitsPut {
+  /** Members at most: 10 unless given; null is unlimited. */
+  members?: number | null | undefined;
+  /** The plans that a new tenant may have: only `free` unless given. */
+  plans?: PlanName[] | undefined;
+  /** Tenants at most: 3 unless given; null is unlimited. */
+  tenants?: number | null | undefined;
+}
+
+/** The id or slug of an organization. */
+export type OrganizationName = string;
+
+/** `PATCH /v1/organizations/{organization}`, a merge patch: what is absent stays. */
+export interface OrganizationPatch {
+  /** Its postal address for bills; null removes it. */
+  billing_address?: PostalAddress | null | undefined;
+  /** Its name for people. */
+  name?: DisplayName | undefined;
+}
+
+/** What happens to a message that has waited a second for a limit of publishes per second. */
+export type OverRate = "refuse" | "wait";
+
+/** A password, without invisible characters. */
+export type Password = string;
+
+/** `POST /v1/login/reset` */
+export interface PasswordResetRequest {
+  /** The user's mail address. */
+  email: EmailAddress;
+}
+
+/** One version of a plan. */
+export interface Plan {
+  /** What it grants: one row for every quota. */
+  limits: PlanLimit[];
+  /** Its prices, if it has any. Only the routes under `/v1/platform` show them. */
+  prices?: Prices | null | undefined;
+  /** Its name, such as `free`. */
+  slug: string;
+  /** 1, 2, 3, … New tenants get the newest. */
+  version?: number | undefined;
+}
+
+/** `POST /v1/platform/plans/{plan}/versions` */
+export interface PlanChange {
+  /** All its prices. Null removes them. If it is absent, those of the newest version stay. */
+  prices?: Prices | null | undefined;
+  /** What differs from the newest version, by name of the quota. */
+  quotas?: PlanQuotas | undefined;
+}
+
+/** What a plan grants of one quota. */
+export interface PlanLimit {
+  /** How much; null is unlimited. */
+  limit?: number | null | undefined;
+  /** The quota's name. */
+  name: string;
+  /** What it counts. */
+  unit: string;
+}
+
+/** `PUT /v1/platform/tenants/{tenant}/plan-version` */
+export interface PlanMove {
+  /** A version of the tenant's plan; null or absent is the newest. */
+  version?: number | null | undefined;
+}
+
+/** The slug of a plan. */
+export type PlanName = string;
+
+/** The prices of one version of a plan. */
+export interface PlanPrices {
+  /** The slug of the plan. */
+  plan: string;
+  /** Null if this version has none. */
+  prices?: Prices | null | undefined;
+  /** Its version. */
+  version: number;
+}
+
+/** What a plan grants of one quota; null is unlimited. */
+export interface PlanQuota {
+  limit: number | null;
+}
+
+/** By name of the quota. */
+export interface PlanQuotas {
+  api_requests_per_second?: PlanQuota | undefined;
+  client_connects_per_minute?: PlanQuota | undefined;
+  client_deliveries_per_second?: PlanQuota | undefined;
+  client_id_bytes_max?: PlanQuota | undefined;
+  client_inbound_bytes_per_second?: PlanQuota | undefined;
+  client_outbound_bytes_per_second?: PlanQuota | undefined;
+  client_publishes_per_second?: PlanQuota | undefined;
+  client_subscriptions_max?: PlanQuota | undefined;
+  clients_remembered?: PlanQuota | undefined;
+  connections?: PlanQuota | undefined;
+  connects_per_second?: PlanQuota | undefined;
+  credential_connections_max?: PlanQuota | undefined;
+  credentials?: PlanQuota | undefined;
+  deliveries_per_second?: PlanQuota | undefined;
+  events_kept?: PlanQuota | undefined;
+  filters_per_packet_max?: PlanQuota | undefined;
+  inbound_bytes_per_second?: PlanQuota | undefined;
+  keep_alive_max_seconds?: PlanQuota | undefined;
+  memory_bytes?: PlanQuota | undefined;
+  message_expiry_max_seconds?: PlanQuota | undefined;
+  outbound_bytes_per_second?: PlanQuota | undefined;
+  packet_bytes_max?: PlanQuota | undefined;
+  publishes_per_second?: PlanQuota | undefined;
+  queue_bytes?: PlanQuota | undefined;
+  queue_messages?: PlanQuota | undefined;
+  receive_maximum?: PlanQuota | undefined;
+  retained_bytes?: PlanQuota | undefined;
+  retained_messages?: PlanQuota | undefined;
+  session_bytes?: PlanQuota | undefined;
+  session_expiry_max_seconds?: PlanQuota | undefined;
+  sessions?: PlanQuota | undefined;
+  share_members_max?: PlanQuota | undefined;
+  stored_bytes_per_second?: PlanQuota | undefined;
+  subscribes_per_second?: PlanQuota | undefined;
+  subscriptions?: PlanQuota | undefined;
+  topic_aliases_max?: PlanQuota | undefined;
+  topic_bytes_max?: PlanQuota | undefined;
+  topic_levels_max?: PlanQuota | undefined;
+  transient_subscriptions?: PlanQuota | undefined;
+  will_bytes_max?: PlanQuota | undefined;
+}
+
+/** `POST /v1/platform/invitations` */
+export interface PlatformInvitationCreate {
+  /** The mail address of the person to invite. */
+  email: EmailAddress;
+  /** The role that the person gets in the platform. */
+  role: PlatformRole;
+  /** True shows the link instead of mailing it. */
+  show_link?: boolean | undefined;
+}
+
+/** A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it. */
+export interface PlatformKeyCreate {
+  /** A time in the future from which it is refused. */
+  expires_at?: string | null | undefined;
+  /** For people. 1 to 128 characters. */
+  name: DisplayName;
+  /**
+   * `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
+   * under the platform.
+   */
+  role: "platform-admin" | "platform-viewer";
+  /**
+   * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
+   * may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+   */
+  scopes?: ("organizations:read" | "organizations:write" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "tenants:manage" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "quotas:write" | "platform:read" | "platform_api_keys:read" | "platform_api_keys:write" | "tenants:create" | "tenants:delete" | "organization_api_keys:read" | "organization_api_keys:write" | "members:read" | "members:write" | "users:read" | "users:write" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
+}
+
+/** A role in the whole installation. */
+export type PlatformRole = "platform-admin" | "platform-viewer";
+
+/**
+ * What devices may do. What no statement allows is denied; what one denies is, whatever others allow. Their order
+ * means nothing.
+ */
+export interface Policy {
+  /**
+   * At most 16, of at most 1,024 bytes together (JSON without white space). None: nothing is allowed but to
+   * connect.
+   */
+  statements: PolicyStatement[];
+}
+
+/** What a device does. */
+export type PolicyAction = "publish" | "publish_retained" | "will" | "subscribe" | "subscribe_shared" | "connect";
+
+/** What a policy says. */
+export interface PolicyDecision {
+  /** Whether the device may do it. */
+  allowed: boolean;
+  /** After a request with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** If nothing allows it: the statement that comes nearest. */
+  nearest?: PolicyStatement | undefined;
+  /** Why, in a sentence. */
+  reason: string;
+  /** The statement that decides; absent if none does. */
+  statement?: PolicyStatement | undefined;
+}
+
+/** What a statement does. */
+export type PolicyEffect = "allow" | "deny";
+
+/**
+ * What other statements would do to the connections that use a shared policy. Each counts once, for its gravest
+ * effect.
+ */
+export interface PolicyPreview {
+  /** Among them, those that would end: they may not connect, or may not keep a subscription. */
+  disconnected: number;
+  /** Connections that use the policy, and were judged. */
+  examined: number;
+  /** At most 20 of the affected connections, the gravest first. */
+  examples: AffectedConnection[];
+  /** Those with a subscription that would get only a part of what it matches (setting `wide_subscriptions`). */
+  filtered: number;
+  /** Live nodes that did not answer. Their connections are in no count. */
+  nodes_missing: number;
+  /**
+   * Connections that may use the policy, but were not judged: they were too busy, or beyond the 10,000 of their
+   * node.
+   */
+  not_examined: number;
+  /** Those that may publish to their last topic now, but could not then. */
+  refused: number;
+}
+
+/** `PUT /v1/tenants/{tenant}/policies/{policy}` */
+export interface PolicyPut {
+  /**
+   * At most 16, of at most 1,024 bytes together (JSON without white space). None: nothing is allowed but to
+   * connect.
+   */
+  statements: PolicyStatement[];
+}
+
+/** `POST /v1/tenants/{tenant}/policies/{policy}/rename` */
+export interface PolicyRename {
+  /** The new name: a-z, 0-9 and -, a letter first, no - last. */
+  name: string;
+}
+
+/** Allows or denies something. */
+export interface PolicyStatement {
+  /** What it is about: at least one. `connect` stands alone. */
+  actions: PolicyAction[];
+  /** Which of the two. */
+  effect: PolicyEffect;
+  /**
+   * 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which
+   * stand for the device's own.
+   */
+  topics?: TopicFilter[] | undefined;
+}
+
+/** `POST /v1/tenants/{tenant}/policies/test`: may a device do this? */
+export interface PolicyTest {
+  /** What it wants to do. */
+  action: PolicyAction;
+  /** The client identifier of the device; its user name if it is absent. */
+  client_id?: string | null | undefined;
+  /** The id or user name of a credential. */
+  credential?: string | null | undefined;
+  /**
+   * The name of a shared policy, in place of that of the credential. Without a credential, `username` says who
+   * asks.
+   */
+  policy_name?: string | null | undefined;
+  /** The topic or, to subscribe, the topic filter. Absent for `connect`. */
+  topic?: string | null | undefined;
+  /** The user name of the device, if no credential is named. */
+  username?: string | null | undefined;
+}
+
+/** A postal address. Line feeds are its only invisible characters. */
+export type PostalAddress = string;
+
+/** What one kind of usage costs. */
+export interface Price {
+  /** Units that are free each month. */
+  included?: number | undefined;
+  /** How many units the price is for; 1 unless given. */
+  per?: number | undefined;
+  /** Millionths for `per` further units. A part of them costs that part of the price. */
+  price: number;
+}
+
+/** What a tenant pays in a month. What has no price is free. */
+export interface Prices {
+  /** Millionths for each month in which the tenant has connections or data. */
+  base?: number | undefined;
+  /** For the minutes of all connections. */
+  connection_minutes?: Price | undefined;
+  /** A code of ISO 4217, such as `EUR`. The first prices decide it for the whole installation. */
+  currency: string;
+  /** For messages from and to devices. */
+  messages?: Price | undefined;
+  /** For stored GiB: the sum of each day's largest size. */
+  storage_gib_days?: Price | undefined;
+  /** For GiB from and to devices. */
+  traffic_gib?: Price | undefined;
+}
+
+/** Why a request was refused. */
+export interface Problem {
+  /** A fixed code for programs. */
+  code: ErrorCode;
+  /** With `stale_revision`: the `ETag` that is current. */
+  current_etag?: string | null | undefined;
+  /** What is wrong with this request, and what would be right. */
+  detail: string;
+  /** Each wrong member of the body; empty for other refusals. */
+  errors?: FieldError[] | undefined;
+  /** The path that was asked for. */
+  instance: string;
+  /** With `forbidden`: the scope that the caller lacks. */
+  missing_scope?: string | null | undefined;
+  /** The id of the request. Name it when you ask for help. */
+  request_id: string;
+  /** The HTTP status again. */
+  status: number;
+  /** The code in words. */
+  title: string;
+  /** A page about the code, relative to the API's address. */
+  type: string;
+  /** The name of the limit or setting that refuses it. */
+  limit?: string | undefined;
+}
+
+/** The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01). */
+export type ProtocolVersions = "all" | "only_3" | "from_3_1_1" | "only_5";
+
+/** What has become of a message. */
+export interface PublishResult {
+  /** With `refused` and `unknown`: why. */
+  error?: MessageError | null | undefined;
+  /**
+   * `accepted`, or `no_receivers` if it has QoS 1 and no subscription matches. In a batch also `refused`, and
+   * `unknown` if it may have been published.
+   */
+  outcome: string;
+}
+
+/** What one call of a purge has done. */
+export interface PurgeResult {
+  /** How many messages it has removed, or with `dry_run` would remove: at most 1,000. */
+  count: number;
+  /** Whether further topics may match. Then call again with `next_cursor`. */
+  more: boolean;
+  /** With `more`: send it as `cursor`. Valid for one day. */
+  next_cursor?: string | null | undefined;
+}
+
+/** What gives way when the queue of a persistent session is full. */
+export type QueueOverflow = "drop_oldest" | "drop_newest" | "refuse_publisher";
+
+/** A message that waits for a client, or that the client has not acknowledged. */
+export interface QueuedMessage {
+  /** The Content Type of MQTT 5. */
+  content_type?: string | undefined;
+  /** The Correlation Data of MQTT 5, if it is text. */
+  correlation_data?: string | undefined;
+  /** Otherwise the Correlation Data in Base64. */
+  correlation_data_base64?: string | undefined;
+  /** When it expires; null if it never does. */
+  expires_at?: string | null | undefined;
+  /** The byte at which the rest of the payload begins; null if the payload ends here. */
+  next_offset?: number | null | undefined;
+  /** The part of the payload, if it is text: UTF-8 without control characters other than tabs and line breaks. */
+  payload?: string | undefined;
+  /** Otherwise that part in Base64. */
+  payload_base64?: string | undefined;
+  /** Whether its publisher has marked the payload as UTF-8: the Payload Format Indicator of MQTT 5. */
+  payload_is_utf8?: boolean | undefined;
+  /** Whether the properties of MQTT 5 are left out here, because they have more than 32 KiB. */
+  properties_omitted?: boolean | undefined;
+  /** Its QoS. In a queue: the QoS with which it is delivered. */
+  qos: number;
+  /** The Response Topic of MQTT 5. */
+  response_topic?: string | undefined;
+  /** The length of the whole payload, in bytes. */
+  size: number;
+  /** When it was stored. */
+  stored_at: string;
+  /** Its topic. */
+  topic: string;
+  /** The User Properties of MQTT 5, in their order. */
+  user_properties?: UserProperty[] | undefined;
+  /** An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile. */
+  version: string;
+  /** Its number in the session. Later messages have higher ones. */
+  sequence: number;
+}
+
+/** One quota of a tenant. */
+export interface Quota {
+  /** What a device sees at the limit. */
+  at_limit: AtLimit;
+  /** One sentence for people. */
+  description: string;
+  /** When the override ends; null if there is none, or it stays. */
+  ends_at?: string | null | undefined;
+  /** How often it has refused or delayed something, or would have; null if that is not counted. */
+  exceeded?: number | null | undefined;
+  /** The effective value; null is unlimited. */
+  limit?: number | null | undefined;
+  /** Its name, such as `connections`. */
+  name: string;
+  /** The limit is not enforced. What exceeds it is only counted. */
+  observe?: boolean | undefined;
+  /** The highest usage that nodes have reported. */
+  peak?: number | null | undefined;
+  /** What the plan grants; null is unlimited. */
+  plan_limit?: number | null | undefined;
+  /** Why it is overridden, in the words of who did it. */
+  reason?: string | null | undefined;
+  /** When a node last reported a change of these figures. */
+  reported_at?: string | null | undefined;
+  /** Whose total it bounds. */
+  scope: string;
+  /** Where the effective value comes from. */
+  source: QuotaSource;
+  /** What it counts. */
+  unit: string;
+  /** What is used of it; null if that is not measured. */
+  usage?: number | null | undefined;
+}
+
+/** What overrides the plan for one quota. */
+export interface QuotaOverride {
+  /** After this time the plan's value holds again. */
+  ends_after_seconds?: number | null | undefined;
+  /** At least 1 and at most the platform's maximum; null is unlimited. Never absent. */
+  limit: number | null;
+  /** Only counts what exceeds the limit, and enforces none. For totals and rates of the whole tenant. */
+  observe?: boolean | undefined;
+}
+
+/** By name of the quota. */
+export interface QuotaOverrides {
+  api_requests_per_second?: QuotaOverride | undefined;
+  client_connects_per_minute?: QuotaOverride | undefined;
+  client_deliveries_per_second?: QuotaOverride | undefined;
+  client_id_bytes_max?: QuotaOverride | undefined;
+  client_inbound_bytes_per_second?: QuotaOverride | undefined;
+  client_outbound_bytes_per_second?: QuotaOverride | undefined;
+  client_publishes_per_second?: QuotaOverride | undefined;
+  client_subscriptions_max?: QuotaOverride | undefined;
+  clients_remembered?: QuotaOverride | undefined;
+  connections?: QuotaOverride | undefined;
+  connects_per_second?: QuotaOverride | undefined;
+  credential_connections_max?: QuotaOverride | undefined;
+  credentials?: QuotaOverride | undefined;
+  deliveries_per_second?: QuotaOverride | undefined;
+  events_kept?: QuotaOverride | undefined;
+  filters_per_packet_max?: QuotaOverride | undefined;
+  inbound_bytes_per_second?: QuotaOverride | undefined;
+  keep_alive_max_seconds?: QuotaOverride | undefined;
+  memory_bytes?: QuotaOverride | undefined;
+  message_expiry_max_seconds?: QuotaOverride | undefined;
+  outbound_bytes_per_second?: QuotaOverride | undefined;
+  packet_bytes_max?: QuotaOverride | undefined;
+  publishes_per_second?: QuotaOverride | undefined;
+  queue_bytes?: QuotaOverride | undefined;
+  queue_messages?: QuotaOverride | undefined;
+  receive_maximum?: QuotaOverride | undefined;
+  retained_bytes?: QuotaOverride | undefined;
+  retained_messages?: QuotaOverride | undefined;
+  session_bytes?: QuotaOverride | undefined;
+  session_expiry_max_seconds?: QuotaOverride | undefined;
+  sessions?: QuotaOverride | undefined;
+  share_members_max?: QuotaOverride | undefined;
+  stored_bytes_per_second?: QuotaOverride | undefined;
+  subscribes_per_second?: QuotaOverride | undefined;
+  subscriptions?: QuotaOverride | undefined;
+  topic_aliases_max?: QuotaOverride | undefined;
+  topic_bytes_max?: QuotaOverride | undefined;
+  topic_levels_max?: QuotaOverride | undefined;
+  transient_subscriptions?: QuotaOverride | undefined;
+  will_bytes_max?: QuotaOverride | undefined;
+}
+
+/** By name of the quota. */
+export interface QuotaOverridesPatch {
+  api_requests_per_second?: QuotaOverride | null | undefined;
+  client_connects_per_minute?: QuotaOverride | null | undefined;
+  client_deliveries_per_second?: QuotaOverride | null | undefined;
+  client_id_bytes_max?: QuotaOverride | null | undefined;
+  client_inbound_bytes_per_second?: QuotaOverride | null | undefined;
+  client_outbound_bytes_per_second?: QuotaOverride | null | undefined;
+  client_publishes_per_second?: QuotaOverride | null | undefined;
+  client_subscriptions_max?: QuotaOverride | null | undefined;
+  clients_remembered?: QuotaOverride | null | undefined;
+  connections?: QuotaOverride | null | undefined;
+  connects_per_second?: QuotaOverride | null | undefined;
+  credential_connections_max?: QuotaOverride | null | undefined;
+  credentials?: QuotaOverride | null | undefined;
+  deliveries_per_second?: QuotaOverride | null | undefined;
+  events_kept?: QuotaOverride | null | undefined;
+  filters_per_packet_max?: QuotaOverride | null | undefined;
+  inbound_bytes_per_second?: QuotaOverride | null | undefined;
+  keep_alive_max_seconds?: QuotaOverride | null | undefined;
+  memory_bytes?: QuotaOverride | null | undefined;
+  message_expiry_max_seconds?: QuotaOverride | null | undefined;
+  outbound_bytes_per_second?: QuotaOverride | null | undefined;
+  packet_bytes_max?: QuotaOverride | null | undefined;
+  publishes_per_second?: QuotaOverride | null | undefined;
+  queue_bytes?: QuotaOverride | null | undefined;
+  queue_messages?: QuotaOverride | null | undefined;
+  receive_maximum?: QuotaOverride | null | undefined;
+  retained_bytes?: QuotaOverride | null | undefined;
+  retained_messages?: QuotaOverride | null | undefined;
+  session_bytes?: QuotaOverride | null | undefined;
+  session_expiry_max_seconds?: QuotaOverride | null | undefined;
+  sessions?: QuotaOverride | null | undefined;
+  share_members_max?: QuotaOverride | null | undefined;
+  stored_bytes_per_second?: QuotaOverride | null | undefined;
+  subscribes_per_second?: QuotaOverride | null | undefined;
+  subscriptions?: QuotaOverride | null | undefined;
+  topic_aliases_max?: QuotaOverride | null | undefined;
+  topic_bytes_max?: QuotaOverride | null | undefined;
+  topic_levels_max?: QuotaOverride | null | undefined;
+  transient_subscriptions?: QuotaOverride | null | undefined;
+  will_bytes_max?: QuotaOverride | null | undefined;
+}
+
+/** Where the effective value of a quota comes from. */
+export type QuotaSource = "plan" | "override";
+
+/** Every quota of a tenant. */
+export interface Quotas {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The pushed change that made them so. */
+  config_revision: number;
+  /** One row for every quota there is. */
+  data: Quota[];
+  /** The plan of the tenant. */
+  plan: string;
+  /** The version of the plan that the tenant has. */
+  plan_version?: number | undefined;
+  /** Their number: the `ETag`. A change of plan moves it too; usage does not. */
+  revision: number;
+}
+
+/**
+ * `PATCH /v1/platform/tenants/{tenant}/quotas`: a merge patch over the names of quotas. A name that is absent
+ * stays, `null` removes its override (back to the plan), `{"limit": null}` makes it unlimited.
+ */
+export interface QuotasPatch {
+  /** By name of the quota. */
+  quotas: QuotaOverridesPatch;
+  /** Why. 1 to 256 characters. */
+  reason?: Reason | null | undefined;
+}
+
+/**
+ * `PUT /v1/platform/tenants/{tenant}/quotas`: these are all the overrides. A quota that is not named falls back
+ * to the plan.
+ */
+export interface QuotasPut {
+  /** By name of the quota. */
+  quotas: QuotaOverrides;
+  /** Why. 1 to 256 characters. */
+  reason?: Reason | null | undefined;
+}
+
+/** Who is to lead a range. */
+export interface RangeLeaderPut {
+  /** The id of one of its voters. */
+  node: string;
+}
+
+/** Why it is so, for people. */
+export type Reason = string;
+
+/** The response of a device. */
+export interface ReceivedMessage {
+  /** The response topic. */
+  topic: string;
+  /** The payload, if it is UTF-8. */
+  payload?: string | undefined;
+  /** Otherwise the payload in Base64. */
+  payload_base64?: string | undefined;
+  /** The Content Type of MQTT 5. */
+  content_type?: string | undefined;
+  /** The User Properties of MQTT 5, in their order. */
+  user_properties?: UserProperty[] | undefined;
+}
+
+/** A client whose subscriptions match a topic. */
+export interface Receiver {
+  /** Its client identifier. */
+  client_id: string;
+  /** Whether one of them is not shared, so that it gets every message. */
+  direct: boolean;
+  /** The shared ones, such as `$share/workers/jobs/#`; at most 16. */
+  groups: string[];
+  /** Whether it is connected. */
+  online: boolean;
+  /** The highest QoS of those subscriptions. */
+  qos: number;
+}
+
+/** The clients whose subscriptions match a topic. */
+export interface Receivers {
+  /** How many there are. Each counts once, however many of its subscriptions match. */
+  clients: number;
+  /** False if more than 100,000 subscriptions match on a node. Then there are more receivers than these. */
+  complete: boolean;
+  /** The first 100: shorter identifiers first. */
+  data: Receiver[];
+  /** How many shared subscriptions match. One member of each gets a message. */
+  groups: number;
+  /** Live nodes that did not answer. If it is not 0, clients with a transient session may be missing here. */
+  nodes_missing: number;
+  /** How many are not. Their sessions keep messages of QoS 1 and 2 for them. */
+  offline: number;
+  /** How many of them are connected. */
+  online: number;
+}
+
+/** A message that a node has refused or dropped. */
+export interface RecentDrop {
+  /** When. */
+  at: string;
+  /** That publisher or receiver; null if it is not known. */
+  client_id?: string | null | undefined;
+  /** The reason in words. */
+  detail: string;
+  /** The node: a number of 64 bits, as text. */
+  node: string;
+  /** A name for programs, such as `queue_full` or `rate_limited`. More may be added. */
+  reason: string;
+  /** Whether the publisher was refused. Otherwise one receiver did not get the message. */
+  refused: boolean;
+  /** The topic of the message; null if it is not known. */
+  topic?: string | null | undefined;
+}
+
+/** A member that another one reaches only through a third. */
+export interface RelayedMember {
+  /** Its id. */
+  node: string;
+  /** The id of the member that relays the calls. */
+  relay: string;
+}
+
+/**
+ * Which message on the response topic is the response: the one with the Correlation Data of the request
+ * (`correlation`, unless given), or the first one (`any`, for devices with MQTT 3).
+ */
+export type ResponseMatch = "correlation" | "any";
+
+/**
+ * Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+ * acknowledged and dropped).
+ */
+export type RetainAvailable = "yes" | "no";
+
+/** `PUT /v1/tenants/{tenant}/retained/message` */
+export interface RetainedMessagePut {
+  /** The Content Type of MQTT 5. */
+  content_type?: string | null | undefined;
+  /** The Correlation Data of MQTT 5, as text. */
+  correlation_data?: string | null | undefined;
+  /** The same in Base64, in place of `correlation_data`. */
+  correlation_data_base64?: string | null | undefined;
+  /** After this time it is removed. */
+  expiry_seconds?: number | null | undefined;
+  /** The payload as text; not empty. Give either this or `payload_base64`. */
+  payload?: string | null | undefined;
+  /** The payload in Base64, with padding. */
+  payload_base64?: string | null | undefined;
+  /** Tells receivers that the payload is UTF-8: the Payload Format Indicator of MQTT 5. */
+  payload_is_utf8?: boolean | null | undefined;
+  /** 0, 1 or 2; 1 unless given. With 0, the response does not wait until the message is stored. */
+  qos?: number | null | undefined;
+  /** The Response Topic of MQTT 5. */
+  response_topic?: string | null | undefined;
+  /** The User Properties of MQTT 5, in their order. At most 128. */
+  user_properties?: UserProperty[] | null | undefined;
+}
+
+/** `POST /v1/tenants/{tenant}/retained/purge` */
+export interface RetainedPurge {
+  /** The `next_cursor` of the call before, which had the same `filter` and `dry_run`. */
+  cursor?: string | null | undefined;
+  /** Only count the messages. */
+  dry_run?: boolean | undefined;
+  /** The topic filter, of at most 1,900 bytes. `#` does not match topics that begin with `$`. */
+  filter: string;
+}
+
+/** What an API key may do. */
+export type Role = "platform-admin" | "platform-viewer" | "tenant-admin" | "tenant-viewer";
+
+/** A secret text. Its `Debug` shows nothing of it. */
+export type Secret = string;
+
+/** How long a generated secret is. */
+export type SecretForm = "long" | "short";
+
+/** Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02). */
+export type SessionHandover = "same_login" | "credentials_and_authorities" | "all_logins";
+
+/** A policy that credentials share. */
+export interface SharedPolicy {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /**
+   * At most 16, of at most 1,024 bytes together (JSON without white space). None: nothing is allowed but to
+   * connect.
+   */
+  statements: PolicyStatement[];
+}
+
+/**
+ * Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
+ * (`$oshare`) is always sticky.
+ */
+export type SharedSubscriptionStrategy = "random" | "round_robin" | "sticky";
+
+/** Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80). */
+export type SharedSubscriptionsAvailable = "yes" | "no";
+
+/** `POST /v1/login` */
+export interface SignIn {
+  /** The user's mail address. */
+  email: EmailAddress;
+  /** The user's password. */
+  password: Secret;
+}
+
+/** What a page for signing in can offer. */
+export interface SignInOptions {
+  /** Whether mail is sent. Resetting a password and signing up without a provider need that. */
+  mail: boolean;
+  /** The first 50 providers that are bound to no organization, by name. */
+  providers: OfferedProvider[];
+  /** Whether newcomers may sign up through these providers. */
+  sign_up: boolean;
+}
+
+/** `POST /v1/sign-up` */
+export interface SignUp {
+  /** Where the link is mailed to. */
+  email: EmailAddress;
+  /** The name of the new organization. Unless given, it is made from the address. */
+  organization?: DisplayName | null | undefined;
+}
+
+/** Who may sign up, and what they get. */
+export interface SignUpSettings {
+  /** In the response to a write: the newest configuration revision. Nodes are not told of sign-up. */
+  config_revision?: number | null | undefined;
+  /** Whether sign-up is open. */
+  enabled: boolean;
+  /** The domains that mail addresses may have. If there is none, every domain is allowed. */
+  mail_domains: string[];
+  /** The one plan that a new organization may choose for its tenants. */
+  plan: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** The most sign-ups in 24 hours. */
+  sign_ups_per_day: number;
+}
+
+/** `PUT /v1/platform/sign-up`. A member that is left out gets its default. */
+export interface SignUpSettingsPut {
+  /** Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization. */
+  enabled: boolean;
+  /** The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed. */
+  mail_domains?: MailDomain[] | undefined;
+  /** The one plan that a new organization may choose for its tenants; `free` unless given. */
+  plan?: PlanName | null | undefined;
+  /** The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent. */
+  sign_ups_per_day?: number | null | undefined;
+}
+
+/** A DNS label that is not reserved: a-z, 0-9 and -, a letter first, no - last. */
+export type Slug = string;
+
+/** What happens when a spend limit is reached. With either, owners are notified at 50, 80 and 100 percent. */
+export type SpendAction = "notify" | "stop";
+
+/** A bound on the charges for usage in each month. Base prices do not count. */
+export interface SpendLimit {
+  /** What happens when it is reached. */
+  action: SpendAction;
+  /** In millionths. 0 allows only what the plan includes. */
+  amount: number;
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /**
+   * With `stop`, the most that this month is charged for usage. It is above `amount` if more was spent when the
+   * limit was set.
+   */
+  cap?: number | null | undefined;
+  /** After a write: the number of the newest configuration change. */
+  config_revision?: number | null | undefined;
+  /** A code of ISO 4217; null while no plan has had prices. */
+  currency?: string | null | undefined;
+  /** The running month, such as `2027-01`. */
+  month: string;
+  /** Whether `spent` has reached `amount`. */
+  reached: boolean;
+  /** The number in its `ETag`. Usage does not change it. */
+  revision: number;
+  /** The charges for usage in that month at the last check, in millionths, before this limit caps them. */
+  spent: number;
+}
+
+/** `PUT …/spend-limit` */
+export interface SpendLimitPut {
+  /** What happens when it is reached. */
+  action: SpendAction;
+  /** Charges for usage in a month, in millionths. 0 allows only what the plan includes. */
+  amount: number;
+}
+
+/** A stored message with a part of its payload. */
+export interface StoredMessage {
+  /** The Content Type of MQTT 5. */
+  content_type?: string | undefined;
+  /** The Correlation Data of MQTT 5, if it is text. */
+  correlation_data?: string | undefined;
+  /** Otherwise the Correlation Data in Base64. */
+  correlation_data_base64?: string | undefined;
+  /** When it expires; null if it never does. */
+  expires_at?: string | null | undefined;
+  /** The byte at which the rest of the payload begins; null if the payload ends here. */
+  next_offset?: number | null | undefined;
+  /** The part of the payload, if it is text: UTF-8 without control characters other than tabs and line breaks. */
+  payload?: string | undefined;
+  /** Otherwise that part in Base64. */
+  payload_base64?: string | undefined;
+  /** Whether its publisher has marked the payload as UTF-8: the Payload Format Indicator of MQTT 5. */
+  payload_is_utf8?: boolean | undefined;
+  /** Whether the properties of MQTT 5 are left out here, because they have more than 32 KiB. */
+  properties_omitted?: boolean | undefined;
+  /** Its QoS. In a queue: the QoS with which it is delivered. */
+  qos: number;
+  /** The Response Topic of MQTT 5. */
+  response_topic?: string | undefined;
+  /** The length of the whole payload, in bytes. */
+  size: number;
+  /** When it was stored. */
+  stored_at: string;
+  /** Its topic. */
+  topic: string;
+  /** The User Properties of MQTT 5, in their order. */
+  user_properties?: UserProperty[] | undefined;
+  /** An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile. */
+  version: string;
+}
+
+/** Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1. */
+export type SubscriptionIdsAvailable = "yes" | "no";
+
+/** How a client is subscribed. */
+export interface SubscriptionPut {
+  /** The highest QoS with which messages are sent to it: 0, 1 or 2. */
+  qos: number;
+}
+
+/** Why a tenant is suspended. More causes may come in v1. */
+export type SuspensionCause = "operator" | "spend_limit" | "organization_spend_limit" | "unknown";
+
+/** A tenant. */
+export interface Tenant {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** While it is true, a request to delete the tenant is refused. */
+  deletion_protection?: boolean | undefined;
+  /** `ten_…` */
+  id: string;
+  /** Labels that the caller chose, by name. */
+  labels: Record<string, string>;
+  /** The organization that owns it. */
+  organization?: string | null | undefined;
+  /** The plan that grants its quotas. */
+  plan: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** How it behaves. */
+  settings?: TenantSettings | undefined;
+  /** Its name in paths and in MQTT user names, unique in the installation. */
+  slug: string;
+  /** Whether it serves devices. */
+  status: TenantStatus;
+  /**
+   * Why it is suspended; absent while it is active. If there are several causes, this is the first that its type
+   * lists.
+   */
+  suspended_for?: SuspensionCause | null | undefined;
+  /** When it was last changed. */
+  updated_at: string;
+}
+
+/** `POST /v1/tenants` */
+export interface TenantCreate {
+  /** Refuses requests to delete the tenant until it is set to false again. */
+  deletion_protection?: boolean | undefined;
+  /** At most 32; a key is 1 to 63 of `a-z 0-9 . _ -`, a letter first; a value has at most 256 characters. */
+  labels?: Labels | null | undefined;
+  /** The id or slug of the organization that owns it. Only the platform may leave it out. */
+  organization?: OrganizationName | null | undefined;
+  /** The slug of a plan. */
+  plan: PlanName;
+  /** A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last. */
+  slug: Slug;
+}
+
+/** `PUT /v1/tenants/{slug}`: creates the tenant, or returns the one that has the slug, unchanged. */
+export interface TenantEnsure {
+  /** Refuses requests to delete the tenant until it is set to false again. */
+  deletion_protection?: boolean | undefined;
+  /** As in `POST /v1/tenants`. */
+  labels?: Labels | null | undefined;
+  /** The id or slug of the organization that owns it. Only the platform may leave it out. */
+  organization?: OrganizationName | null | undefined;
+  /** The slug of a plan. */
+  plan: PlanName;
+}
+
+/** `PUT /v1/platform/tenants/{tenant}/organization` */
+export interface TenantOrganizationPut {
+  /** The id or slug of the organization that is to own the tenant; null for none. */
+  organization: OrganizationName | null;
+}
+
+/** `PATCH /v1/tenants/{tenant}`, a merge patch: what is absent stays. */
+export interface TenantPatch {
+  /** Whether requests to delete the tenant are refused. Needs the scope `tenants:delete`, as deleting does. */
+  deletion_protection?: boolean | undefined;
+  /** Labels to set; a label that is null is removed. Null in place of them all removes all. */
+  labels?: LabelsPatch | null | undefined;
+  /** The slug of another plan. Needs the scope `plans:assign`. */
+  plan?: PlanName | undefined;
+  /** Settings to change, by name; one that is null goes back to its default. */
+  settings?: TenantSettingsPatch | undefined;
+}
+
+/** How a tenant behaves, as its owner wants it. */
+export interface TenantSettings {
+  /**
+   * Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs
+   * level 4.
+   */
+  event_log?: EventLog | undefined;
+  /**
+   * The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version
+   * 3: it is acknowledged and dropped).
+   */
+  maximum_qos?: MaximumQos | undefined;
+  /** What happens to a message that has waited a second for a limit of publishes per second. */
+  over_rate?: OverRate | undefined;
+  /** The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01). */
+  protocol_versions?: ProtocolVersions | undefined;
+  /** What gives way when the queue of a persistent session is full. */
+  queue_overflow?: QueueOverflow | undefined;
+  /**
+   * Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+   * acknowledged and dropped).
+   */
+  retain_available?: RetainAvailable | undefined;
+  /** Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02). */
+  session_handover?: SessionHandover | undefined;
+  /**
+   * Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
+   * (`$oshare`) is always sticky.
+   */
+  shared_subscription_strategy?: SharedSubscriptionStrategy | undefined;
+  /** Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80). */
+  shared_subscriptions_available?: SharedSubscriptionsAvailable | undefined;
+  /** Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1. */
+  subscription_ids_available?: SubscriptionIdsAvailable | undefined;
+  /** What happens to a subscription of which the policy allows only some topics. A shared one is always refused. */
+  wide_subscriptions?: WideSubscriptions | undefined;
+  /** Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80). */
+  wildcard_subscriptions_available?: WildcardSubscriptionsAvailable | undefined;
+}
+
+/** Settings to change, by name. One that is null goes back to its default. */
+export interface TenantSettingsPatch {
+  event_log?: "off" | "on" | null | undefined;
+  maximum_qos?: "0" | "1" | "2" | null | undefined;
+  over_rate?: "refuse" | "wait" | null | undefined;
+  protocol_versions?: "all" | "only_3" | "from_3_1_1" | "only_5" | null | undefined;
+  queue_overflow?: "drop_oldest" | "drop_newest" | "refuse_publisher" | null | undefined;
+  retain_available?: "yes" | "no" | null | undefined;
+  session_handover?: "same_login" | "credentials_and_authorities" | "all_logins" | null | undefined;
+  shared_subscription_strategy?: "random" | "round_robin" | "sticky" | null | undefined;
+  shared_subscriptions_available?: "yes" | "no" | null | undefined;
+  subscription_ids_available?: "yes" | "no" | null | undefined;
+  wide_subscriptions?: "refuse" | "filter" | null | undefined;
+  wildcard_subscriptions_available?: "yes" | "no" | null | undefined;
+}
+
+/** Whether a tenant serves devices. */
+export type TenantStatus = "active" | "suspended";
+
+/** A token with which a browser or app connects. It is stored nowhere. */
+export interface Token {
+  /** How many nodes have that issuer, and so accept the token. */
+  applied?: Applied | null | undefined;
+  /** When it expires. Clocks differ, so nodes accept it for 30 seconds longer. Then its connections end. */
+  expires_at: string;
+  /** What the client sends as MQTT user name: `<tenant slug>.<username>`. */
+  mqtt_username: string;
+  /** What the client sends as MQTT password: a JWT. */
+  token: Secret;
+  /** The name of the token issuer that has signed it. Deleting that issuer ends all its tokens. */
+  token_issuer: string;
+  /** Who its holder is. */
+  username: string;
+}
+
+/** How a token is signed (RFC 7518, 3.1). */
+export type TokenAlgorithm = "HS256" | "HS384" | "HS512" | "RS256" | "RS384" | "RS512" | "PS256" | "PS384" | "PS512" | "ES256" | "ES384" | "EdDSA";
+
+/** Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its `exp`. */
+export interface TokenIssuer {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** The algorithms that may be used. If there are none: RS256 and ES256. */
+  algorithms?: TokenAlgorithm[] | undefined;
+  /**
+   * In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or
+   * name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about
+   * its audience keeps its behaviour until one of the two is given.
+   */
+  any_audience?: boolean | null | undefined;
+  /**
+   * What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
+   * tenant, whoever else registers the same issuer.
+   */
+  audience?: TokenText | null | undefined;
+  /** The claim that the client identifier must be equal to. */
+  client_id_claim?: TokenText | null | undefined;
+  /** What the claim `iss` must be. */
+  issuer: TokenText;
+  /**
+   * The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
+   * that the issuer has under its `kid`.
+   */
+  keys?: JsonWebKeySet | null | undefined;
+  /** Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time. */
+  keys_url?: string | null | undefined;
+  /** What its devices may do; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The claim with the statements of a policy. The device may do what both policies allow. */
+  policy_claim?: TokenText | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** The claim that is the device's user name; `sub` if it is absent. */
+  username_claim?: TokenText | undefined;
+  /** What is unsafe about it, and what to do. For people. */
+  warnings?: string[] | undefined;
+}
+
+/** `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}` */
+export interface TokenIssuerPut {
+  /** The algorithms that may be used. If there are none: RS256 and ES256. */
+  algorithms?: TokenAlgorithm[] | undefined;
+  /**
+   * In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or
+   * name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about
+   * its audience keeps its behaviour until one of the two is given.
+   */
+  any_audience?: boolean | null | undefined;
+  /**
+   * What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
+   * tenant, whoever else registers the same issuer.
+   */
+  audience?: TokenText | null | undefined;
+  /** The claim that the client identifier must be equal to. */
+  client_id_claim?: TokenText | null | undefined;
+  /** What the claim `iss` must be. */
+  issuer: TokenText;
+  /**
+   * The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
+   * that the issuer has under its `kid`.
+   */
+  keys?: JsonWebKeySet | null | undefined;
+  /** Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time. */
+  keys_url?: string | null | undefined;
+  /** What its devices may do; everything in their tenant if it is null or absent. */
+  policy?: Policy | null | undefined;
+  /** The claim with the statements of a policy. The device may do what both policies allow. */
+  policy_claim?: TokenText | null | undefined;
+  /** The name of a shared policy, in place of `policy`. */
+  policy_name?: string | null | undefined;
+  /** The claim that is the device's user name; `sub` if it is absent. */
+  username_claim?: TokenText | undefined;
+}
+
+/** What a token must hold, or the name of a claim in it. */
+export type TokenText = string;
+
+/** A topic filter. A level may be `{username}` or `{client_id}`. */
+export type TopicFilter = string;
+
+/** One thing that a trace shows. Members that do not apply are absent. */
+export interface TraceRecord {
+  /** When, by the clock of its node. */
+  at: string;
+  /** The client. */
+  client_id?: string | null | undefined;
+  /** With `skipped`: how many records are missing at most, if that is known. */
+  count?: number | null | undefined;
+  /** What else there is to say, for people. It may be empty. */
+  detail: string;
+  /**
+   * `started` (always the first), `received` (a packet from the client), `sent` (one to it), `refused` (a login or
+   * a message), `dropped` (a message), `closed` (a connection) or `skipped` (records are missing). More may be
+   * added.
+   */
+  kind: string;
+  /** The node: a number of 64 bits, as text. */
+  node?: string | null | undefined;
+  /** The type of the packet, such as `PUBLISH`. */
+  packet?: string | null | undefined;
+  /** Its packet identifier. */
+  packet_id?: number | null | undefined;
+  /** The first 256 bytes of its payload, if they are UTF-8. */
+  payload?: string | null | undefined;
+  /** The same in Base64, if they are not. */
+  payload_base64?: string | null | undefined;
+  /** The length of the whole payload. */
+  payload_bytes?: number | null | undefined;
+  /** The QoS of the message. */
+  qos?: number | null | undefined;
+  /** Why, for programs: the name of a reason code, or of the cause of a refusal, drop or close. */
+  reason?: string | null | undefined;
+  /** Its retain flag. */
+  retain?: boolean | null | undefined;
+  /** The topic of the message. One of more than 1,024 bytes is cut, and ends with `…`. */
+  topic?: string | null | undefined;
+}
+
+/**
+ * A tenant that nodes have data of and that the control plane does not know: its database was restored. Its
+ * devices are refused, and its data stays until the tenant is deleted or adopted.
+ */
+export interface UnknownTenant {
+  /** `ten_…`, as it was. */
+  id: string;
+  /** What each node has of it. */
+  nodes: NodeData[];
+}
+
+/** What an unknown tenant becomes when it is adopted: a tenant with the id and the data that it had. */
+export interface UnknownTenantAdopt {
+  /** The slug of its plan. */
+  plan: PlanName;
+  /** Its slug from now on. A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first. */
+  slug: Slug;
+}
+
+/** What was used in some time: one point of a time series, or with `by=tenant` the sum of one tenant. */
+export interface Usage {
+  /** Bytes of MQTT that were read from clients after their CONNECT, without TLS and WebSocket. */
+  bytes_in: number;
+  /** Bytes of MQTT that were written to clients. */
+  bytes_out: number;
+  /** The durations of all connections together. */
+  connection_seconds: number;
+  /** The most connections at one moment. For several tenants: the sum of their peaks. */
+  connections_peak: number;
+  /** The first moment after it. */
+  end: string;
+  /** Messages that were dropped, or refused by a policy. */
+  messages_dropped: number;
+  /** Messages that clients published, and that their rates and policies allowed. */
+  messages_in: number;
+  /** Messages that were written to clients. */
+  messages_out: number;
+  /** The first moment of that time. */
+  start: string;
+  /**
+   * The most bytes of queued and retained messages at one moment. For several tenants: the sum of their peaks of
+   * that day.
+   */
+  stored_bytes_peak: number;
+  /** With `by=tenant`: the id of the tenant. It may have been deleted since. */
+  tenant?: string | null | undefined;
+  /** With `by=tenant`: its slug. */
+  tenant_slug?: string | null | undefined;
+}
+
+/** A user. */
+export interface User {
+  /** A blocked user cannot sign in. */
+  blocked: boolean;
+  /** When the account was created. */
+  created_at: string;
+  /** The mail address with which the user signs in. */
+  email: string;
+  /** Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it. */
+  email_verified: boolean;
+  /** Whether the user can sign in with a password. */
+  has_password: boolean;
+  /** `usr_…` */
+  id: string;
+  /** The name that others see. */
+  name: string;
+  /** The user's role in the whole installation; null for a customer. */
+  platform_role?: PlatformRole | null | undefined;
+  /** The number in its `ETag`. */
+  revision: number;
+}
+
+/** The password of a user, without invisible characters. */
+export type UserPassword = string;
+
+/** `PATCH /v1/platform/users/{user}` */
+export interface UserPatch {
+  /** True ends the user's sessions and links, and refuses further sign-ins. */
+  blocked?: boolean | undefined;
+  /** The new role; null takes the role away. */
+  platform_role?: PlatformRole | null | undefined;
+}
+
+/** A User Property of MQTT 5. */
+export interface UserProperty {
+  /** Its name, which others may have too. */
+  name: string;
+  /** Its value. */
+  value: string;
+}
+
+/** One sign-in of a user that has not ended. */
+export interface UserSession {
+  /** The network address from which the user signed in. */
+  address: string;
+  /** When the user signed in. */
+  created_at: string;
+  /** Whether this request was made with it. */
+  current: boolean;
+  /** When it ends unless it is used again. */
+  expires_at: string;
+  /** `ses_…` */
+  id: string;
+  /** When it was last used, to the minute. */
+  last_used_at: string;
+  /** What the browser or program called itself then. */
+  user_agent: string;
+}
+
+/** A user name without invisible characters, which does not look like an id nor like a step in a path. */
+export type Username = string;
+
+/** `POST /v1/tenants/{tenant}/certificate-authorities/verification-code` */
+export interface VerificationCode {
+  /** The common name of the certificate that shows who the authority belongs to. */
+  code: string;
+  /** Until when it is accepted. */
+  expires_at: string;
+}
+
+/** One request to a webhook. */
+export interface WebhookAttempt {
+  /** Whether the status of the response was 200 to 299. */
+  accepted: boolean;
+  /** Why it has failed; null if it was accepted. */
+  error?: string | null | undefined;
+  /** How many events it had. */
+  events: number;
+  /** The status of the response; null if there was none. */
+  status?: number | null | undefined;
+  /** When it was sent. */
+  time: string;
+}
+
+/** `GET /v1/whoami` */
+export interface Whoami {
+  /** The API key of this request. */
+  api_key: string;
+  /** From then on it is refused; null if it does not expire. */
+  expires_at?: string | null | undefined;
+  /** Its name for people. */
+  name: string;
+  /** The organization that it belongs to; null for a key of a tenant or of the platform. */
+  organization?: WhoamiOrganization | null | undefined;
+  /** Its role. */
+  role: Role;
+  /** What it may do: `credentials:write`, … */
+  scopes: string[];
+  /** The tenant that it belongs to; null for a key of an organization or of the platform. */
+  tenant?: WhoamiTenant | null | undefined;
+}
+
+/** The organization of an organization's key. */
+export interface WhoamiOrganization {
+  /** `org_…` */
+  id: string;
+  /** Its slug. */
+  slug: string;
+}
+
+/** The tenant of a tenant's key. */
+export interface WhoamiTenant {
+  /** `ten_…` */
+  id: string;
+  /** Its slug. */
+  slug: string;
+}
+
+/** What happens to a subscription of which the policy allows only some topics. A shared one is always refused. */
+export type WideSubscriptions = "refuse" | "filter";
+
+/** Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80). */
+export type WildcardSubscriptionsAvailable = "yes" | "no";
+
+/** The answer 202 to a DELETE that some live node had not applied after five seconds. */
+export interface WriteAccepted {
+  /** How many nodes have it by now. */
+  applied: Applied;
+  /** The number of the pushed change. It is committed, and every node will get it. */
+  config_revision: number;
+}

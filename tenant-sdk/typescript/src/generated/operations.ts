@@ -1,0 +1,5631 @@
+// Written by tenant-sdk/generate. Do not edit.
+
+import type { Call, CallOptions } from "../call.js";
+import { Download } from "../download.js";
+import { Pager } from "../pager.js";
+import { EventStream, type ResumeOptions } from "../stream.js";
+import type { Result, Transport, Versioned } from "../transport.js";
+import type * as models from "./models.js";
+
+/** A method for each operation of the REST API. */
+export class Operations {
+  readonly #transport: Transport;
+
+  protected constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /**
+   * Signs a user in with a password, and sets the cookie of the new session.
+   *
+   * It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes
+   * for an account, or 50 from a network address, the response is 429.
+   *
+   * `POST /v1/login`
+   */
+  signIn(body: models.SignIn, options: SignInParams = {}): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+   *
+   * It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is
+   * too old gets 410. A request that is refused does not use the link up.
+   *
+   * `POST /v1/login/link`
+   */
+  useLink(body: models.LinkUse, options: UseLinkParams = {}): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "link"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Begins a sign-in at an identity provider.
+   *
+   * It needs the header `Origin` with the public URL of the installation. It sets a cookie, with which the sign-in
+   * must be finished within ten minutes. If a user is signed in already, the account at the provider is joined to
+   * that user.
+   *
+   * `POST /v1/login/oidc`
+   */
+  beginOidcSignIn(body: models.OidcBegin, options: BeginOidcSignInParams = {}): Promise<Result<models.OidcRedirect>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "oidc"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Finishes a sign-in at an identity provider, and sets the cookie of the new session.
+   *
+   * It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open
+   * or the provider is bound to an organization. If another user has the newcomer's address, the response is 409:
+   * that user can sign in first, and then join the two. Every fault of the sign-in itself is 401.
+   *
+   * `POST /v1/login/oidc/finish`
+   */
+  finishOidcSignIn(body: models.OidcFinish, options: FinishOidcSignInParams = {}): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "oidc", "finish"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets what a page for signing in can offer: identity providers, sign-up and mail.
+   *
+   * A provider that is bound to an organization is left out, because its name would tell who is a customer.
+   *
+   * `GET /v1/login/options`
+   */
+  getSignInOptions(options: CallOptions = {}): Promise<Result<models.SignInOptions>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "login", "options"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Mails a link with which a user sets a new password.
+   *
+   * It needs the header `Origin` with the public URL of the installation. An account gets at most three such mails
+   * in an hour. The response is the same whether a mail is sent or not, so it does not tell who has an account.
+   *
+   * `POST /v1/login/reset`
+   */
+  requestPasswordReset(
+    body: models.PasswordResetRequest,
+    options: RequestPasswordResetParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "reset"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Ends the session whose cookie is sent, and removes the cookie.
+   *
+   * It needs the header `Origin` with the public URL of the installation.
+   *
+   * `POST /v1/logout`
+   */
+  signOut(options: SignOutParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "logout"],
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Deletes the account of the user who is calling. The last owner of an organization gets 409.
+   *
+   * `DELETE /v1/me`
+   */
+  deleteMe(options: DeleteMeParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "me"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets the user who is calling, with the memberships and scopes of this session. An API key gets 403.
+   *
+   * `GET /v1/me`
+   */
+  getMe(options: CallOptions = {}): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "me"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Changes the name or the password of the user who is calling. A new password ends the user's other sessions.
+   *
+   * `PATCH /v1/me`
+   */
+  updateMe(body: models.MePatch, options: UpdateMeParams = {}): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "me"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the identity providers through which the calling user can sign in, by name.
+   *
+   * `GET /v1/me/identities`
+   */
+  listIdentities(options: ListIdentitiesParams = {}): Pager<models.Identity> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "me", "identities"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Removes the calling user's identity at a provider.
+   *
+   * A user who has no other way to sign in then needs a password reset.
+   *
+   * `DELETE /v1/me/identities/{identity_provider}`
+   *
+   * @param identityProvider The name of the provider.
+   */
+  deleteIdentity(identityProvider: string, options: DeleteIdentityParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "me", "identities", identityProvider],
+      query: { wait: options.wait },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Lists the sessions of the user who is calling, by id. There are at most 20.
+   *
+   * `GET /v1/me/sessions`
+   */
+  listUserSessions(options: ListUserSessionsParams = {}): Pager<models.UserSession> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "me", "sessions"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Ends a session of the user who is calling.
+   *
+   * `DELETE /v1/me/sessions/{user_session}`
+   *
+   * @param userSession Its id.
+   */
+  deleteUserSession(userSession: string, options: DeleteUserSessionParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "me", "sessions", userSession],
+      query: { wait: options.wait },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Tells how far an operation is.
+   *
+   * Its path is the `Location` of the answer that started it. Deleting a tenant is finished when neither the
+   * database nor any node has data of it. It does not wait for a node that has left its cluster or was removed.
+   * Only the platform is told about each node.
+   *
+   * `GET /v1/operations/{operation}`
+   *
+   * @param operation Its id.
+   */
+  getOperation(operation: string, options: CallOptions = {}): Promise<Result<models.Operation>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "operations", operation],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the organizations that the caller may see, by slug.
+   *
+   * `GET /v1/organizations`
+   */
+  listOrganizations(options: ListOrganizationsParams = {}): Pager<models.Organization> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates an organization.
+   *
+   * It may have 3 tenants on the plan `free`, and 10 members, until its limits are set.
+   *
+   * `POST /v1/organizations`
+   */
+  createOrganization(
+    body: models.OrganizationCreate,
+    options: CreateOrganizationParams = {},
+  ): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "organizations"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Deletes an organization with its API keys, memberships and invitations.
+   *
+   * 409 `organization_not_empty` while it has tenants.
+   *
+   * `DELETE /v1/organizations/{organization}`
+   *
+   * @param organization Its id or slug.
+   */
+  deleteOrganization(organization: string, options: DeleteOrganizationParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "organizations", organization],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an organization.
+   *
+   * `GET /v1/organizations/{organization}`
+   *
+   * @param organization Its id or slug.
+   */
+  getOrganization(organization: string, options: CallOptions = {}): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Changes an organization's name or its address for bills.
+   *
+   * `PATCH /v1/organizations/{organization}`
+   *
+   * @param organization Its id or slug.
+   */
+  patchOrganization(
+    organization: string,
+    body: models.OrganizationPatch,
+    options: PatchOrganizationParams = {},
+  ): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "organizations", organization],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the API keys of an organization, by id.
+   *
+   * `GET /v1/organizations/{organization}/api-keys`
+   *
+   * @param organization Its id or slug.
+   */
+  listOrganizationApiKeys(organization: string, options: ListOrganizationApiKeysParams = {}): Pager<models.ApiKey> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "api-keys"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates an API key of an organization. Its secret is shown here only.
+   *
+   * The key has its role in all tenants of the organization. It creates and deletes tenants only if its `scopes`
+   * say so.
+   *
+   * `POST /v1/organizations/{organization}/api-keys`
+   *
+   * @param organization Its id or slug.
+   */
+  createOrganizationApiKey(
+    organization: string,
+    body: models.OrganizationKeyCreate,
+    options: CreateOrganizationApiKeyParams = {},
+  ): Promise<Versioned<models.ApiKeyWithSecret>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "organizations", organization, "api-keys"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Deletes an API key of an organization: requests with it are refused from then on.
+   *
+   * `DELETE /v1/organizations/{organization}/api-keys/{api_key}`
+   *
+   * @param organization Its id or slug.
+   * @param apiKey Its id.
+   */
+  deleteOrganizationApiKey(
+    organization: string,
+    apiKey: string,
+    options: DeleteOrganizationApiKeyParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "organizations", organization, "api-keys", apiKey],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an API key of an organization.
+   *
+   * `GET /v1/organizations/{organization}/api-keys/{api_key}`
+   *
+   * @param organization Its id or slug.
+   * @param apiKey Its id.
+   */
+  getOrganizationApiKey(
+    organization: string,
+    apiKey: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.ApiKey>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "api-keys", apiKey],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists who changed what in an organization and its tenants, the newest first.
+   *
+   * It has the entries of tenants that were deleted or given away since. A page may have fewer entries than
+   * `limit`, or none, and still have a `next_cursor`.
+   *
+   * `GET /v1/organizations/{organization}/audit-log`
+   *
+   * @param organization Its id or slug.
+   */
+  listOrganizationAuditLog(
+    organization: string,
+    options: ListOrganizationAuditLogParams = {},
+  ): Pager<models.AuditEntry> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "audit-log"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        actor: options.actor,
+        operation: options.operation,
+        resource: options.resource,
+        from: options.from,
+        to: options.to,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Exports the audit log of an organization as CSV.
+   *
+   * 400 if more than 100,000 entries would have to be read.
+   *
+   * `GET /v1/organizations/{organization}/audit-log.csv`
+   *
+   * @param organization Its id or slug.
+   */
+  listOrganizationAuditLogCsv(organization: string, options: ListOrganizationAuditLogCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "audit-log.csv"],
+      query: {
+        actor: options.actor,
+        operation: options.operation,
+        resource: options.resource,
+        from: options.from,
+        to: options.to,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Lists the open invitations of an organization, by mail address.
+   *
+   * `GET /v1/organizations/{organization}/invitations`
+   *
+   * @param organization Its id or slug.
+   */
+  listInvitations(organization: string, options: ListInvitationsParams = {}): Pager<models.Invitation> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "invitations"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Invites a person into an organization.
+   *
+   * The link is mailed, or shown here if the installation sends no mail. It lasts seven days, and replaces an open
+   * invitation of the same address. An organization has at most 100 open invitations, and sends at most 100 in a
+   * day.
+   *
+   * `POST /v1/organizations/{organization}/invitations`
+   *
+   * @param organization Its id or slug.
+   */
+  createInvitation(
+    organization: string,
+    body: models.InvitationCreate,
+    options: CreateInvitationParams = {},
+  ): Promise<Versioned<models.Invitation>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "organizations", organization, "invitations"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Withdraws an invitation of an organization.
+   *
+   * `DELETE /v1/organizations/{organization}/invitations/{invitation}`
+   *
+   * @param organization Its id or slug.
+   * @param invitation Its id.
+   */
+  deleteInvitation(
+    organization: string,
+    invitation: string,
+    options: DeleteInvitationParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "organizations", organization, "invitations", invitation],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an open invitation of an organization.
+   *
+   * `GET /v1/organizations/{organization}/invitations/{invitation}`
+   *
+   * @param organization Its id or slug.
+   * @param invitation Its id.
+   */
+  getInvitation(
+    organization: string,
+    invitation: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.Invitation>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "invitations", invitation],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the invoices of an organization, the newest first and without their lines.
+   *
+   * `GET /v1/organizations/{organization}/invoices`
+   *
+   * @param organization Its id or slug.
+   */
+  listOrganizationInvoices(organization: string, options: ListOrganizationInvoicesParams = {}): Pager<models.Invoice> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "invoices"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets an organization's invoice of a month.
+   *
+   * The sums are of all its tenants, also of deleted ones. The lines come in pages. A past month without usage has
+   * no invoice.
+   *
+   * `GET /v1/organizations/{organization}/invoices/{month}`
+   *
+   * @param organization Its id or slug.
+   * @param month Such as `2027-01`, or `current`.
+   */
+  getOrganizationInvoice(
+    organization: string,
+    month: string,
+    options: GetOrganizationInvoiceParams = {},
+  ): Promise<Result<models.Invoice>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "invoices", month],
+      query: { plan: options.plan, limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets how many tenants and members an organization may have, and which plans it may choose.
+   *
+   * `GET /v1/organizations/{organization}/limits`
+   *
+   * @param organization Its id or slug.
+   */
+  getOrganizationLimits(
+    organization: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.OrganizationLimits>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "limits"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the members of an organization, by the id of the user.
+   *
+   * `GET /v1/organizations/{organization}/members`
+   *
+   * @param organization Its id or slug.
+   */
+  listMembers(organization: string, options: ListMembersParams = {}): Pager<models.Member> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "members"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Removes a member, and withdraws the invitations that the member has made.
+   *
+   * Every member may remove themselves. Only an owner removes owners, and the last owner stays (409).
+   *
+   * `DELETE /v1/organizations/{organization}/members/{user}`
+   *
+   * @param organization Its id or slug.
+   * @param user The user's id or mail address.
+   */
+  deleteMember(organization: string, user: string, options: DeleteMemberParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "organizations", organization, "members", user],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets a member of an organization.
+   *
+   * `GET /v1/organizations/{organization}/members/{user}`
+   *
+   * @param organization Its id or slug.
+   * @param user The user's id or mail address.
+   */
+  getMember(organization: string, user: string, options: CallOptions = {}): Promise<Versioned<models.Member>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "members", user],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives a member another role.
+   *
+   * Only an owner makes or demotes owners, and the last owner stays one (409). A lower role withdraws the
+   * invitations that the member has made.
+   *
+   * `PATCH /v1/organizations/{organization}/members/{user}`
+   *
+   * @param organization Its id or slug.
+   * @param user The user's id or mail address.
+   */
+  updateMember(
+    organization: string,
+    user: string,
+    body: models.MemberPatch,
+    options: UpdateMemberParams = {},
+  ): Promise<Versioned<models.Member>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "organizations", organization, "members", user],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Removes the spend limit of an organization.
+   *
+   * That ends its stop, and all usage of the running month is charged.
+   *
+   * `DELETE /v1/organizations/{organization}/spend-limit`
+   *
+   * @param organization Its id or slug.
+   */
+  deleteOrganizationSpendLimit(
+    organization: string,
+    options: DeleteOrganizationSpendLimitParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "organizations", organization, "spend-limit"],
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets the spend limit of an organization.
+   *
+   * `GET /v1/organizations/{organization}/spend-limit`
+   *
+   * @param organization Its id or slug.
+   */
+  getOrganizationSpendLimit(organization: string, options: CallOptions = {}): Promise<Versioned<models.SpendLimit>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "spend-limit"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets the spend limit for all tenants of an organization together.
+   *
+   * If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never lowers
+   * what the month has cost so far.
+   *
+   * `PUT /v1/organizations/{organization}/spend-limit`
+   *
+   * @param organization Its id or slug.
+   */
+  putOrganizationSpendLimit(
+    organization: string,
+    body: models.SpendLimitPut,
+    options: PutOrganizationSpendLimitParams = {},
+  ): Promise<Versioned<models.SpendLimit>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "organizations", organization, "spend-limit"],
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets what the tenants of an organization have used.
+   *
+   * A tenant counts for the time in which it belonged to the organization, also after it was deleted.
+   *
+   * `GET /v1/organizations/{organization}/usage`
+   *
+   * @param organization Its id or slug.
+   */
+  getOrganizationUsage(organization: string, options: GetOrganizationUsageParams = {}): Pager<models.Usage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "usage"],
+      query: {
+        from: options.from,
+        to: options.to,
+        step: options.step,
+        by: options.by,
+        sort: options.sort,
+        limit: options.limit,
+        cursor: options.cursor,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets what the tenants of an organization have used, as CSV.
+   *
+   * `GET /v1/organizations/{organization}/usage.csv`
+   *
+   * @param organization Its id or slug.
+   */
+  getOrganizationUsageCsv(organization: string, options: GetOrganizationUsageCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "usage.csv"],
+      query: { from: options.from, to: options.to, step: options.step, by: options.by, sort: options.sort },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Lists plans, by slug.
+   *
+   * `GET /v1/plans`
+   */
+  listPlans(options: ListPlansParams = {}): Pager<models.Plan> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "plans"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets the newest version of a plan.
+   *
+   * `GET /v1/plans/{plan}`
+   *
+   * @param plan Its slug.
+   */
+  getPlan(plan: string, options: CallOptions = {}): Promise<Result<models.Plan>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "plans", plan],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets the prices of a plan.
+   *
+   * A customer sees those of the plans that its tenants have, and of those that its organization may choose.
+   *
+   * `GET /v1/plans/{plan}/prices`
+   *
+   * @param plan Its slug.
+   */
+  getPlanPrices(plan: string, options: GetPlanPricesParams = {}): Promise<Result<models.PlanPrices>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "plans", plan, "prices"],
+      query: { version: options.version },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the API keys of the platform, by id.
+   *
+   * `GET /v1/platform/api-keys`
+   */
+  listPlatformApiKeys(options: ListPlatformApiKeysParams = {}): Pager<models.ApiKey> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "api-keys"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates an API key of the platform. Its secret is shown here only.
+   *
+   * `POST /v1/platform/api-keys`
+   */
+  createPlatformApiKey(
+    body: models.PlatformKeyCreate,
+    options: CreatePlatformApiKeyParams = {},
+  ): Promise<Versioned<models.ApiKeyWithSecret>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "api-keys"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Deletes an API key of the platform: requests with it are refused from then on.
+   *
+   * The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+   *
+   * `DELETE /v1/platform/api-keys/{api_key}`
+   *
+   * @param apiKey Its id.
+   */
+  deletePlatformApiKey(apiKey: string, options: DeletePlatformApiKeyParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "api-keys", apiKey],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an API key of the platform.
+   *
+   * `GET /v1/platform/api-keys/{api_key}`
+   *
+   * @param apiKey Its id.
+   */
+  getPlatformApiKey(apiKey: string, options: CallOptions = {}): Promise<Versioned<models.ApiKey>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "api-keys", apiKey],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists who changed what in the whole installation, the newest first.
+   *
+   * A page may have fewer entries than `limit`, or none, and still have a `next_cursor`.
+   *
+   * `GET /v1/platform/audit-log`
+   */
+  listPlatformAuditLog(options: ListPlatformAuditLogParams = {}): Pager<models.AuditEntry> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "audit-log"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        tenant: options.tenant,
+        actor: options.actor,
+        operation: options.operation,
+        resource: options.resource,
+        from: options.from,
+        to: options.to,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Exports the audit log of the whole installation as CSV.
+   *
+   * 400 if more than 100,000 entries would have to be read.
+   *
+   * `GET /v1/platform/audit-log.csv`
+   */
+  listPlatformAuditLogCsv(options: ListPlatformAuditLogCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "audit-log.csv"],
+      query: {
+        tenant: options.tenant,
+        actor: options.actor,
+        operation: options.operation,
+        resource: options.resource,
+        from: options.from,
+        to: options.to,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Gets the members of the cluster and its key ranges, with leaders, lag and disks.
+   *
+   * This also shows how far an order is. 404 if the node of this installation is alone.
+   *
+   * `GET /v1/platform/cluster`
+   */
+  getCluster(options: CallOptions = {}): Promise<Result<models.Cluster>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "cluster"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
+   *
+   * The members agree on a new key first, so devices notice nothing. All members must answer.
+   *
+   * `DELETE /v1/platform/cluster/key`
+   */
+  replaceClusterKey(options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "cluster", "key"],
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Raises the level of the cluster. Versions that do not know this level cannot be started any more.
+   *
+   * `PUT /v1/platform/cluster/level`
+   */
+  putClusterLevel(body: models.ClusterLevelPut, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "cluster", "level"],
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Lets a node leave the cluster, takes that back, or removes a node that is gone for ever.
+   *
+   * `leaving` is refused if too few nodes would be left, and can be taken back with `active` for 10 seconds.
+   * `removed` is refused while the node answers.
+   *
+   * `PUT /v1/platform/cluster/members/{node}/state`
+   *
+   * @param node Its id.
+   */
+  putMemberState(node: string, body: models.MemberStatePut, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "cluster", "members", node, "state"],
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Lets another voter lead a range. It stays the leader while it runs and its disk is well.
+   *
+   * `PUT /v1/platform/cluster/ranges/{range}/leader`
+   *
+   * @param range Its id.
+   */
+  putRangeLeader(range: string, body: models.RangeLeaderPut, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "cluster", "ranges", range, "leader"],
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets the head of the configuration, which nodes follow.
+   *
+   * `GET /v1/platform/config-revisions`
+   */
+  getConfigHead(options: CallOptions = {}): Promise<Result<models.ConfigHead>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "config-revisions"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lets nodes take the configuration although it has no tenant.
+   *
+   * Nodes that serve tenants refuse a database that has none, and go on with what they have: its address may be
+   * wrong. This says that it is the right one. All tenants are refused then; their data stays. It holds until the
+   * configuration changes.
+   *
+   * `POST /v1/platform/config-revisions/allow-empty`
+   */
+  allowEmptyConfig(options: AllowEmptyConfigParams = {}): Promise<Result<models.ConfigHead>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "config-revisions", "allow-empty"],
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the identity providers, by name.
+   *
+   * `GET /v1/platform/identity-providers`
+   */
+  listIdentityProviders(options: ListIdentityProvidersParams = {}): Pager<models.IdentityProvider> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "identity-providers"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes an identity provider.
+   *
+   * Nobody can sign in through it any more. Its users stay, and so do the sessions that they have.
+   *
+   * `DELETE /v1/platform/identity-providers/{identity_provider}`
+   *
+   * @param identityProvider Its name.
+   */
+  deleteIdentityProvider(
+    identityProvider: string,
+    options: DeleteIdentityProviderParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "identity-providers", identityProvider],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an identity provider.
+   *
+   * `GET /v1/platform/identity-providers/{identity_provider}`
+   *
+   * @param identityProvider Its name.
+   */
+  getIdentityProvider(
+    identityProvider: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.IdentityProvider>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "identity-providers", identityProvider],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates or replaces an identity provider, at which people sign in by OIDC.
+   *
+   * The provider is not contacted until somebody signs in. Users are known by its issuer, so another name, client
+   * or secret loses none of them.
+   *
+   * `PUT /v1/platform/identity-providers/{identity_provider}`
+   *
+   * @param identityProvider Its name.
+   */
+  putIdentityProvider(
+    identityProvider: string,
+    body: models.IdentityProviderPut,
+    options: PutIdentityProviderParams = {},
+  ): Promise<Versioned<models.IdentityProvider>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "identity-providers", identityProvider],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the open invitations to roles of the platform, by mail address.
+   *
+   * `GET /v1/platform/invitations`
+   */
+  listPlatformInvitations(options: ListPlatformInvitationsParams = {}): Pager<models.Invitation> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invitations"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Invites a person to a role of the platform.
+   *
+   * Links and bounds are those of the invitations of an organization.
+   *
+   * `POST /v1/platform/invitations`
+   */
+  createPlatformInvitation(
+    body: models.PlatformInvitationCreate,
+    options: CreatePlatformInvitationParams = {},
+  ): Promise<Versioned<models.Invitation>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "invitations"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Withdraws an invitation to a role of the platform.
+   *
+   * `DELETE /v1/platform/invitations/{invitation}`
+   *
+   * @param invitation Its id.
+   */
+  deletePlatformInvitation(
+    invitation: string,
+    options: DeletePlatformInvitationParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "invitations", invitation],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an open invitation to a role of the platform.
+   *
+   * `GET /v1/platform/invitations/{invitation}`
+   *
+   * @param invitation Its id.
+   */
+  getPlatformInvitation(invitation: string, options: CallOptions = {}): Promise<Versioned<models.Invitation>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invitations", invitation],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the invoices of all payers in a month, without their lines.
+   *
+   * A payer is an organization, or a tenant that has none. Deleted ones are listed too.
+   *
+   * `GET /v1/platform/invoices`
+   */
+  listPlatformInvoices(options: ListPlatformInvoicesParams = {}): Pager<models.Invoice> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invoices"],
+      query: { month: options.month, by: options.by, limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets the metrics of this control plane, and what all tenants have stored, in the text format of Prometheus.
+   *
+   * `GET /v1/platform/metrics`
+   */
+  getPlatformMetrics(options: CallOptions = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "metrics"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Lists the quotas of which tenants use 80 percent or more, by tenant and name.
+   *
+   * `GET /v1/platform/near-limits`
+   */
+  listNearLimits(options: ListNearLimitsParams = {}): Pager<models.NearLimit> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "near-limits"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Lists the data nodes that were ever heard from, by id.
+   *
+   * `GET /v1/platform/nodes`
+   */
+  listNodes(options: ListNodesParams = {}): Pager<models.Node> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "nodes"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Counts the secrets that were created before a moment.
+   *
+   * Secrets are stored under the first key of the file `server.key`. After the file got a new first key, name a
+   * moment at which every control plane had read it: the secrets from before may need a former key. Once there are
+   * none, the former keys can be removed from the file. To replace a secret, rotate the credential or create
+   * another API key.
+   *
+   * `GET /v1/platform/older-secrets`
+   */
+  countOlderSecrets(options: CountOlderSecretsParams = {}): Promise<Result<models.OlderSecrets>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "older-secrets"],
+      query: { created_before: options.createdBefore },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Sets the limits of an organization.
+   *
+   * A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
+   *
+   * `PUT /v1/platform/organizations/{organization}/limits`
+   *
+   * @param organization Its id or slug.
+   */
+  putOrganizationLimits(
+    organization: string,
+    body: models.OrganizationLimitsPut,
+    options: PutOrganizationLimitsParams = {},
+  ): Promise<Versioned<models.OrganizationLimits>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "organizations", organization, "limits"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the versions of a plan, the oldest first.
+   *
+   * `GET /v1/platform/plans/{plan}/versions`
+   *
+   * @param plan Its slug.
+   */
+  listPlanVersions(plan: string, options: ListPlanVersionsParams = {}): Pager<models.Plan> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "plans", plan, "versions"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Adds a version to a plan, or creates the plan.
+   *
+   * Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is
+   * as in the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if earlier prices
+   * have another currency.
+   *
+   * `POST /v1/platform/plans/{plan}/versions`
+   *
+   * @param plan Its slug.
+   */
+  createPlanVersion(
+    plan: string,
+    body: models.PlanChange,
+    options: CreatePlanVersionParams = {},
+  ): Promise<Result<models.Plan>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "plans", plan, "versions"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets who may sign up, and what they get.
+   *
+   * `GET /v1/platform/sign-up`
+   */
+  getSignUpSettings(options: CallOptions = {}): Promise<Versioned<models.SignUpSettings>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "sign-up"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Opens or closes sign-up.
+   *
+   * The settings also hold for links that were mailed before. They change no organization that exists.
+   *
+   * `PUT /v1/platform/sign-up`
+   */
+  putSignUpSettings(
+    body: models.SignUpSettingsPut,
+    options: PutSignUpSettingsParams = {},
+  ): Promise<Versioned<models.SignUpSettings>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "sign-up"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives a tenant to an organization, or takes it from one.
+   *
+   * The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+   *
+   * `PUT /v1/platform/tenants/{tenant}/organization`
+   *
+   * @param tenant Its id or slug.
+   */
+  putTenantOrganization(
+    tenant: string,
+    body: models.TenantOrganizationPut,
+    options: PutTenantOrganizationParams = {},
+  ): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "tenants", tenant, "organization"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Moves a tenant to another version of its plan. Its overrides stay.
+   *
+   * `PUT /v1/platform/tenants/{tenant}/plan-version`
+   *
+   * @param tenant Its id or slug.
+   */
+  putPlanVersion(
+    tenant: string,
+    body: models.PlanMove,
+    options: PutPlanVersionParams = {},
+  ): Promise<Versioned<models.Quotas>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "tenants", tenant, "plan-version"],
+      query: { wait: options.wait },
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets a tenant's quotas, as they are in effect.
+   *
+   * `GET /v1/platform/tenants/{tenant}/quotas`
+   *
+   * @param tenant Its id or slug.
+   */
+  getQuotasOf(tenant: string, options: CallOptions = {}): Promise<Versioned<models.Quotas>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "tenants", tenant, "quotas"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Changes some overrides of a tenant's quotas.
+   *
+   * A merge patch over the names of quotas: a name that is absent stays, `null` removes its override, which gives
+   * the plan's value back, and `{"limit": null}` makes it unlimited.
+   *
+   * `PATCH /v1/platform/tenants/{tenant}/quotas`
+   *
+   * @param tenant Its id or slug.
+   */
+  patchQuotas(tenant: string, body: models.QuotasPatch, options: PatchQuotasParams): Promise<Versioned<models.Quotas>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "platform", "tenants", tenant, "quotas"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Makes these all the overrides of a tenant's quotas. One that is not named falls back to the plan.
+   *
+   * `PUT /v1/platform/tenants/{tenant}/quotas`
+   *
+   * @param tenant Its id or slug.
+   */
+  putQuotas(tenant: string, body: models.QuotasPut, options: PutQuotasParams): Promise<Versioned<models.Quotas>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "tenants", tenant, "quotas"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the tenants that nodes have data of and that the control plane does not know, by id.
+   *
+   * That happens after the database was restored from a copy that is older than the tenant. Its devices are
+   * refused. Its data stays until the tenant is deleted or adopted.
+   *
+   * `GET /v1/platform/unknown-tenants`
+   */
+  listUnknownTenants(options: ListUnknownTenantsParams = {}): Pager<models.UnknownTenant> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "unknown-tenants"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Removes the data of an unknown tenant from all nodes, for good.
+   *
+   * `DELETE /v1/platform/unknown-tenants/{tenant}`
+   *
+   * @param tenant Its id.
+   */
+  deleteUnknownTenant(
+    tenant: string,
+    options: DeleteUnknownTenantParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "unknown-tenants", tenant],
+      query: { wait: options.wait },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Makes an unknown tenant known again, with the id and the data that it had.
+   *
+   * Its credentials are gone with the database that knew them: create new ones.
+   *
+   * `POST /v1/platform/unknown-tenants/{tenant}/adopt`
+   *
+   * @param tenant Its id.
+   */
+  adoptUnknownTenant(
+    tenant: string,
+    body: models.UnknownTenantAdopt,
+    options: AdoptUnknownTenantParams = {},
+  ): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "unknown-tenants", tenant, "adopt"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets what all tenants have used.
+   *
+   * `sort=messages_in` lists the tenants that cause the load.
+   *
+   * `GET /v1/platform/usage`
+   */
+  getPlatformUsage(options: GetPlatformUsageParams = {}): Pager<models.Usage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "usage"],
+      query: {
+        from: options.from,
+        to: options.to,
+        step: options.step,
+        by: options.by,
+        sort: options.sort,
+        limit: options.limit,
+        cursor: options.cursor,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets what all tenants have used, as CSV.
+   *
+   * `GET /v1/platform/usage.csv`
+   */
+  getPlatformUsageCsv(options: GetPlatformUsageCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "usage.csv"],
+      query: { from: options.from, to: options.to, step: options.step, by: options.by, sort: options.sort },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Lists all users, by mail address.
+   *
+   * `GET /v1/platform/users`
+   */
+  listUsers(options: ListUsersParams = {}): Pager<models.User> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "users"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets a user.
+   *
+   * `GET /v1/platform/users/{user}`
+   *
+   * @param user The user's id or mail address.
+   */
+  getUser(user: string, options: CallOptions = {}): Promise<Versioned<models.User>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "users", user],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Blocks or unblocks a user, or changes the user's role in the platform.
+   *
+   * A user who loses a role also loses the links that they have made with it.
+   *
+   * `PATCH /v1/platform/users/{user}`
+   *
+   * @param user The user's id or mail address.
+   */
+  updateUser(user: string, body: models.UserPatch, options: UpdateUserParams = {}): Promise<Versioned<models.User>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "platform", "users", user],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates a link with which a user sets a new password, and shows it here only.
+   *
+   * Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+   *
+   * `POST /v1/platform/users/{user}/reset-link`
+   *
+   * @param user The user's id or mail address.
+   */
+  createPasswordResetLink(user: string, options: CreatePasswordResetLinkParams = {}): Promise<Result<models.Link>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "users", user, "reset-link"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Mails a link with which a newcomer creates an account and an organization.
+   *
+   * It needs the header `Origin` with the public URL of the installation. The response does not tell whether the
+   * address has an account: only the mail does. A mailbox gets at most three such mails in a day. After 20 requests
+   * in a day from a network address, or as many in all as the operator allows, the response is 429.
+   *
+   * `POST /v1/sign-up`
+   */
+  signUp(body: models.SignUp, options: SignUpParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "sign-up"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Lists the tenants that the caller may see, by slug.
+   *
+   * `GET /v1/tenants`
+   */
+  listTenants(options: ListTenantsParams = {}): Pager<models.Tenant> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        status: options.status,
+        q: options.q,
+        label: options.label,
+        organization: options.organization,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates a tenant.
+   *
+   * A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has
+   * as many tenants as it may have.
+   *
+   * `POST /v1/tenants`
+   */
+  createTenant(body: models.TenantCreate, options: CreateTenantParams = {}): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Deletes a tenant and everything in it.
+   *
+   * At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove
+   * its sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is
+   * left. 409 `deletion_protected` while the tenant has `deletion_protection`.
+   *
+   * `DELETE /v1/tenants/{tenant}`
+   *
+   * @param tenant Its id or slug.
+   */
+  deleteTenant(tenant: string, options: DeleteTenantParams = {}): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets a tenant.
+   *
+   * `GET /v1/tenants/{tenant}`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenant(tenant: string, options: CallOptions = {}): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Changes a tenant's plan, labels, settings or protection against deletion.
+   *
+   * A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to its
+   * default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies
+   * to the next message of connected devices.
+   *
+   * `PATCH /v1/tenants/{tenant}`
+   *
+   * @param tenant Its id or slug.
+   */
+  patchTenant(
+    tenant: string,
+    body: models.TenantPatch,
+    options: PatchTenantParams = {},
+  ): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "tenants", tenant],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates a tenant, or returns the one that has the slug, unchanged.
+   *
+   * `PUT /v1/tenants/{tenant}`
+   *
+   * @param tenant Its slug; its id, if it exists.
+   */
+  ensureTenant(
+    tenant: string,
+    body: models.TenantEnsure,
+    options: EnsureTenantParams = {},
+  ): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the API keys of a tenant, by id.
+   *
+   * `GET /v1/tenants/{tenant}/api-keys`
+   *
+   * @param tenant Its id or slug.
+   */
+  listApiKeys(tenant: string, options: ListApiKeysParams = {}): Pager<models.ApiKey> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "api-keys"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates an API key of a tenant. Its secret is shown here only.
+   *
+   * `POST /v1/tenants/{tenant}/api-keys`
+   *
+   * @param tenant Its id or slug.
+   */
+  createApiKey(
+    tenant: string,
+    body: models.ApiKeyCreate,
+    options: CreateApiKeyParams = {},
+  ): Promise<Versioned<models.ApiKeyWithSecret>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "api-keys"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Deletes an API key of a tenant: requests with it are refused from then on.
+   *
+   * `DELETE /v1/tenants/{tenant}/api-keys/{api_key}`
+   *
+   * @param tenant Its id or slug.
+   * @param apiKey Its id.
+   */
+  deleteApiKey(tenant: string, apiKey: string, options: DeleteApiKeyParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "api-keys", apiKey],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets an API key of a tenant.
+   *
+   * `GET /v1/tenants/{tenant}/api-keys/{api_key}`
+   *
+   * @param tenant Its id or slug.
+   * @param apiKey Its id.
+   */
+  getApiKey(tenant: string, apiKey: string, options: CallOptions = {}): Promise<Versioned<models.ApiKey>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "api-keys", apiKey],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists who changed what in a tenant, the newest first.
+   *
+   * Customers see the entries since the tenant has its present organization. A page may have fewer entries than
+   * `limit`, or none, and still have a `next_cursor`.
+   *
+   * `GET /v1/tenants/{tenant}/audit-log`
+   *
+   * @param tenant Its id or slug.
+   */
+  listTenantAuditLog(tenant: string, options: ListTenantAuditLogParams = {}): Pager<models.AuditEntry> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "audit-log"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        actor: options.actor,
+        operation: options.operation,
+        resource: options.resource,
+        from: options.from,
+        to: options.to,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Exports the audit log of a tenant as CSV.
+   *
+   * 400 if more than 100,000 entries would have to be read.
+   *
+   * `GET /v1/tenants/{tenant}/audit-log.csv`
+   *
+   * @param tenant Its id or slug.
+   */
+  listTenantAuditLogCsv(tenant: string, options: ListTenantAuditLogCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "audit-log.csv"],
+      query: {
+        actor: options.actor,
+        operation: options.operation,
+        resource: options.resource,
+        from: options.from,
+        to: options.to,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Lists the bans of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/bans`
+   *
+   * @param tenant Its id or slug.
+   */
+  listBans(tenant: string, options: ListBansParams = {}): Pager<models.Ban> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "bans"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes one of the bans.
+   *
+   * `DELETE /v1/tenants/{tenant}/bans/{ban}`
+   *
+   * @param tenant Its id or slug.
+   * @param ban Its name.
+   */
+  deleteBan(
+    tenant: string,
+    ban: string,
+    options: DeleteBanParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "bans", ban],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the bans.
+   *
+   * `GET /v1/tenants/{tenant}/bans/{ban}`
+   *
+   * @param tenant Its id or slug.
+   * @param ban Its name.
+   */
+  getBan(tenant: string, ban: string, options: CallOptions = {}): Promise<Versioned<models.Ban>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "bans", ban],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the bans, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/bans/{ban}`
+   *
+   * @param tenant Its id or slug.
+   * @param ban Its name.
+   */
+  putBan(tenant: string, ban: string, body: models.BanPut, options: PutBanParams = {}): Promise<Versioned<models.Ban>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "bans", ban],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the certificate authorities of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/certificate-authorities`
+   *
+   * @param tenant Its id or slug.
+   */
+  listCertificateAuthorities(
+    tenant: string,
+    options: ListCertificateAuthoritiesParams = {},
+  ): Pager<models.CertificateAuthority> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "certificate-authorities"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates a code that shows whom a certificate authority belongs to.
+   *
+   * Let the authority issue a certificate with this code as its common name, and register the authority with that
+   * certificate.
+   *
+   * `POST /v1/tenants/{tenant}/certificate-authorities/verification-code`
+   *
+   * @param tenant Its id or slug.
+   */
+  createVerificationCode(
+    tenant: string,
+    options: CreateVerificationCodeParams = {},
+  ): Promise<Result<models.VerificationCode>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "certificate-authorities", "verification-code"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Deletes one of the certificate authorities.
+   *
+   * `DELETE /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
+   *
+   * @param tenant Its id or slug.
+   * @param certificateAuthority Its name.
+   */
+  deleteCertificateAuthority(
+    tenant: string,
+    certificateAuthority: string,
+    options: DeleteCertificateAuthorityParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "certificate-authorities", certificateAuthority],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the certificate authorities.
+   *
+   * `GET /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
+   *
+   * @param tenant Its id or slug.
+   * @param certificateAuthority Its name.
+   */
+  getCertificateAuthority(
+    tenant: string,
+    certificateAuthority: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.CertificateAuthority>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "certificate-authorities", certificateAuthority],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the certificate authorities, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
+   *
+   * @param tenant Its id or slug.
+   * @param certificateAuthority Its name.
+   */
+  putCertificateAuthority(
+    tenant: string,
+    certificateAuthority: string,
+    body: models.CertificateAuthorityPut,
+    options: PutCertificateAuthorityParams = {},
+  ): Promise<Versioned<models.CertificateAuthority>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "certificate-authorities", certificateAuthority],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Ends a client's connection and its session: subscriptions, waiting messages, everything.
+   *
+   * The same as `delete_client`, with the names in the query. Use it for names that others chose: HTTP libraries
+   * and proxies change a path that has `.` or `..` in it.
+   *
+   * `DELETE /v1/tenants/{tenant}/client`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  deleteClientByQuery(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "client"],
+      query: { client_id: clientId },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Tells whether a client is connected, and what is stored for it.
+   *
+   * The same as `get_client`, with the names in the query. Use it for names that others chose: HTTP libraries and
+   * proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/client`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  getClientByQuery(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<models.Client>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "client"],
+      query: { client_id: clientId },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Ends a client's connection. Its stored session stays.
+   *
+   * The same as `disconnect_client`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `DELETE /v1/tenants/{tenant}/client/connection`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  disconnectClientByQuery(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "client", "connection"],
+      query: { client_id: clientId },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Tells whether a client is connected, and when it was last seen.
+   *
+   * The same as `get_presence`, with the names in the query. Use it for names that others chose: HTTP libraries and
+   * proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/client/presence`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  getPresenceByQuery(
+    tenant: string,
+    clientId: string,
+    options: CallOptions = {},
+  ): Promise<Result<models.ClientPresence>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "client", "presence"],
+      query: { client_id: clientId },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
+   *
+   * The same as `drop_queued_messages`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `DELETE /v1/tenants/{tenant}/client/queue`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  dropQueuedMessagesByQuery(
+    tenant: string,
+    clientId: string,
+    options: DropQueuedMessagesByQueryParams = {},
+  ): Promise<Result<models.DroppedMessages>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "client", "queue"],
+      query: { client_id: clientId, through: options.through },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the messages in a client's queue, the oldest first, each with the first 1 KiB of its payload.
+   *
+   * The same as `list_queued_messages`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/client/queue`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  listQueuedMessagesByQuery(
+    tenant: string,
+    clientId: string,
+    options: ListQueuedMessagesByQueryParams = {},
+  ): Pager<models.QueuedMessage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "client", "queue"],
+      query: { client_id: clientId, limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Ends a subscription of a client, as if the device had asked for it. The client must be connected.
+   *
+   * The same as `delete_subscription`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `DELETE /v1/tenants/{tenant}/client/subscription`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   * @param filter The topic filter.
+   */
+  deleteSubscriptionByQuery(
+    tenant: string,
+    clientId: string,
+    filter: string,
+    options: CallOptions = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "client", "subscription"],
+      query: { client_id: clientId, filter },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Subscribes a client to a topic filter, as if the device had asked for it. The client must be connected.
+   *
+   * The same as `put_subscription`, with the names in the query. Use it for names that others chose: HTTP libraries
+   * and proxies change a path that has `.` or `..` in it.
+   *
+   * `PUT /v1/tenants/{tenant}/client/subscription`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   * @param filter The topic filter.
+   */
+  putSubscriptionByQuery(
+    tenant: string,
+    clientId: string,
+    filter: string,
+    body: models.SubscriptionPut,
+    options: CallOptions = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "client", "subscription"],
+      query: { client_id: clientId, filter },
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Lists a client's subscriptions, the shorter topic filters first.
+   *
+   * The same as `list_subscriptions`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/client/subscriptions`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  listSubscriptionsByQuery(
+    tenant: string,
+    clientId: string,
+    options: ListSubscriptionsByQueryParams = {},
+  ): Pager<models.ClientSubscription> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "client", "subscriptions"],
+      query: { client_id: clientId, limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Lists a tenant's clients: those that are connected, and those with a stored session.
+   *
+   * The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000
+   * clients for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot
+   * filter yet.
+   *
+   * `GET /v1/tenants/{tenant}/clients`
+   *
+   * @param tenant Its id or slug.
+   */
+  listClients(tenant: string, options: ListClientsParams = {}): Pager<models.Client, models.ClientPage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "clients"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        online: options.online,
+        username: options.username,
+        prefix: options.prefix,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Ends a client's connection and its session: subscriptions, waiting messages, everything.
+   *
+   * The device may connect again, and then begins anew. To keep it out, delete its credential.
+   *
+   * `DELETE /v1/tenants/{tenant}/clients/{client_id}`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  deleteClient(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "clients", clientId],
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Tells whether a client is connected, and what is stored for it.
+   *
+   * 404 if it is not connected and has no stored session.
+   *
+   * `GET /v1/tenants/{tenant}/clients/{client_id}`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  getClient(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<models.Client>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "clients", clientId],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Ends a client's connection. Its stored session stays.
+   *
+   * Devices usually connect again at once. Nothing is done if it is not connected.
+   *
+   * `DELETE /v1/tenants/{tenant}/clients/{client_id}/connection`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  disconnectClient(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "clients", clientId, "connection"],
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
+   *
+   * A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client has
+   * no stored session. 409 `upgrade_needed`: the cluster's level is below 4.
+   *
+   * `DELETE /v1/tenants/{tenant}/clients/{client_id}/queue`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  dropQueuedMessages(
+    tenant: string,
+    clientId: string,
+    options: DropQueuedMessagesParams = {},
+  ): Promise<Result<models.DroppedMessages>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "clients", clientId, "queue"],
+      query: { through: options.through },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the messages in a client's queue, the oldest first, each with the first 1 KiB of its payload.
+   *
+   * These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing. A
+   * page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no stored
+   * session.
+   *
+   * `GET /v1/tenants/{tenant}/clients/{client_id}/queue`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  listQueuedMessages(
+    tenant: string,
+    clientId: string,
+    options: ListQueuedMessagesParams = {},
+  ): Pager<models.QueuedMessage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "clients", clientId, "queue"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Lists a client's subscriptions, the shorter topic filters first.
+   *
+   * `GET /v1/tenants/{tenant}/clients/{client_id}/subscriptions`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  listSubscriptions(
+    tenant: string,
+    clientId: string,
+    options: ListSubscriptionsParams = {},
+  ): Pager<models.ClientSubscription> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "clients", clientId, "subscriptions"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Ends a subscription of a client, as if the device had asked for it. The client must be connected.
+   *
+   * `DELETE /v1/tenants/{tenant}/clients/{client_id}/subscriptions/{filter}`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   * @param filter The topic filter.
+   */
+  deleteSubscription(
+    tenant: string,
+    clientId: string,
+    filter: string,
+    options: CallOptions = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "clients", clientId, "subscriptions", filter],
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Subscribes a client to a topic filter, as if the device had asked for it. The client must be connected.
+   *
+   * Its credential's policy decides. Retained messages are sent to it. Encode the filter: `sensors%2F%23` is
+   * `sensors/#`.
+   *
+   * `PUT /v1/tenants/{tenant}/clients/{client_id}/subscriptions/{filter}`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   * @param filter The topic filter.
+   */
+  putSubscription(
+    tenant: string,
+    clientId: string,
+    filter: string,
+    body: models.SubscriptionPut,
+    options: CallOptions = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "clients", clientId, "subscriptions", filter],
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Lists the devices that could not connect in the last 24 hours, and why. The newest first.
+   *
+   * The last 200 are kept. The device itself is told less, so that nobody can find out which user names exist.
+   *
+   * `GET /v1/tenants/{tenant}/connect-attempts`
+   *
+   * @param tenant Its id or slug.
+   */
+  listConnectAttempts(tenant: string, options: ListConnectAttemptsParams = {}): Pager<models.ConnectAttempt> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "connect-attempts"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes a credential: devices that use it are disconnected.
+   *
+   * The same as `delete_credential`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `DELETE /v1/tenants/{tenant}/credential`
+   *
+   * @param tenant Its id or slug.
+   * @param username Its id or user name.
+   */
+  deleteCredentialByQuery(
+    tenant: string,
+    username: string,
+    options: DeleteCredentialByQueryParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "credential"],
+      query: { username, wait: options.wait, purge: options.purge },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets a credential.
+   *
+   * The same as `get_credential`, with the names in the query. Use it for names that others chose: HTTP libraries
+   * and proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/credential`
+   *
+   * @param tenant Its id or slug.
+   * @param username Its id or user name.
+   */
+  getCredentialByQuery(
+    tenant: string,
+    username: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.Credential>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "credential"],
+      query: { username },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Changes how the devices of a credential log in, what they may do, and its labels.
+   *
+   * The same as `patch_credential`, with the names in the query. Use it for names that others chose: HTTP libraries
+   * and proxies change a path that has `.` or `..` in it.
+   *
+   * `PATCH /v1/tenants/{tenant}/credential`
+   *
+   * @param tenant Its id or slug.
+   * @param username Its id or user name.
+   */
+  patchCredentialByQuery(
+    tenant: string,
+    username: string,
+    body: models.CredentialPatch,
+    options: PatchCredentialByQueryParams = {},
+  ): Promise<Versioned<models.Credential>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "tenants", tenant, "credential"],
+      query: { username, wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives a credential a new secret, which is shown here only.
+   *
+   * The same as `rotate_credential`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `POST /v1/tenants/{tenant}/credential/rotate`
+   *
+   * @param tenant Its id or slug.
+   * @param username Its id or user name.
+   */
+  rotateCredentialByQuery(
+    tenant: string,
+    username: string,
+    options: RotateCredentialByQueryParams = {},
+  ): Promise<Versioned<models.CredentialWithSecret>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "credential", "rotate"],
+      query: { username, wait: options.wait, secret_form: options.secretForm },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the credentials of a tenant, by user name.
+   *
+   * One page examines 5,000 credentials for `label`, and 400 for `online`. So it may be empty and yet have a
+   * `next_cursor`. For `online`, all live nodes must answer (503 `nodes_unavailable`), and know this filter (409
+   * `upgrade_needed`).
+   *
+   * `GET /v1/tenants/{tenant}/credentials`
+   *
+   * @param tenant Its id or slug.
+   */
+  listCredentials(tenant: string, options: ListCredentialsParams = {}): Pager<models.Credential> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "credentials"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        username: options.username,
+        prefix: options.prefix,
+        label: options.label,
+        online: options.online,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Creates a credential. A generated secret is shown here only.
+   *
+   * `POST /v1/tenants/{tenant}/credentials`
+   *
+   * @param tenant Its id or slug.
+   */
+  createCredential(
+    tenant: string,
+    body: models.CredentialCreate,
+    options: CreateCredentialParams = {},
+  ): Promise<Versioned<models.CredentialWithSecret>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "credentials"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates up to 1,000 credentials with the hashes of their passwords.
+   *
+   * One that is refused does not hinder the others: `results` says what became of each. So an import that was
+   * interrupted may be started again: those that exist are refused with `taken`.
+   *
+   * `POST /v1/tenants/{tenant}/credentials/import`
+   *
+   * @param tenant Its id or slug.
+   */
+  importCredentials(
+    tenant: string,
+    body: models.CredentialImport,
+    options: ImportCredentialsParams = {},
+  ): Promise<Result<models.ImportedCredentials>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "credentials", "import"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Deletes a credential: devices that use it are disconnected.
+   *
+   * Messages that they published stay: retained ones, and those in the queues of others. `purge=messages` removes
+   * them too.
+   *
+   * `DELETE /v1/tenants/{tenant}/credentials/{credential}`
+   *
+   * @param tenant Its id or slug.
+   * @param credential Its id or user name.
+   */
+  deleteCredential(
+    tenant: string,
+    credential: string,
+    options: DeleteCredentialParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "credentials", credential],
+      query: { wait: options.wait, purge: options.purge },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets a credential.
+   *
+   * `GET /v1/tenants/{tenant}/credentials/{credential}`
+   *
+   * @param tenant Its id or slug.
+   * @param credential Its id or user name.
+   */
+  getCredential(tenant: string, credential: string, options: CallOptions = {}): Promise<Versioned<models.Credential>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "credentials", credential],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Changes how the devices of a credential log in, what they may do, and its labels.
+   *
+   * This applies at once, also to connected devices. A device with a subscription that is denied now is
+   * disconnected, and its session loses that subscription. Queued and retained messages and wills are delivered
+   * only if their writer may publish them at that time, and their reader may subscribe to their topic.
+   *
+   * After a new password the one before stays valid until the next change, so that no device is cut off.
+   *
+   * `PATCH /v1/tenants/{tenant}/credentials/{credential}`
+   *
+   * @param tenant Its id or slug.
+   * @param credential Its id or user name.
+   */
+  patchCredential(
+    tenant: string,
+    credential: string,
+    body: models.CredentialPatch,
+    options: PatchCredentialParams = {},
+  ): Promise<Versioned<models.Credential>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "tenants", tenant, "credentials", credential],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives a credential a new secret, which is shown here only.
+   *
+   * The former secret stays valid until the next rotation, so that no device is cut off.
+   *
+   * `POST /v1/tenants/{tenant}/credentials/{credential}/rotate`
+   *
+   * @param tenant Its id or slug.
+   * @param credential Its id or user name.
+   */
+  rotateCredential(
+    tenant: string,
+    credential: string,
+    options: RotateCredentialParams = {},
+  ): Promise<Versioned<models.CredentialWithSecret>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "credentials", credential, "rotate"],
+      query: { wait: options.wait, secret_form: options.secretForm },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
+   *
+   * `GET /v1/tenants/{tenant}/endpoints`
+   *
+   * @param tenant Its id or slug.
+   */
+  getEndpoints(tenant: string, options: CallOptions = {}): Promise<Result<models.Endpoints>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "endpoints"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the event webhooks of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/event-webhooks`
+   *
+   * @param tenant Its id or slug.
+   */
+  listEventWebhooks(tenant: string, options: ListEventWebhooksParams = {}): Pager<models.EventWebhook> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "event-webhooks"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes one of the event webhooks.
+   *
+   * `DELETE /v1/tenants/{tenant}/event-webhooks/{event_webhook}`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  deleteEventWebhook(
+    tenant: string,
+    eventWebhook: string,
+    options: DeleteEventWebhookParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the event webhooks.
+   *
+   * `GET /v1/tenants/{tenant}/event-webhooks/{event_webhook}`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  getEventWebhook(
+    tenant: string,
+    eventWebhook: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.EventWebhook>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the event webhooks, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  putEventWebhook(
+    tenant: string,
+    eventWebhook: string,
+    body: models.EventWebhookPut,
+    options: PutEventWebhookParams = {},
+  ): Promise<Versioned<models.EventWebhook>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Makes an event webhook go on at another position of the event log: an earlier one, or a later one.
+   *
+   * Events that it gets again have their former `id`. A pause after failures ends at once. 409 `event_log_off`: the
+   * tenant has no log. 410 `events_gone`: the position is outside the log.
+   *
+   * `POST /v1/tenants/{tenant}/event-webhooks/{event_webhook}/resend`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  resendEvents(
+    tenant: string,
+    eventWebhook: string,
+    body: models.EventResend,
+    options: ResendEventsParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook, "resend"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gives an event webhook a new secret, which is shown here only.
+   *
+   * Until `former_secret_expires_at`, requests carry a signature of each secret, so the receiver may verify with
+   * either. The next rotation ends the former secret at once.
+   *
+   * `POST /v1/tenants/{tenant}/event-webhooks/{event_webhook}/rotate`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  rotateEventWebhook(
+    tenant: string,
+    eventWebhook: string,
+    options: RotateEventWebhookParams = {},
+  ): Promise<Versioned<models.EventWebhook>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook, "rotate"],
+      query: { wait: options.wait, overlap_seconds: options.overlapSeconds },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Tells how far an event webhook has got in the event log, and how its last requests went.
+   *
+   * `GET /v1/tenants/{tenant}/event-webhooks/{event_webhook}/status`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  getEventWebhookStatus(
+    tenant: string,
+    eventWebhook: string,
+    options: CallOptions = {},
+  ): Promise<Result<models.EventWebhookStatus>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook, "status"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Sends one event of the type `tessera.webhook.test.v1` to an event webhook, and tells what became of it.
+   *
+   * The status is 200 also if the webhook has failed: see `accepted`. 429: another test of the tenant is running.
+   *
+   * `POST /v1/tenants/{tenant}/event-webhooks/{event_webhook}/test`
+   *
+   * @param tenant Its id or slug.
+   * @param eventWebhook Its name.
+   */
+  testEventWebhook(
+    tenant: string,
+    eventWebhook: string,
+    options: TestEventWebhookParams = {},
+  ): Promise<Result<models.WebhookAttempt>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook, "test"],
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the events that a tenant's log has.
+   *
+   * The events of each client are in their true order. A node examines 5,000 events for one page, so a page may be
+   * empty and yet have a `next_cursor`. If events after `after` have left the log, the list of the oldest begins
+   * with one of the type `tessera.events.dropped.v1`, whatever the filters are. 409 `event_log_off`: the tenant has
+   * no log.
+   *
+   * `GET /v1/tenants/{tenant}/events`
+   *
+   * @param tenant Its id or slug.
+   */
+  listEvents(tenant: string, options: ListEventsParams = {}): Pager<models.Event> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "events"],
+      query: {
+        limit: options.limit,
+        cursor: options.cursor,
+        after: options.after,
+        type: options.type,
+        client_id: options.clientId,
+        order: options.order,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Follows a tenant's event log, as server-sent events.
+   *
+   * The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events have
+   * left the log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in
+   * an event named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already.
+   *
+   * `GET /v1/tenants/{tenant}/events/stream`
+   *
+   * @param tenant Its id or slug.
+   */
+  streamEvents(tenant: string, options: StreamEventsParams = {}): Promise<EventStream<models.Event>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "events", "stream"],
+      query: { after: options.after, type: options.type, client_id: options.clientId },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return EventStream.open(this.#transport, call, { lastEventId: options.lastEventId });
+  }
+
+  /**
+   * Explains whether a client would get a message now, and if not, why.
+   *
+   * Nothing is published. The checks follow the way of a message, and judge the state of now. 404 if `publisher` is
+   * no credential; a client that nobody knows is explained too. 503 `nodes_unavailable`: no node has answered.
+   *
+   * `POST /v1/tenants/{tenant}/explain`
+   *
+   * @param tenant Its id or slug.
+   */
+  explainDelivery(
+    tenant: string,
+    body: models.DeliveryQuestion,
+    options: ExplainDeliveryParams = {},
+  ): Promise<Result<models.DeliveryExplanation>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "explain"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets a tenant's invoice of a month.
+   *
+   * It has the usage under the tenant's present owner. A past month without usage has no invoice.
+   *
+   * `GET /v1/tenants/{tenant}/invoices/{month}`
+   *
+   * @param tenant Its id or slug.
+   * @param month Such as `2027-01`, or `current`.
+   */
+  getTenantInvoice(
+    tenant: string,
+    month: string,
+    options: GetTenantInvoiceParams = {},
+  ): Promise<Result<models.Invoice>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "invoices", month],
+      query: { plan: options.plan },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the login webhooks of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/login-webhooks`
+   *
+   * @param tenant Its id or slug.
+   */
+  listLoginWebhooks(tenant: string, options: ListLoginWebhooksParams = {}): Pager<models.LoginWebhook> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "login-webhooks"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes one of the login webhooks.
+   *
+   * `DELETE /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
+   *
+   * @param tenant Its id or slug.
+   * @param loginWebhook Its name.
+   */
+  deleteLoginWebhook(
+    tenant: string,
+    loginWebhook: string,
+    options: DeleteLoginWebhookParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "login-webhooks", loginWebhook],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the login webhooks.
+   *
+   * `GET /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
+   *
+   * @param tenant Its id or slug.
+   * @param loginWebhook Its name.
+   */
+  getLoginWebhook(
+    tenant: string,
+    loginWebhook: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.LoginWebhook>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "login-webhooks", loginWebhook],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the login webhooks, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
+   *
+   * @param tenant Its id or slug.
+   * @param loginWebhook Its name.
+   */
+  putLoginWebhook(
+    tenant: string,
+    loginWebhook: string,
+    body: models.LoginWebhookPut,
+    options: PutLoginWebhookParams = {},
+  ): Promise<Versioned<models.LoginWebhook>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "login-webhooks", loginWebhook],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives a login webhook a new secret, which is shown here only.
+   *
+   * Until `former_secret_expires_at`, requests carry a signature of each secret, so the receiver may verify with
+   * either. The next rotation ends the former secret at once.
+   *
+   * `POST /v1/tenants/{tenant}/login-webhooks/{login_webhook}/rotate`
+   *
+   * @param tenant Its id or slug.
+   * @param loginWebhook Its name.
+   */
+  rotateLoginWebhook(
+    tenant: string,
+    loginWebhook: string,
+    options: RotateLoginWebhookParams = {},
+  ): Promise<Versioned<models.LoginWebhook>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "login-webhooks", loginWebhook, "rotate"],
+      query: { wait: options.wait, overlap_seconds: options.overlapSeconds },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Publishes a message.
+   *
+   * It is for scripts: a body has at most 256 KiB, and a tenant may send 100 a second. Backends send the same to
+   * the nodes. QoS 2 needs an `Idempotency-Key`, and no other QoS may have one. Such a request can be repeated for
+   * 60 seconds.
+   *
+   * `POST /v1/tenants/{tenant}/messages`
+   *
+   * @param tenant Its id or slug.
+   */
+  publishMessage(
+    tenant: string,
+    body: models.NewMessage,
+    options: PublishMessageParams = {},
+  ): Promise<Result<models.PublishResult>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "messages"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Publishes up to 100 messages in their order.
+   *
+   * They are no transaction: each has its own result. If one is malformed, none is sent. With an `Idempotency-Key`,
+   * all must have QoS 2.
+   *
+   * `POST /v1/tenants/{tenant}/messages/batch`
+   *
+   * @param tenant Its id or slug.
+   */
+  publishBatch(
+    tenant: string,
+    body: models.MessageBatch,
+    options: PublishBatchParams = {},
+  ): Promise<Result<models.BatchResults>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "messages", "batch"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets a tenant's metrics, in the text format of Prometheus.
+   *
+   * For each quota: its limit, what is used of it, and how often it was exceeded. Nodes measure this every five
+   * seconds.
+   *
+   * `GET /v1/tenants/{tenant}/metrics`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenantMetrics(tenant: string, options: CallOptions = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "metrics"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Lists the shared policies of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/policies`
+   *
+   * @param tenant Its id or slug.
+   */
+  listPolicies(tenant: string, options: ListPoliciesParams = {}): Pager<models.SharedPolicy> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "policies"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Tells whether a device may do something, and by which statement.
+   *
+   * Nothing is changed, and no device is needed. Nodes decide by the same code.
+   *
+   * `POST /v1/tenants/{tenant}/policies/test`
+   *
+   * @param tenant Its id or slug.
+   */
+  testPolicy(
+    tenant: string,
+    body: models.PolicyTest,
+    options: TestPolicyParams = {},
+  ): Promise<Result<models.PolicyDecision>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "policies", "test"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Deletes one of the shared policies.
+   *
+   * `DELETE /v1/tenants/{tenant}/policies/{policy}`
+   *
+   * @param tenant Its id or slug.
+   * @param policy Its name.
+   */
+  deletePolicy(
+    tenant: string,
+    policy: string,
+    options: DeletePolicyParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "policies", policy],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the shared policies.
+   *
+   * `GET /v1/tenants/{tenant}/policies/{policy}`
+   *
+   * @param tenant Its id or slug.
+   * @param policy Its name.
+   */
+  getPolicy(tenant: string, policy: string, options: CallOptions = {}): Promise<Versioned<models.SharedPolicy>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "policies", policy],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the shared policies, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/policies/{policy}`
+   *
+   * @param tenant Its id or slug.
+   * @param policy Its name.
+   */
+  putPolicy(
+    tenant: string,
+    policy: string,
+    body: models.PolicyPut,
+    options: PutPolicyParams = {},
+  ): Promise<Versioned<models.SharedPolicy>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "policies", policy],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Tells what other statements of a shared policy would do to the devices that are connected now.
+   *
+   * Nothing is changed. Each connection that uses the policy judges its subscriptions and the topic to which it
+   * published last. Wills and offline sessions are not judged. A tenant has one preview at a time; another one gets
+   * 429.
+   *
+   * `POST /v1/tenants/{tenant}/policies/{policy}/preview`
+   *
+   * @param tenant Its id or slug.
+   * @param policy Its name.
+   */
+  previewPolicy(
+    tenant: string,
+    policy: string,
+    body: models.PolicyPut,
+    options: PreviewPolicyParams = {},
+  ): Promise<Result<models.PolicyPreview>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "policies", policy, "preview"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gives a shared policy another name.
+   *
+   * Credentials, token issuers, certificate authorities and login webhooks go on using it, and show the new name.
+   *
+   * `POST /v1/tenants/{tenant}/policies/{policy}/rename`
+   *
+   * @param tenant Its id or slug.
+   * @param policy Its name.
+   */
+  renamePolicy(
+    tenant: string,
+    policy: string,
+    body: models.PolicyRename,
+    options: RenamePolicyParams = {},
+  ): Promise<Versioned<models.SharedPolicy>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "policies", policy, "rename"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the clients that have connected since the event log began, and when each was last seen.
+   *
+   * Shorter identifiers come first. A node examines 5,000 clients for one page, so a page may be empty and yet have
+   * a `next_cursor`. 409 `event_log_off`: the tenant has no log.
+   *
+   * `GET /v1/tenants/{tenant}/presence`
+   *
+   * @param tenant Its id or slug.
+   */
+  listPresence(tenant: string, options: ListPresenceParams = {}): Pager<models.ClientPresence> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "presence"],
+      query: { limit: options.limit, cursor: options.cursor, online: options.online },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Tells whether a client is connected, and when it was last seen.
+   *
+   * It needs no stored session. 404 if it has not connected since the event log began, or was forgotten because of
+   * the limit `clients_remembered`. 409 `event_log_off`: the tenant has no log.
+   *
+   * `GET /v1/tenants/{tenant}/presence/{client_id}`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   */
+  getPresence(tenant: string, clientId: string, options: CallOptions = {}): Promise<Result<models.ClientPresence>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "presence", clientId],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets a tenant's quotas, as they are in effect.
+   *
+   * `GET /v1/tenants/{tenant}/quotas`
+   *
+   * @param tenant Its id or slug.
+   */
+  getQuotas(tenant: string, options: CallOptions = {}): Promise<Versioned<models.Quotas>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "quotas"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Tells which clients have a subscription that matches a topic, connected or not.
+   *
+   * It counts all of them, and names the first 100. Nothing is published, and policies are not considered.
+   *
+   * `GET /v1/tenants/{tenant}/receivers`
+   *
+   * @param tenant Its id or slug.
+   * @param topic The topic name, without wildcards.
+   */
+  getReceivers(tenant: string, topic: string, options: CallOptions = {}): Promise<Result<models.Receivers>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "receivers"],
+      query: { topic },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Resumes a suspended tenant.
+   *
+   * `POST /v1/tenants/{tenant}/resume`
+   *
+   * @param tenant Its id or slug.
+   */
+  resumeTenant(tenant: string, options: ResumeTenantParams = {}): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "resume"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists a tenant's retained messages, each with the first 1 KiB of its payload.
+   *
+   * Topics are sorted level by level, shorter levels first, so all topics below a level follow each other. A page
+   * ends early at 512 KiB, and after about 20,000 topics were examined: it may be empty and yet have a
+   * `next_cursor`.
+   *
+   * `GET /v1/tenants/{tenant}/retained`
+   *
+   * @param tenant Its id or slug.
+   */
+  listRetainedMessages(tenant: string, options: ListRetainedMessagesParams = {}): Pager<models.StoredMessage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "retained"],
+      query: { filter: options.filter, limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Removes the retained message of a topic.
+   *
+   * An empty message is published with RETAIN, so subscribers learn of it. 404 if the topic has no retained
+   * message.
+   *
+   * `DELETE /v1/tenants/{tenant}/retained/message`
+   *
+   * @param tenant Its id or slug.
+   * @param topic The topic name, without wildcards.
+   */
+  deleteRetainedMessage(tenant: string, topic: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "retained", "message"],
+      query: { topic },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets the retained message of a topic, with up to 256 KiB of its payload.
+   *
+   * 404 if the topic has none. Get the rest of a longer payload with `offset`.
+   *
+   * `GET /v1/tenants/{tenant}/retained/message`
+   *
+   * @param tenant Its id or slug.
+   * @param topic The topic name, without wildcards.
+   */
+  getRetainedMessage(
+    tenant: string,
+    topic: string,
+    options: GetRetainedMessageParams = {},
+  ): Promise<Result<models.StoredMessage>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "retained", "message"],
+      query: { topic, offset: options.offset },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Sets the retained message of a topic.
+   *
+   * The message is published with RETAIN, so subscribers get it, and the tenant's limits apply. The body may have
+   * 256 KiB.
+   *
+   * `PUT /v1/tenants/{tenant}/retained/message`
+   *
+   * @param tenant Its id or slug.
+   * @param topic The topic name, without wildcards.
+   */
+  putRetainedMessage(
+    tenant: string,
+    topic: string,
+    body: models.RetainedMessagePut,
+    options: CallOptions = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "retained", "message"],
+      query: { topic },
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Removes up to 1,000 retained messages that a filter matches, and tells no subscriber.
+   *
+   * While `more` is true, call again with `next_cursor`. A call may remove fewer, or none, and yet have `more`.
+   *
+   * `POST /v1/tenants/{tenant}/retained/purge`
+   *
+   * @param tenant Its id or slug.
+   */
+  purgeRetainedMessages(
+    tenant: string,
+    body: models.RetainedPurge,
+    options: PurgeRetainedMessagesParams = {},
+  ): Promise<Result<models.PurgeResult>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "retained", "purge"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Removes the spend limit of a tenant.
+   *
+   * That ends its stop, and all usage of the running month is charged.
+   *
+   * `DELETE /v1/tenants/{tenant}/spend-limit`
+   *
+   * @param tenant Its id or slug.
+   */
+  deleteTenantSpendLimit(
+    tenant: string,
+    options: DeleteTenantSpendLimitParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "spend-limit"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets the spend limit of a tenant.
+   *
+   * `GET /v1/tenants/{tenant}/spend-limit`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenantSpendLimit(tenant: string, options: CallOptions = {}): Promise<Versioned<models.SpendLimit>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "spend-limit"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets the spend limit of a tenant.
+   *
+   * If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month has
+   * cost so far.
+   *
+   * `PUT /v1/tenants/{tenant}/spend-limit`
+   *
+   * @param tenant Its id or slug.
+   */
+  putTenantSpendLimit(
+    tenant: string,
+    body: models.SpendLimitPut,
+    options: PutTenantSpendLimitParams = {},
+  ): Promise<Versioned<models.SpendLimit>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "spend-limit"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Suspends a tenant: its devices are refused and disconnected; what it stored is kept.
+   *
+   * `POST /v1/tenants/{tenant}/suspend`
+   *
+   * @param tenant Its id or slug.
+   */
+  suspendTenant(tenant: string, options: SuspendTenantParams = {}): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "suspend"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the token issuers of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/token-issuers`
+   *
+   * @param tenant Its id or slug.
+   */
+  listTokenIssuers(tenant: string, options: ListTokenIssuersParams = {}): Pager<models.TokenIssuer> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "token-issuers"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes one of the token issuers.
+   *
+   * `DELETE /v1/tenants/{tenant}/token-issuers/{token_issuer}`
+   *
+   * @param tenant Its id or slug.
+   * @param tokenIssuer Its name.
+   */
+  deleteTokenIssuer(
+    tenant: string,
+    tokenIssuer: string,
+    options: DeleteTokenIssuerParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "token-issuers", tokenIssuer],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the token issuers.
+   *
+   * `GET /v1/tenants/{tenant}/token-issuers/{token_issuer}`
+   *
+   * @param tenant Its id or slug.
+   * @param tokenIssuer Its name.
+   */
+  getTokenIssuer(
+    tenant: string,
+    tokenIssuer: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.TokenIssuer>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "token-issuers", tokenIssuer],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the token issuers, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
+   *
+   * @param tenant Its id or slug.
+   * @param tokenIssuer Its name.
+   */
+  putTokenIssuer(
+    tenant: string,
+    tokenIssuer: string,
+    body: models.TokenIssuerPut,
+    options: PutTokenIssuerParams = {},
+  ): Promise<Versioned<models.TokenIssuer>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "token-issuers", tokenIssuer],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Signs a short-lived token, with which a browser or app connects.
+   *
+   * The token allows what both its statements and the policy of its token issuer allow. The first call creates that
+   * issuer, named `tessera`. Each call waits up to five seconds until every live node has it. Nothing else is
+   * stored, so a repeated request gets a new token, whatever its `Idempotency-Key`.
+   *
+   * `POST /v1/tenants/{tenant}/tokens`
+   *
+   * @param tenant Its id or slug.
+   */
+  createToken(tenant: string, body: models.NewToken, options: CreateTokenParams = {}): Promise<Result<models.Token>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "tokens"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Streams what happens to one client, or to the messages of a topic filter, as server-sent events.
+   *
+   * It shows packets in both directions, refused logins, and refused and dropped messages with their reasons, but
+   * never a password or a token. It is running on the nodes when the response begins, ends by itself, and cannot be
+   * resumed. A node sends 100 records a second, and counts the rest. A tenant has two traces at a time; another one
+   * gets 429.
+   *
+   * `GET /v1/tenants/{tenant}/trace`
+   *
+   * @param tenant Its id or slug.
+   */
+  streamTrace(tenant: string, options: StreamTraceParams = {}): Promise<EventStream<models.TraceRecord>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "trace"],
+      query: { client_id: options.clientId, filter: options.filter, seconds: options.seconds },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return EventStream.open(this.#transport, call, undefined);
+  }
+
+  /**
+   * Gets what a tenant has used.
+   *
+   * Nodes report once a minute. With `by=tenant`, the one item is the sum over the whole time.
+   *
+   * `GET /v1/tenants/{tenant}/usage`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenantUsage(tenant: string, options: GetTenantUsageParams = {}): Pager<models.Usage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "usage"],
+      query: {
+        from: options.from,
+        to: options.to,
+        step: options.step,
+        by: options.by,
+        sort: options.sort,
+        limit: options.limit,
+        cursor: options.cursor,
+      },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets what a tenant has used, as CSV.
+   *
+   * `GET /v1/tenants/{tenant}/usage.csv`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenantUsageCsv(tenant: string, options: GetTenantUsageCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "usage.csv"],
+      query: { from: options.from, to: options.to, step: options.step, by: options.by, sort: options.sort },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Tells which API key is calling, and what it may do.
+   *
+   * A user is refused, and asks `GET /v1/me` instead.
+   *
+   * `GET /v1/whoami`
+   */
+  whoami(options: CallOptions = {}): Promise<Result<models.Whoami>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "whoami"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+}
+
+/** The options of {@link Operations.signIn}. */
+export interface SignInParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.useLink}. */
+export interface UseLinkParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.beginOidcSignIn}. */
+export interface BeginOidcSignInParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.finishOidcSignIn}. */
+export interface FinishOidcSignInParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.requestPasswordReset}. */
+export interface RequestPasswordResetParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.signOut}. */
+export interface SignOutParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteMe}. */
+export interface DeleteMeParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.updateMe}. */
+export interface UpdateMeParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listIdentities}. */
+export interface ListIdentitiesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteIdentity}. */
+export interface DeleteIdentityParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+}
+
+/** The options of {@link Operations.listUserSessions}. */
+export interface ListUserSessionsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteUserSession}. */
+export interface DeleteUserSessionParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+}
+
+/** The options of {@link Operations.listOrganizations}. */
+export interface ListOrganizationsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createOrganization}. */
+export interface CreateOrganizationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteOrganization}. */
+export interface DeleteOrganizationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.patchOrganization}. */
+export interface PatchOrganizationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listOrganizationApiKeys}. */
+export interface ListOrganizationApiKeysParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createOrganizationApiKey}. */
+export interface CreateOrganizationApiKeyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteOrganizationApiKey}. */
+export interface DeleteOrganizationApiKeyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listOrganizationAuditLog}. */
+export interface ListOrganizationAuditLogParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /**
+   * Only entries of the API key or the user with this id. `platform` is all keys and users of the platform, and
+   * `system` all jobs.
+   */
+  actor?: string | undefined;
+  /** Only entries of this operation, such as `delete_credential`. */
+  operation?: string | undefined;
+  /** Only entries about this resource, such as `credentials/sensor-7`. */
+  resource?: string | undefined;
+  /** Only entries from this time on. */
+  from?: Date | string | undefined;
+  /** Only entries before this time. */
+  to?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.listOrganizationAuditLogCsv}. */
+export interface ListOrganizationAuditLogCsvParams extends CallOptions {
+  /**
+   * Only entries of the API key or the user with this id. `platform` is all keys and users of the platform, and
+   * `system` all jobs.
+   */
+  actor?: string | undefined;
+  /** Only entries of this operation, such as `delete_credential`. */
+  operation?: string | undefined;
+  /** Only entries about this resource, such as `credentials/sensor-7`. */
+  resource?: string | undefined;
+  /** Only entries from this time on. */
+  from?: Date | string | undefined;
+  /** Only entries before this time. */
+  to?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.listInvitations}. */
+export interface ListInvitationsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createInvitation}. */
+export interface CreateInvitationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteInvitation}. */
+export interface DeleteInvitationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listOrganizationInvoices}. */
+export interface ListOrganizationInvoicesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getOrganizationInvoice}. */
+export interface GetOrganizationInvoiceParams extends CallOptions {
+  /** Previews the same usage at the newest prices of this plan, without spend limits. */
+  plan?: string | undefined;
+  /** The lines of so many tenants at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the response before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listMembers}. */
+export interface ListMembersParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteMember}. */
+export interface DeleteMemberParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.updateMember}. */
+export interface UpdateMemberParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteOrganizationSpendLimit}. */
+export interface DeleteOrganizationSpendLimitParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putOrganizationSpendLimit}. */
+export interface PutOrganizationSpendLimitParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.getOrganizationUsage}. */
+export interface GetOrganizationUsageParams extends CallOptions {
+  /**
+   * The beginning, such as `2027-01-01T00:00:00Z`; it is rounded down to a step. Default: 24 hours before the end,
+   * or 30 days with `step=1d`. There may be at most 1,000 steps.
+   */
+  from?: Date | string | undefined;
+  /** The end; it is rounded up to a step. Default: now. */
+  to?: Date | string | undefined;
+  /**
+   * The length of one point, in UTC. `5m` is kept for 2 days, `1h` for 92 days, `1d` for ever. Default: the
+   * shortest that is possible.
+   */
+  step?: "5m" | "1h" | "1d" | undefined;
+  /**
+   * `tenant` gives the sum of each tenant that has used anything, in pages. Without it, the response is a time
+   * series on one page.
+   */
+  by?: "tenant" | undefined;
+  /**
+   * Sorts tenants by this meter, the largest first. It implies `by=tenant`. Default: by their ids. One of
+   * `messages_in`, `messages_out`, `messages_dropped`, `bytes_in`, `bytes_out`, `connection_seconds`,
+   * `connections_peak`, `stored_bytes_peak`.
+   */
+  sort?: "messages_in" | "messages_out" | "messages_dropped" | "bytes_in" | "bytes_out" | "connection_seconds" | "connections_peak" | "stored_bytes_peak" | undefined;
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getOrganizationUsageCsv}. */
+export interface GetOrganizationUsageCsvParams extends CallOptions {
+  /**
+   * The beginning, such as `2027-01-01T00:00:00Z`; it is rounded down to a step. Default: 24 hours before the end,
+   * or 30 days with `step=1d`. There may be at most 1,000 steps.
+   */
+  from?: Date | string | undefined;
+  /** The end; it is rounded up to a step. Default: now. */
+  to?: Date | string | undefined;
+  /**
+   * The length of one point, in UTC. `5m` is kept for 2 days, `1h` for 92 days, `1d` for ever. Default: the
+   * shortest that is possible.
+   */
+  step?: "5m" | "1h" | "1d" | undefined;
+  /**
+   * `tenant` gives the sum of each tenant that has used anything, in pages. Without it, the response is a time
+   * series on one page.
+   */
+  by?: "tenant" | undefined;
+  /**
+   * Sorts tenants by this meter, the largest first. It implies `by=tenant`. Default: by their ids. One of
+   * `messages_in`, `messages_out`, `messages_dropped`, `bytes_in`, `bytes_out`, `connection_seconds`,
+   * `connections_peak`, `stored_bytes_peak`.
+   */
+  sort?: "messages_in" | "messages_out" | "messages_dropped" | "bytes_in" | "bytes_out" | "connection_seconds" | "connections_peak" | "stored_bytes_peak" | undefined;
+}
+
+/** The options of {@link Operations.listPlans}. */
+export interface ListPlansParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getPlanPrices}. */
+export interface GetPlanPricesParams extends CallOptions {
+  /** A version of the plan; the newest unless given. */
+  version?: number | undefined;
+}
+
+/** The options of {@link Operations.listPlatformApiKeys}. */
+export interface ListPlatformApiKeysParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createPlatformApiKey}. */
+export interface CreatePlatformApiKeyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deletePlatformApiKey}. */
+export interface DeletePlatformApiKeyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listPlatformAuditLog}. */
+export interface ListPlatformAuditLogParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only entries of the tenant with this id or slug. A deleted tenant has only its id. */
+  tenant?: string | undefined;
+  /**
+   * Only entries of the API key or the user with this id. `platform` is all keys and users of the platform, and
+   * `system` all jobs.
+   */
+  actor?: string | undefined;
+  /** Only entries of this operation, such as `delete_credential`. */
+  operation?: string | undefined;
+  /** Only entries about this resource, such as `credentials/sensor-7`. */
+  resource?: string | undefined;
+  /** Only entries from this time on. */
+  from?: Date | string | undefined;
+  /** Only entries before this time. */
+  to?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.listPlatformAuditLogCsv}. */
+export interface ListPlatformAuditLogCsvParams extends CallOptions {
+  /** Only entries of the tenant with this id or slug. A deleted tenant has only its id. */
+  tenant?: string | undefined;
+  /**
+   * Only entries of the API key or the user with this id. `platform` is all keys and users of the platform, and
+   * `system` all jobs.
+   */
+  actor?: string | undefined;
+  /** Only entries of this operation, such as `delete_credential`. */
+  operation?: string | undefined;
+  /** Only entries about this resource, such as `credentials/sensor-7`. */
+  resource?: string | undefined;
+  /** Only entries from this time on. */
+  from?: Date | string | undefined;
+  /** Only entries before this time. */
+  to?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.allowEmptyConfig}. */
+export interface AllowEmptyConfigParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listIdentityProviders}. */
+export interface ListIdentityProvidersParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteIdentityProvider}. */
+export interface DeleteIdentityProviderParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putIdentityProvider}. */
+export interface PutIdentityProviderParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listPlatformInvitations}. */
+export interface ListPlatformInvitationsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createPlatformInvitation}. */
+export interface CreatePlatformInvitationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deletePlatformInvitation}. */
+export interface DeletePlatformInvitationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listPlatformInvoices}. */
+export interface ListPlatformInvoicesParams extends CallOptions {
+  /** Such as `2027-01`; the running one unless given. */
+  month?: string | undefined;
+  /** `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. */
+  by?: "tenant" | undefined;
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listNearLimits}. */
+export interface ListNearLimitsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listNodes}. */
+export interface ListNodesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.countOlderSecrets}. */
+export interface CountOlderSecretsParams extends CallOptions {
+  /** Those that were created before this moment, such as `2027-01-01T00:00:00Z`; all if it is absent. */
+  createdBefore?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.putOrganizationLimits}. */
+export interface PutOrganizationLimitsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listPlanVersions}. */
+export interface ListPlanVersionsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createPlanVersion}. */
+export interface CreatePlanVersionParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.putSignUpSettings}. */
+export interface PutSignUpSettingsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putTenantOrganization}. */
+export interface PutTenantOrganizationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putPlanVersion}. */
+export interface PutPlanVersionParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+}
+
+/** The options of {@link Operations.patchQuotas}. */
+export interface PatchQuotasParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read, or `*`. */
+  ifMatch: string;
+}
+
+/** The options of {@link Operations.putQuotas}. */
+export interface PutQuotasParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read, or `*`. */
+  ifMatch: string;
+}
+
+/** The options of {@link Operations.listUnknownTenants}. */
+export interface ListUnknownTenantsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteUnknownTenant}. */
+export interface DeleteUnknownTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+}
+
+/** The options of {@link Operations.adoptUnknownTenant}. */
+export interface AdoptUnknownTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.getPlatformUsage}. */
+export interface GetPlatformUsageParams extends CallOptions {
+  /**
+   * The beginning, such as `2027-01-01T00:00:00Z`; it is rounded down to a step. Default: 24 hours before the end,
+   * or 30 days with `step=1d`. There may be at most 1,000 steps.
+   */
+  from?: Date | string | undefined;
+  /** The end; it is rounded up to a step. Default: now. */
+  to?: Date | string | undefined;
+  /**
+   * The length of one point, in UTC. `5m` is kept for 2 days, `1h` for 92 days, `1d` for ever. Default: the
+   * shortest that is possible.
+   */
+  step?: "5m" | "1h" | "1d" | undefined;
+  /**
+   * `tenant` gives the sum of each tenant that has used anything, in pages. Without it, the response is a time
+   * series on one page.
+   */
+  by?: "tenant" | undefined;
+  /**
+   * Sorts tenants by this meter, the largest first. It implies `by=tenant`. Default: by their ids. One of
+   * `messages_in`, `messages_out`, `messages_dropped`, `bytes_in`, `bytes_out`, `connection_seconds`,
+   * `connections_peak`, `stored_bytes_peak`.
+   */
+  sort?: "messages_in" | "messages_out" | "messages_dropped" | "bytes_in" | "bytes_out" | "connection_seconds" | "connections_peak" | "stored_bytes_peak" | undefined;
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getPlatformUsageCsv}. */
+export interface GetPlatformUsageCsvParams extends CallOptions {
+  /**
+   * The beginning, such as `2027-01-01T00:00:00Z`; it is rounded down to a step. Default: 24 hours before the end,
+   * or 30 days with `step=1d`. There may be at most 1,000 steps.
+   */
+  from?: Date | string | undefined;
+  /** The end; it is rounded up to a step. Default: now. */
+  to?: Date | string | undefined;
+  /**
+   * The length of one point, in UTC. `5m` is kept for 2 days, `1h` for 92 days, `1d` for ever. Default: the
+   * shortest that is possible.
+   */
+  step?: "5m" | "1h" | "1d" | undefined;
+  /**
+   * `tenant` gives the sum of each tenant that has used anything, in pages. Without it, the response is a time
+   * series on one page.
+   */
+  by?: "tenant" | undefined;
+  /**
+   * Sorts tenants by this meter, the largest first. It implies `by=tenant`. Default: by their ids. One of
+   * `messages_in`, `messages_out`, `messages_dropped`, `bytes_in`, `bytes_out`, `connection_seconds`,
+   * `connections_peak`, `stored_bytes_peak`.
+   */
+  sort?: "messages_in" | "messages_out" | "messages_dropped" | "bytes_in" | "bytes_out" | "connection_seconds" | "connections_peak" | "stored_bytes_peak" | undefined;
+}
+
+/** The options of {@link Operations.listUsers}. */
+export interface ListUsersParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.updateUser}. */
+export interface UpdateUserParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.createPasswordResetLink}. */
+export interface CreatePasswordResetLinkParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.signUp}. */
+export interface SignUpParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listTenants}. */
+export interface ListTenantsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only those with this status. One of `active`, `suspended`. */
+  status?: "active" | "suspended" | undefined;
+  /** Only those whose slug contains this text, in upper or lower case. */
+  q?: string | undefined;
+  /** Only those with this label: `NAME`, or `NAME=VALUE`. */
+  label?: string | undefined;
+  /** Only those of this organization: its id or slug. */
+  organization?: string | undefined;
+}
+
+/** The options of {@link Operations.createTenant}. */
+export interface CreateTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteTenant}. */
+export interface DeleteTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.patchTenant}. */
+export interface PatchTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.ensureTenant}. */
+export interface EnsureTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listApiKeys}. */
+export interface ListApiKeysParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createApiKey}. */
+export interface CreateApiKeyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteApiKey}. */
+export interface DeleteApiKeyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listTenantAuditLog}. */
+export interface ListTenantAuditLogParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /**
+   * Only entries of the API key or the user with this id. `platform` is all keys and users of the platform, and
+   * `system` all jobs.
+   */
+  actor?: string | undefined;
+  /** Only entries of this operation, such as `delete_credential`. */
+  operation?: string | undefined;
+  /** Only entries about this resource, such as `credentials/sensor-7`. */
+  resource?: string | undefined;
+  /** Only entries from this time on. */
+  from?: Date | string | undefined;
+  /** Only entries before this time. */
+  to?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.listTenantAuditLogCsv}. */
+export interface ListTenantAuditLogCsvParams extends CallOptions {
+  /**
+   * Only entries of the API key or the user with this id. `platform` is all keys and users of the platform, and
+   * `system` all jobs.
+   */
+  actor?: string | undefined;
+  /** Only entries of this operation, such as `delete_credential`. */
+  operation?: string | undefined;
+  /** Only entries about this resource, such as `credentials/sensor-7`. */
+  resource?: string | undefined;
+  /** Only entries from this time on. */
+  from?: Date | string | undefined;
+  /** Only entries before this time. */
+  to?: Date | string | undefined;
+}
+
+/** The options of {@link Operations.listBans}. */
+export interface ListBansParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteBan}. */
+export interface DeleteBanParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putBan}. */
+export interface PutBanParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listCertificateAuthorities}. */
+export interface ListCertificateAuthoritiesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.createVerificationCode}. */
+export interface CreateVerificationCodeParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteCertificateAuthority}. */
+export interface DeleteCertificateAuthorityParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putCertificateAuthority}. */
+export interface PutCertificateAuthorityParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.dropQueuedMessagesByQuery}. */
+export interface DropQueuedMessagesByQueryParams extends CallOptions {
+  /** The `sequence` of the last message to drop; that of the newest one unless given. */
+  through?: number | undefined;
+}
+
+/** The options of {@link Operations.listQueuedMessagesByQuery}. */
+export interface ListQueuedMessagesByQueryParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listSubscriptionsByQuery}. */
+export interface ListSubscriptionsByQueryParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listClients}. */
+export interface ListClientsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only those that are connected, or only those that are not. */
+  online?: boolean | undefined;
+  /** Only those with this user name, without the tenant. */
+  username?: string | undefined;
+  /** Only those whose client identifier begins with this. */
+  prefix?: string | undefined;
+}
+
+/** The options of {@link Operations.dropQueuedMessages}. */
+export interface DropQueuedMessagesParams extends CallOptions {
+  /** The `sequence` of the last message to drop; that of the newest one unless given. */
+  through?: number | undefined;
+}
+
+/** The options of {@link Operations.listQueuedMessages}. */
+export interface ListQueuedMessagesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listSubscriptions}. */
+export interface ListSubscriptionsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listConnectAttempts}. */
+export interface ListConnectAttemptsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteCredentialByQuery}. */
+export interface DeleteCredentialByQueryParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * `messages` also removes what its devices published: retained messages, and messages in the queues of others.
+   * Otherwise these stay.
+   */
+  purge?: "messages" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.patchCredentialByQuery}. */
+export interface PatchCredentialByQueryParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateCredentialByQuery}. */
+export interface RotateCredentialByQueryParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** `short` for a secret of 32 characters, for small devices. One of `long`, `short`. */
+  secretForm?: "long" | "short" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listCredentials}. */
+export interface ListCredentialsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only the one with this user name. */
+  username?: string | undefined;
+  /** Only those whose user name begins with this. */
+  prefix?: string | undefined;
+  /** Only those with this label: `NAME`, or `NAME=VALUE`. */
+  label?: string | undefined;
+  /** Only those with which a device is connected, or only those with which none is. */
+  online?: boolean | undefined;
+}
+
+/** The options of {@link Operations.createCredential}. */
+export interface CreateCredentialParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.importCredentials}. */
+export interface ImportCredentialsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteCredential}. */
+export interface DeleteCredentialParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * `messages` also removes what its devices published: retained messages, and messages in the queues of others.
+   * Otherwise these stay.
+   */
+  purge?: "messages" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.patchCredential}. */
+export interface PatchCredentialParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateCredential}. */
+export interface RotateCredentialParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** `short` for a secret of 32 characters, for small devices. One of `long`, `short`. */
+  secretForm?: "long" | "short" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listEventWebhooks}. */
+export interface ListEventWebhooksParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteEventWebhook}. */
+export interface DeleteEventWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putEventWebhook}. */
+export interface PutEventWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.resendEvents}. */
+export interface ResendEventsParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateEventWebhook}. */
+export interface RotateEventWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
+   * while a node is not upgraded.
+   */
+  overlapSeconds?: number | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.testEventWebhook}. */
+export interface TestEventWebhookParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listEvents}. */
+export interface ListEventsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only those that came after the event with this `cursor`. */
+  after?: string | undefined;
+  /**
+   * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+   */
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | undefined;
+  /** Only those about this client. */
+  clientId?: string | undefined;
+  /** Which come first; the oldest unless given. One of `oldest`, `newest`. */
+  order?: "oldest" | "newest" | undefined;
+}
+
+/** The options of {@link Operations.streamEvents}. */
+export interface StreamEventsParams extends ResumeOptions {
+  /** Begins after the event with this `cursor`. Without it, the stream begins now. */
+  after?: string | undefined;
+  /**
+   * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+   */
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | undefined;
+  /** Only those about this client. */
+  clientId?: string | undefined;
+}
+
+/** The options of {@link Operations.explainDelivery}. */
+export interface ExplainDeliveryParams extends CallOptions {
+  /** Has no effect: the request changes nothing, so it is safe to repeat. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.getTenantInvoice}. */
+export interface GetTenantInvoiceParams extends CallOptions {
+  /** Previews the same usage at the newest prices of this plan, without spend limits. */
+  plan?: string | undefined;
+}
+
+/** The options of {@link Operations.listLoginWebhooks}. */
+export interface ListLoginWebhooksParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteLoginWebhook}. */
+export interface DeleteLoginWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putLoginWebhook}. */
+export interface PutLoginWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateLoginWebhook}. */
+export interface RotateLoginWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
+   * while a node is not upgraded.
+   */
+  overlapSeconds?: number | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.publishMessage}. */
+export interface PublishMessageParams extends CallOptions {
+  /** Needed for QoS 2, and allowed only then. A repeat within 60 seconds delivers nothing again. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.publishBatch}. */
+export interface PublishBatchParams extends CallOptions {
+  /** Needed for QoS 2, and allowed only then. A repeat within 60 seconds delivers nothing again. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listPolicies}. */
+export interface ListPoliciesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.testPolicy}. */
+export interface TestPolicyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deletePolicy}. */
+export interface DeletePolicyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putPolicy}. */
+export interface PutPolicyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.previewPolicy}. */
+export interface PreviewPolicyParams extends CallOptions {
+  /** Has no effect: the request changes nothing, so it is safe to repeat. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.renamePolicy}. */
+export interface RenamePolicyParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listPresence}. */
+export interface ListPresenceParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only those that are connected, or only those that are not. */
+  online?: boolean | undefined;
+}
+
+/** The options of {@link Operations.resumeTenant}. */
+export interface ResumeTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listRetainedMessages}. */
+export interface ListRetainedMessagesParams extends CallOptions {
+  /** Only those whose topic matches this filter; `#` unless given, which leaves out topics that begin with `$`. */
+  filter?: string | undefined;
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getRetainedMessage}. */
+export interface GetRetainedMessageParams extends CallOptions {
+  /** The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before. */
+  offset?: number | undefined;
+}
+
+/** The options of {@link Operations.purgeRetainedMessages}. */
+export interface PurgeRetainedMessagesParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteTenantSpendLimit}. */
+export interface DeleteTenantSpendLimitParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putTenantSpendLimit}. */
+export interface PutTenantSpendLimitParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.suspendTenant}. */
+export interface SuspendTenantParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listTokenIssuers}. */
+export interface ListTokenIssuersParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteTokenIssuer}. */
+export interface DeleteTokenIssuerParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putTokenIssuer}. */
+export interface PutTokenIssuerParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.createToken}. */
+export interface CreateTokenParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.streamTrace}. */
+export interface StreamTraceParams extends CallOptions {
+  /** Everything about the client with this identifier. Give either this or `filter`. */
+  clientId?: string | undefined;
+  /** The messages whose topics match this topic filter. */
+  filter?: string | undefined;
+  /** After how many seconds the trace ends: 1 to 600, 600 unless given. */
+  seconds?: number | undefined;
+}
+
+/** The options of {@link Operations.getTenantUsage}. */
+export interface GetTenantUsageParams extends CallOptions {
+  /**
+   * The beginning, such as `2027-01-01T00:00:00Z`; it is rounded down to a step. Default: 24 hours before the end,
+   * or 30 days with `step=1d`. There may be at most 1,000 steps.
+   */
+  from?: Date | string | undefined;
+  /** The end; it is rounded up to a step. Default: now. */
+  to?: Date | string | undefined;
+  /**
+   * The length of one point, in UTC. `5m` is kept for 2 days, `1h` for 92 days, `1d` for ever. Default: the
+   * shortest that is possible.
+   */
+  step?: "5m" | "1h" | "1d" | undefined;
+  /**
+   * `tenant` gives the sum of each tenant that has used anything, in pages. Without it, the response is a time
+   * series on one page.
+   */
+  by?: "tenant" | undefined;
+  /**
+   * Sorts tenants by this meter, the largest first. It implies `by=tenant`. Default: by their ids. One of
+   * `messages_in`, `messages_out`, `messages_dropped`, `bytes_in`, `bytes_out`, `connection_seconds`,
+   * `connections_peak`, `stored_bytes_peak`.
+   */
+  sort?: "messages_in" | "messages_out" | "messages_dropped" | "bytes_in" | "bytes_out" | "connection_seconds" | "connections_peak" | "stored_bytes_peak" | undefined;
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getTenantUsageCsv}. */
+export interface GetTenantUsageCsvParams extends CallOptions {
+  /**
+   * The beginning, such as `2027-01-01T00:00:00Z`; it is rounded down to a step. Default: 24 hours before the end,
+   * or 30 days with `step=1d`. There may be at most 1,000 steps.
+   */
+  from?: Date | string | undefined;
+  /** The end; it is rounded up to a step. Default: now. */
+  to?: Date | string | undefined;
+  /**
+   * The length of one point, in UTC. `5m` is kept for 2 days, `1h` for 92 days, `1d` for ever. Default: the
+   * shortest that is possible.
+   */
+  step?: "5m" | "1h" | "1d" | undefined;
+  /**
+   * `tenant` gives the sum of each tenant that has used anything, in pages. Without it, the response is a time
+   * series on one page.
+   */
+  by?: "tenant" | undefined;
+  /**
+   * Sorts tenants by this meter, the largest first. It implies `by=tenant`. Default: by their ids. One of
+   * `messages_in`, `messages_out`, `messages_dropped`, `bytes_in`, `bytes_out`, `connection_seconds`,
+   * `connections_peak`, `stored_bytes_peak`.
+   */
+  sort?: "messages_in" | "messages_out" | "messages_dropped" | "bytes_in" | "bytes_out" | "connection_seconds" | "connections_peak" | "stored_bytes_peak" | undefined;
+}

@@ -1,0 +1,15 @@
+export type { CallOptions } from "./call.js";
+export { Tessera, type TesseraOptions } from "./client.js";
+export type { Download } from "./download.js";
+export * from "./errors.js";
+export type { Fetch } from "./exchange.js";
+export type * from "./generated/models.js";
+export type * from "./generated/operations.js";
+export type { Login } from "./login.js";
+export * from "./messages.js";
+export * from "./mqtt.js";
+export type { Page, Pager } from "./pager.js";
+export type { RetryPolicy } from "./retry.js";
+export type { EventStream, ResumeOptions } from "./stream.js";
+export type { Result, TransportOptions, Versioned } from "./transport.js";
+export * from "./webhooks.js";
