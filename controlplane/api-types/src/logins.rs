@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use crate::credentials::{Credential, LiveSecret, present};
 use crate::named::{Labels, LabelsPatch, Password, Username};
 use crate::page::Applied;
-use crate::policies::PolicyRules;
+use crate::policies::{DeviceAction, PolicyEffect, PolicyRule, PolicyRules};
 use crate::problem::FieldError;
 use crate::secret::Secret;
 use crate::tenants::null_is_default;
@@ -184,6 +184,20 @@ impl NewCredential {
             username: username.into(),
             ..Self::default()
         }
+    }
+
+    /// Adds a statement to its own policy, which allows this action for the topics of this filter.
+    #[must_use]
+    pub fn allow(mut self, action: DeviceAction, filter: impl Into<String>) -> Self {
+        self.policy
+            .get_or_insert_default()
+            .statements
+            .push(PolicyRule {
+                effect: PolicyEffect::Allow,
+                actions: vec![action],
+                topics: vec![filter.into()],
+            });
+        self
     }
 }
 

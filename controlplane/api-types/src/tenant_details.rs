@@ -179,6 +179,17 @@ pub struct TenantChange {
     pub deletion_protection: Option<bool>,
 }
 
+impl TenantChange {
+    /// Also changes this setting.
+    #[must_use]
+    pub fn with_setting(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
+        self.settings
+            .get_or_insert_default()
+            .insert(name.into(), Some(value.into()));
+        self
+    }
+}
+
 impl From<Tenant> for TenantDetails {
     /// Without protection.
     fn from(tenant: Tenant) -> Self {
@@ -215,6 +226,17 @@ impl From<TenantCreate> for NewTenant {
 }
 
 impl NewTenant {
+    /// A tenant on this plan, without organization, labels and protection.
+    pub fn new(slug: impl Into<String>, plan: impl Into<String>) -> Self {
+        Self {
+            slug: slug.into(),
+            plan: plan.into(),
+            organization: None,
+            labels: BTreeMap::new(),
+            deletion_protection: false,
+        }
+    }
+
     /// Its slug, and all else.
     pub fn into_parts(self) -> (String, TenantDefinition) {
         let definition = TenantDefinition {

@@ -3,6 +3,8 @@
 //! # Contents
 //! - [`rest`]: [`rest::Client`] over the `/v1` API: typed errors by code, retries that are safe to
 //!   repeat, `ETag`s carried by what was read, lists page by page. [`rest::Api`] has every operation.
+//!   [`rest::NodeClient`] publishes to the nodes, and asks devices.
+//! - [`webhook`]: verifies the requests that Tessera sends to webhooks.
 //! - [`mqtt`]: [`mqtt::connect`] for MQTT 5 and 3.1.1 over TCP, TLS and WebSocket: publish, subscribe, receive.
 //! - [`types`]: the shapes of the REST API.
 //!
@@ -14,6 +16,7 @@
 //! # Decisions
 //! - `tenant-sdk/generate` writes the methods of [`rest::Api`] for all operations, also for those that have a method by hand:
 //!   a released method cannot take a new parameter, and a generated one can. No further methods are written by hand.
+//! - What all SDKs must do alike is in `tenant-sdk/scenarios`, which the test `scenarios` runs.
 //! - The MQTT client does not reconnect by itself: who lost what in between is the caller's to say.
 //! - TLS is the feature `tls`, which is on by default. The system's authorities are trusted, or only those that
 //!   the program names.
@@ -24,6 +27,7 @@
 mod authorities;
 pub mod mqtt;
 pub mod rest;
+pub mod webhook;
 
 pub use tessera_api_types as types;
 

@@ -39,7 +39,7 @@ pub use machine::Received;
 pub use options::ConnectOptions;
 pub use server_url::{Carrier, InvalidServerUrl, ServerUrl};
 pub use tessera_mqtt::{
-    ClientId, ConnAck, ForwardedProperties, Message, ProtocolVersion, Qos, ReasonCode,
-    RetainHandling, SubscribeFilter, SubscriptionOptions, TopicFilter, TopicName, UserProperties,
-    Will,
+    ClientId, ConnAck, ForwardedProperties, ForwardedProperty, Message, ProtocolVersion, Qos,
+    ReasonCode, RetainHandling, SubscribeFilter, SubscriptionOptions, TopicFilter, TopicName,
+    UserProperties, Will,
 };

@@ -4,8 +4,9 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::{Bytes, BytesMut};
 use tessera_mqtt::{
-    ConnAck, DecodeLimits, Decoder, Message, MqttString, Packet, ProtocolVersion, Qos, ReasonCode,
-    SubscribeFilter, SubscriptionOptions, TopicName, UnsubscribeFilter, encode,
+    ConnAck, DecodeLimits, Decoder, ForwardedProperties, ForwardedProperty, Message, MqttString,
+    Packet, ProtocolVersion, Qos, ReasonCode, SubscribeFilter, SubscriptionOptions, TopicName,
+    UnsubscribeFilter, encode,
 };
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::{mpsc, oneshot};
@@ -113,11 +114,31 @@ impl Client {
         payload: impl Into<Bytes>,
         qos: Qos,
     ) -> Result<ReasonCode, RequestError> {
-        let topic = TopicName::try_from(topic)
-            .map_err(|error| RequestError::Invalid(format!("topic {topic:?}: {error}")))?;
-        let mut message = Message::new(topic, payload);
-        message.qos = qos;
-        self.publish(message).await
+        self.publish(message_to(topic, payload.into(), qos)?).await
+    }
+
+    /// Publishes the response to a request of MQTT 5: to its Response Topic, with its Correlation Data and its `QoS`.
+    pub async fn respond(
+        &self,
+        request: &Message,
+        payload: impl Into<Bytes>,
+    ) -> Result<ReasonCode, RequestError> {
+        let (mut topic, mut correlation) = (None, None);
+        for property in request.properties.iter() {
+            match property {
+                ForwardedProperty::ResponseTopic(text) => topic = Some(text),
+                ForwardedProperty::CorrelationData(_) => correlation = Some(property),
+                ForwardedProperty::PayloadFormat(_)
+                | ForwardedProperty::ContentType(_)
+                | ForwardedProperty::User(..) => {}
+            }
+        }
+        let topic = topic
+            .ok_or_else(|| RequestError::Invalid("the request has no Response Topic".to_owned()))?;
+        let mut response = message_to(topic, payload.into(), request.qos)?;
+        response.properties = ForwardedProperties::from_properties(correlation)
+            .map_err(|error| RequestError::Invalid(error.to_string()))?;
+        self.publish(response).await
     }
 
     /// Subscribes to one filter and returns the `QoS` that was granted.
@@ -317,6 +338,14 @@ fn server_limits(version: ProtocolVersion, acknowledgement: &ConnAck) -> ServerL
 fn text(filter: &str) -> Result<MqttString, RequestError> {
     MqttString::try_from(filter)
         .map_err(|error| RequestError::Invalid(format!("filter {filter:?}: {error}")))
+}
+
+fn message_to(topic: &str, payload: Bytes, qos: Qos) -> Result<Message, RequestError> {
+    let topic = TopicName::try_from(topic)
+        .map_err(|error| RequestError::Invalid(format!("topic {topic:?}: {error}")))?;
+    let mut message = Message::new(topic, payload);
+    message.qos = qos;
+    Ok(message)
 }
 
 fn check_reason(reason: ReasonCode, text: Option<String>) -> Result<ReasonCode, RequestError> {

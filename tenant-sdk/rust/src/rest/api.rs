@@ -5,8 +5,8 @@ use super::client::Client;
 /// Every operation of the API, by its name in the API document.
 ///
 /// A method takes what the operation requires. Optional parameters are methods of what it returns, so a new one breaks no
-/// caller. Nothing is sent until a [`Call`](super::Call) is awaited, or a [`Listing`](super::Listing) or a
-/// [`Download`](super::Download) is read.
+/// caller. Nothing is sent until a [`Call`](super::Call) is awaited, or a [`Listing`](super::Listing), an
+/// [`EventStream`](super::EventStream) or a [`Download`](super::Download) is read.
 ///
 /// ```no_run
 /// # async fn example(client: tessera_sdk::rest::Client) -> Result<(), tessera_sdk::rest::Error> {

@@ -22,7 +22,7 @@ use super::retry::{Repeat, RetryPolicy};
 use super::versioned::Versioned;
 
 /// How long a call may take with all its retries, unless the builder says otherwise.
-const DEADLINE_DEFAULT: Duration = Duration::from_secs(30);
+pub(super) const DEADLINE_DEFAULT: Duration = Duration::from_secs(30);
 /// How long one connection may take to be made.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Largest response that is read; the largest page of the API is far below.
@@ -52,9 +52,12 @@ struct Inner {
 #[derive(Debug, Clone)]
 enum Caller {
     Anonymous,
-    ApiKey(Secret),
+    /// An API key, or at a node a device's token.
+    Bearer(Secret),
     /// The cookie of a user who has signed in: `NAME=VALUE`.
     Session(Secret),
+    /// The user name and the secret of a device's credential. Only nodes take them.
+    Device(String, Secret),
 }
 
 impl fmt::Debug for Client {
@@ -80,7 +83,7 @@ impl ClientBuilder {
     /// `tsk_…`, sent as `Authorization: Bearer`. Without one only health is answered.
     #[must_use]
     pub fn api_key(mut self, key: impl Into<String>) -> Self {
-        self.caller = Caller::ApiKey(Secret::new(key.into()));
+        self.caller = Caller::Bearer(Secret::new(key.into()));
         self
     }
 
@@ -156,6 +159,16 @@ impl ClientBuilder {
 }
 
 impl ClientBuilder {
+    pub(super) fn address(mut self, address: String) -> Self {
+        self.address = address;
+        self
+    }
+
+    pub(super) fn device_login(mut self, username: String, secret: String) -> Self {
+        self.caller = Caller::Device(username, Secret::new(secret));
+        self
+    }
+
     #[cfg(feature = "tls")]
     fn http(&self, scheme: &str) -> Result<reqwest::ClientBuilder, Error> {
         let builder = reqwest::Client::builder();
@@ -221,6 +234,16 @@ impl Request {
         Self::new(Method::POST, path).idempotency_key(&tessera_tenancy::encode_hex(&random))
     }
 
+    /// Asks for server-sent events, after this position if there is one.
+    pub(crate) fn events(path: PathAndQuery, last_event_id: Option<&str>) -> Result<Self, Error> {
+        let mut request = Self::get(path);
+        request.set(ACCEPT, "text/event-stream")?;
+        if let Some(id) = last_event_id {
+            request.set(HeaderName::from_static("last-event-id"), id)?;
+        }
+        Ok(request)
+    }
+
     pub(crate) fn put(path: PathAndQuery) -> Self {
         Self::new(Method::PUT, path)
     }
@@ -234,14 +257,16 @@ impl Request {
         Self {
             method,
             path,
-            headers: HeaderMap::new(),
+            headers: HeaderMap::from_iter([(ACCEPT, HeaderValue::from_static("application/json"))]),
             body: None,
             repeat: Repeat::Always,
         }
     }
 
-    /// It is repeated only if it is certain that nothing was done.
-    pub(crate) const fn at_most_once(mut self) -> Self {
+    /// It is repeated only if it is certain that nothing was done. So it needs no idempotency key, and a publish below `QoS` 2
+    /// must not have one.
+    pub(crate) fn at_most_once(mut self) -> Self {
+        self.headers.remove(headers::IDEMPOTENCY_KEY);
         self.repeat = Repeat::IfNotDone;
         self
     }
@@ -271,6 +296,10 @@ impl Request {
     pub(crate) fn idempotency_key(mut self, key: &str) -> Result<Self, Error> {
         self.set(HeaderName::from_static(headers::IDEMPOTENCY_KEY), key)?;
         Ok(self)
+    }
+
+    pub(crate) const fn repeat(&self) -> Repeat {
+        self.repeat
     }
 
     pub(crate) fn map_path(mut self, change: impl FnOnce(PathAndQuery) -> PathAndQuery) -> Self {
@@ -371,43 +400,33 @@ impl Client {
     }
 
     pub(crate) async fn send(&self, request: Request) -> Result<Response, Error> {
-        self.with_retries(request.repeat, |left| self.send_once(&request, left))
-            .await
+        let send = |left| self.send_once(&request, left);
+        with_retries(self.inner.retry, self.inner.deadline, request.repeat, send).await
     }
 
     /// Returns when a successful response begins.
     pub(crate) async fn stream(&self, request: Request) -> Result<StreamedBody, Error> {
-        self.with_retries(request.repeat, |left| self.stream_once(&request, left))
-            .await
+        let send = |left| self.stream_once(&request, left);
+        with_retries(self.inner.retry, self.inner.deadline, request.repeat, send).await
     }
 
-    /// `attempt` is given the time that is left of the deadline.
-    async fn with_retries<T, F: Future<Output = Result<T, Error>>>(
+    /// The same without retries.
+    pub(super) async fn stream_again(&self, request: &Request) -> Result<StreamedBody, Error> {
+        self.stream_once(request, self.inner.deadline).await
+    }
+
+    /// The pause before a stream is opened again. `None` says that this would not help.
+    pub(super) fn pause_of_stream(&self, failures: u32, error: &Error) -> Option<Duration> {
+        self.inner
+            .retry
+            .backoff((failures, Repeat::Always), error, jitter())
+    }
+
+    pub(super) async fn send_once(
         &self,
-        repeat: Repeat,
-        attempt: impl Fn(Duration) -> F,
-    ) -> Result<T, Error> {
-        let deadline = Instant::now() + self.inner.deadline;
-        let mut attempts = 1;
-        loop {
-            let left = deadline.saturating_duration_since(Instant::now());
-            let error = match attempt(left).await {
-                Ok(response) => return Ok(response),
-                Err(error) => error,
-            };
-            // Without random bytes all clients pause equally long, which is still correct.
-            let random = getrandom::u32().unwrap_or(u32::MAX);
-            let left = deadline.saturating_duration_since(Instant::now());
-            let state = (attempts, repeat);
-            let Some(pause) = self.inner.retry.pause(state, &error, random, left) else {
-                return Err(error);
-            };
-            tokio::time::sleep(pause).await;
-            attempts += 1;
-        }
-    }
-
-    async fn send_once(&self, request: &Request, left: Duration) -> Result<Response, Error> {
+        request: &Request,
+        left: Duration,
+    ) -> Result<Response, Error> {
         let url = format!("{}{}", self.inner.address, request.path.text()?);
         let response = begin(self.prepare(request, &url).timeout(left), &url).await?;
         let (status, headers) = (response.status(), response.headers().clone());
@@ -440,11 +459,11 @@ impl Client {
         let sending = inner
             .http
             .request(request.method.clone(), url)
-            .headers(request.headers.clone())
-            .header(ACCEPT, "application/json");
+            .headers(request.headers.clone());
         // Without `Origin`, the API takes a sign-in or a user's write for one that another site has forged.
         let sending = match &inner.caller {
-            Caller::ApiKey(key) => sending.bearer_auth(key.expose()),
+            Caller::Bearer(key) => sending.bearer_auth(key.expose()),
+            Caller::Device(username, secret) => sending.basic_auth(username, Some(secret.expose())),
             Caller::Anonymous => sending.header(ORIGIN, &inner.origin),
             Caller::Session(cookie) => sending
                 .header(ORIGIN, &inner.origin)
@@ -455,6 +474,34 @@ impl Client {
             None => sending,
         }
     }
+}
+
+/// `attempt` is given the time that is left of the deadline.
+pub(super) async fn with_retries<T, F: Future<Output = Result<T, Error>>>(
+    retry: RetryPolicy,
+    deadline: Duration,
+    repeat: Repeat,
+    attempt: impl Fn(Duration) -> F,
+) -> Result<T, Error> {
+    let start = Instant::now();
+    let left = || deadline.saturating_sub(start.elapsed());
+    let mut attempts = 1;
+    loop {
+        let error = match attempt(left()).await {
+            Ok(response) => return Ok(response),
+            Err(error) => error,
+        };
+        let Some(pause) = retry.pause((attempts, repeat), &error, jitter(), left()) else {
+            return Err(error);
+        };
+        tokio::time::sleep(pause).await;
+        attempts += 1;
+    }
+}
+
+fn jitter() -> u32 {
+    // Without random bytes all clients pause equally long, which is still correct.
+    getrandom::u32().unwrap_or(u32::MAX)
 }
 
 /// The body of a successful response, which is read in parts.
@@ -469,6 +516,15 @@ pub(crate) struct StreamedBody {
 }
 
 impl StreamedBody {
+    pub(super) const fn with_deadline(mut self, deadline: Duration) -> Self {
+        self.deadline = deadline;
+        self
+    }
+
+    pub(super) fn url(&self) -> &str {
+        &self.url
+    }
+
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
         if self.is_broken {
             return Err(Error::Options("the download has failed before".to_owned()));

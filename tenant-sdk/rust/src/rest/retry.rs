@@ -9,11 +9,12 @@ use super::error::Error;
 /// How often a client repeats a request, and how long it pauses.
 ///
 /// After a lost answer, a 500, or a 503 other than `overloaded`, a write may have been done. Then only requests that are
-/// safe to repeat are repeated: reads, `PUT` and `PATCH` without a condition, and `POST`, which always carries an
+/// safe to repeat are repeated: reads, `PUT` and `PATCH` without a condition, and a `POST` that carries an
 /// `Idempotency-Key`. The others give the error to the caller, who reads the resource to find out:
 /// - a write with `If-Match`, which may itself have changed the `ETag`;
 /// - a `DELETE`, which may meet a new resource of the same name;
-/// - the `PUT` of a webhook, whose secret is only in the first answer.
+/// - the `PUT` of a webhook, whose secret is only in the first answer;
+/// - a publish, which could be delivered twice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
     /// How often a request is sent at most, the first time included. Default 4; 1 never repeats.
@@ -42,6 +43,8 @@ pub(crate) enum Repeat {
     Always,
     /// Only after an answer that says nothing was done.
     IfNotDone,
+    /// The same for a request to a node, where each 503 says so.
+    IfNotPublished,
 }
 
 impl RetryPolicy {
@@ -54,13 +57,20 @@ impl RetryPolicy {
         random: u32,
         left: Duration,
     ) -> Option<Duration> {
-        if attempt >= self.attempts_max || !may_help(error, repeat) {
-            return None;
-        }
+        let pause = self.backoff((attempt, repeat), error, random)?;
+        (attempt < self.attempts_max && pause < left).then_some(pause)
+    }
+
+    /// The same without a limit of attempts or time.
+    pub(crate) fn backoff(
+        &self,
+        (attempt, repeat): (u32, Repeat),
+        error: &Error,
+        random: u32,
+    ) -> Option<Duration> {
         let doubled = 2_u32.saturating_pow(attempt.saturating_sub(1));
         let ceiling = self.pause_first.saturating_mul(doubled).min(self.pause_max);
-        let pause = asked_for(error).unwrap_or_else(|| part(ceiling, random));
-        (pause < left).then_some(pause)
+        may_help(error, repeat).then(|| asked_for(error).unwrap_or_else(|| part(ceiling, random)))
     }
 }
 
@@ -72,9 +82,15 @@ fn may_help(error: &Error, repeat: Repeat) -> bool {
             matches!(status, 502..=504) && repeat == Repeat::Always
         }
         Error::Api(refusal) => match refusal.problem.status {
+            // Some receivers may have got the message.
+            429 if refusal.problem.code == ErrorCode::LimitReached => repeat == Repeat::Always,
             // Refused before anything was done.
             429 => true,
-            503 if refusal.problem.code == ErrorCode::Overloaded => true,
+            503 if refusal.problem.code == ErrorCode::Overloaded
+                || repeat == Repeat::IfNotPublished =>
+            {
+                true
+            }
             409 => refusal.problem.code == ErrorCode::IdempotencyInProgress,
             408 | 500..=599 => repeat == Repeat::Always,
             _ => false,

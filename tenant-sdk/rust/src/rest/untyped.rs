@@ -22,7 +22,7 @@ pub struct UntypedRequest {
     pub query: Vec<(String, String)>,
     /// The header `If-Match`.
     pub if_match: Option<String>,
-    /// The header `Idempotency-Key`. A POST gets a random one otherwise.
+    /// The header `Idempotency-Key`. A POST that is repeatable gets a random one otherwise.
     pub idempotency_key: Option<String>,
     /// The body.
     pub body: Option<Value>,
@@ -46,14 +46,14 @@ impl UntypedRequest {
 
     fn complete(&self, request: Request) -> Result<Request, Error> {
         let mut request = request.if_match(self.if_match.as_deref())?;
+        if !self.is_repeatable {
+            request = request.at_most_once();
+        }
         if let Some(key) = &self.idempotency_key {
             request = request.idempotency_key(key)?;
         }
         if let Some(body) = &self.body {
             request = request.json(body)?;
-        }
-        if !self.is_repeatable {
-            request = request.at_most_once();
         }
         Ok(request)
     }
