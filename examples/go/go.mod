@@ -1,0 +1,19 @@
+module example.com/backend
+
+go 1.26.0
+
+require (
+	github.com/eclipse/paho.golang v0.24.0
+	tessera.internal/tessera v0.1.0
+	tessera.internal/tessera/tesserapaho v0.1.0
+)
+
+require (
+	github.com/gorilla/websocket v1.5.3 // indirect
+	golang.org/x/net v0.58.0 // indirect
+)
+
+replace (
+	tessera.internal/tessera => ../../tenant-sdk/go
+	tessera.internal/tessera/tesserapaho => ../../tenant-sdk/go/tesserapaho
+)

@@ -1,0 +1,3 @@
+module tessera.internal/tessera
+
+go 1.26.0

@@ -1,0 +1,15 @@
+module tessera.internal/tessera/tesserapaho
+
+go 1.26.0
+
+require (
+	github.com/eclipse/paho.golang v0.24.0
+	tessera.internal/tessera v0.1.0
+)
+
+require (
+	github.com/gorilla/websocket v1.5.3 // indirect
+	golang.org/x/net v0.58.0 // indirect
+)
+
+replace tessera.internal/tessera => ../
