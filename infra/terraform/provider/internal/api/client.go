@@ -1,59 +1,59 @@
-// Package api sends requests to the REST API of Tessera.
+// Package api sets up the Go SDK for Terraform, and calls it with JSON that only the server knows, such as settings.
 package api
 
 import (
-	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/json"
+	"crypto/rand"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"os"
-	"strings"
 	"time"
+
+	"tessera.internal/tessera"
 )
 
-const requestTimeout = time.Minute
+const (
+	// attemptsMax is how often a request is sent. The random pauses add up to about half a minute.
+	attemptsMax    = 10
+	attemptTimeout = time.Minute
+)
 
 // Client talks to one installation with one API key.
-type Client struct {
-	address string
-	key     string
-	http    *http.Client
-}
+type Client struct{ *tessera.Client }
 
 // New returns a client. If caFile is empty, it trusts the certificate authorities of the system.
 func New(address, key, caFile string) (*Client, error) {
-	if !strings.HasPrefix(address, "https://") && !strings.HasPrefix(address, "http://") {
-		return nil, fmt.Errorf("the address %q must begin with https:// or http://", address)
+	client, err := tessera.NewClient(address, tessera.Secret(key),
+		tessera.WithCAFile(caFile),
+		tessera.WithUserAgent("terraform-provider-tessera"),
+		tessera.WithHTTPClient(&http.Client{Timeout: attemptTimeout}),
+		tessera.WithRetry(tessera.RetryPolicy{
+			MaxAttempts: attemptsMax,
+			FirstPause:  200 * time.Millisecond,
+			MaxPause:    20 * time.Second,
+			Timeout:     attemptsMax * attemptTimeout,
+		}))
+	if err != nil {
+		return nil, err
 	}
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	if caFile != "" {
-		pem, err := os.ReadFile(caFile)
-		if err != nil {
-			return nil, err
-		}
-		authorities := x509.NewCertPool()
-		if !authorities.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s has no certificate in PEM form", caFile)
-		}
-		transport.TLSClientConfig = &tls.Config{RootCAs: authorities}
-	}
-	return &Client{
-		address: strings.TrimRight(address, "/"),
-		key:     strings.TrimSpace(key),
-		http: &http.Client{
-			Transport: transport,
-			Timeout:   requestTimeout,
-			// A redirect can turn a write into a GET, whose answer would look like success.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
-	}, nil
+	return &Client{client}, nil
 }
+
+// WriteOptions make a write wait until all live nodes have applied it. Unless etag is empty, the resource must have it.
+//
+// The write is retried although the server may have done it. That is safe: a POST has the same Idempotency-Key in each
+// attempt, a write with If-Match is refused the second time, and the others lead to the same state however often they are
+// done.
+func WriteOptions(etag string, response *tessera.Response) []tessera.Option {
+	options := []tessera.Option{tessera.WaitApplied(), tessera.Repeatable(), tessera.CaptureResponse(response)}
+	if etag != "" {
+		options = append(options, tessera.IfMatch(etag))
+	}
+	return options
+}
+
+// Object is a JSON object.
+type Object = map[string]any
 
 // Path returns the path of a route below /v1.
 func Path(segments ...string) string {
@@ -66,136 +66,41 @@ func Path(segments ...string) string {
 
 // Get decodes a resource into answer and returns its ETag.
 func (c *Client) Get(ctx context.Context, path string, answer any) (etag string, err error) {
-	response, err := c.send(ctx, Request{Method: http.MethodGet, Path: path}, answer)
-	if err != nil {
-		return "", err
-	}
-	return response.Header.Get("ETag"), nil
+	var response tessera.Response
+	err = c.Do(ctx, http.MethodGet, path, nil, answer, tessera.CaptureResponse(&response))
+	return response.Header.Get("ETag"), err
 }
 
-// List returns the items of all pages of a list.
-func List[Item any](ctx context.Context, c *Client, path string) ([]Item, error) {
-	var items []Item
-	for query := ""; ; {
-		var page struct {
-			Data       []Item `json:"data"`
-			NextCursor string `json:"next_cursor"`
-		}
-		if _, err := c.Get(ctx, path+query, &page); err != nil {
-			return nil, err
-		}
-		items = append(items, page.Data...)
-		if page.NextCursor == "" {
-			return items, nil
-		}
-		query = "?cursor=" + url.QueryEscape(page.NextCursor)
-	}
-}
-
-// Object is a JSON object.
-type Object = map[string]any
-
-// Request is one call of the API. Query, Body and IfMatch are optional.
+// Request is one write. Body and IfMatch are optional.
 type Request struct {
-	Method string
-	Path   string
-	// Query is for writes, without the question mark.
-	Query   string
+	Method  string
+	Path    string
 	Body    Object
 	IfMatch string
 }
 
-// Write makes a change and waits until all live nodes have applied it. If one takes too long, applied is false; the
-// change is stored in any case. answer may be nil.
+// Write makes a change with [WriteOptions]. If a node takes too long, applied is false; the change is stored in any case.
+// answer may be nil.
 func (c *Client) Write(ctx context.Context, request Request, answer any) (applied bool, err error) {
-	request.Path += "?wait=applied"
-	if request.Query != "" {
-		request.Path += "&" + request.Query
-	}
-	response, err := c.send(ctx, request, answer)
-	if err != nil {
-		return false, err
-	}
-	return response.StatusCode != http.StatusAccepted, nil
-}
-
-func (c *Client) sendOnce(ctx context.Context, request Request, idempotencyKey string, answer any) (*http.Response, error) {
-	encoded, err := c.encode(ctx, request)
-	if err != nil {
-		return nil, err
-	}
+	var response tessera.Response
+	options := WriteOptions(request.IfMatch, &response)
 	if request.Method == http.MethodPost {
-		encoded.Header.Set("Idempotency-Key", idempotencyKey)
+		options = append(options, tessera.IdempotencyKey(rand.Text()))
 	}
-	response, err := c.http.Do(encoded)
-	if err != nil {
-		return nil, connectionError(err)
-	}
-	defer response.Body.Close()
-	if err := decode(response, answer); err != nil {
-		return nil, fmt.Errorf("%s %s: %w", request.Method, encoded.URL.Path, err)
-	}
-	return response, nil
-}
-
-func (c *Client) encode(ctx context.Context, request Request) (*http.Request, error) {
-	header := http.Header{"Authorization": {"Bearer " + c.key}, "User-Agent": {"terraform-provider-tessera"}}
-	if request.IfMatch != "" {
-		header.Set("If-Match", request.IfMatch)
-	}
-	var body bytes.Buffer
+	// A nil map would be sent as null.
+	var body any
 	if request.Body != nil {
-		header.Set("Content-Type", "application/json")
-		if err := json.NewEncoder(&body).Encode(request.Body); err != nil {
-			return nil, err
-		}
+		body = request.Body
 	}
-	encoded, err := http.NewRequestWithContext(ctx, request.Method, c.address+request.Path, &body)
-	if err != nil {
-		return nil, err
-	}
-	encoded.Header = header
-	return encoded, nil
-}
-
-func decode(response *http.Response, answer any) error {
-	body, err := io.ReadAll(response.Body)
-	if err != nil {
-		return connectionError(err)
-	}
-	if response.StatusCode >= http.StatusMultipleChoices {
-		var refusal problem
-		if json.Unmarshal(body, &refusal) != nil || refusal.Code == "" {
-			return responseError(response, fmt.Errorf("the answer %q is not from Tessera", response.Status))
-		}
-		return responseError(response, &refusal)
-	}
-	if answer == nil {
-		return nil
-	}
-	return json.Unmarshal(body, answer)
-}
-
-type problem struct {
-	Code      string `json:"code"`
-	Detail    string `json:"detail"`
-	RequestID string `json:"request_id"`
-}
-
-func (p *problem) Error() string {
-	return fmt.Sprintf("%s (%s, request %s)", p.Detail, p.Code, p.RequestID)
+	err = c.Do(ctx, request.Method, request.Path, body, answer, options...)
+	return err == nil && !response.IsPending(), err
 }
 
 // IsNotFound reports whether Tessera says that the resource does not exist. The 404 of a proxy does not count.
-func IsNotFound(err error) bool { return hasCode(err, "not_found") }
+func IsNotFound(err error) bool { return errors.Is(err, tessera.ErrNotFound) }
 
-// IsStale reports whether the resource has another ETag than the request named.
-func IsStale(err error) bool { return hasCode(err, "stale_revision") }
-
-// IsPolicyInUse reports whether a policy was not deleted because logins use it.
-func IsPolicyInUse(err error) bool { return hasCode(err, "policy_in_use") }
-
-func hasCode(err error, code string) bool {
-	var refusal *problem
-	return errors.As(err, &refusal) && refusal.Code == code
+// IsStaleAfterRetry reports whether the request itself may have changed the ETag, in an attempt whose answer was lost.
+func IsStaleAfterRetry(err error) bool {
+	_, isRetried := errors.AsType[*tessera.RetryError](err)
+	return isRetried && errors.Is(err, tessera.ErrStaleRevision)
 }

@@ -52,12 +52,15 @@ func TestAWriteSendsItsETagAndReportsALateNode(t *testing.T) {
 }
 
 func TestAListHasAllPages(t *testing.T) {
-	pages := map[string]string{"": `{"data":[1,2],"next_cursor":"a+b"}`, "a+b": `{"data":[3],"next_cursor":null}`}
+	pages := map[string]string{
+		"":    `{"data":[{"slug":"a"},{"slug":"b"}],"next_cursor":"a+b"}`,
+		"a+b": `{"data":[{"slug":"c"}],"next_cursor":null}`,
+	}
 	client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, pages[r.URL.Query().Get("cursor")])
 	})
-	items, err := List[int](t.Context(), client, "/")
-	if err != nil || !slices.Equal(items, []int{1, 2, 3}) {
+	items, err := client.ListPlans(t.Context()).Collect()
+	if err != nil || len(items) != 3 || items[0].Slug+items[1].Slug+items[2].Slug != "abc" {
 		t.Fatalf("got %v, %v", items, err)
 	}
 }

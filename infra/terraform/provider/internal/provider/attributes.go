@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 // generated is an attribute that the server sets once.
@@ -30,6 +30,11 @@ func generatedSecret(description string) schema.StringAttribute {
 	attribute := generated(description + " Null after an import.")
 	attribute.Sensitive = true
 	return attribute
+}
+
+// secretValue is null if the response has no secret.
+func secretValue(secret tessera.Secret) types.String {
+	return types.StringPointerValue(nilIfZero(string(secret)))
 }
 
 // immutable is an argument that the API cannot change.
@@ -53,6 +58,10 @@ func reference(prefix, description string) schema.StringAttribute {
 
 func tenantReference() schema.StringAttribute {
 	return reference("ten_", "The id of the tenant.")
+}
+
+func organizationReference() schema.StringAttribute {
+	return reference("org_", "The id of the organization.")
 }
 
 func optional(attribute schema.StringAttribute) schema.StringAttribute {
@@ -89,20 +98,29 @@ func setWithDefault(description string, values ...string) schema.SetAttribute {
 }
 
 // asSet returns a list of the API without repetitions, which Terraform refuses in a set.
-func asSet(list []string) []string {
-	set := append([]string{}, list...)
+func asSet[T ~string](list []T) []T {
+	set := append([]T{}, list...)
 	slices.Sort(set)
 	return slices.Compact(set)
 }
 
+// nilIfZero returns a value of the API as an optional attribute has it.
+func nilIfZero[T comparable](value T) *T {
+	var zero T
+	if value == zero {
+		return nil
+	}
+	return &value
+}
+
 // mergePatch returns the JSON merge patch that turns one map into another.
-func mergePatch[V any](before, after map[string]V) api.Object {
-	patch := api.Object{}
+func mergePatch[V any](before, after map[string]V) map[string]*V {
+	patch := map[string]*V{}
 	for name := range before {
 		patch[name] = nil
 	}
 	for name, value := range after {
-		patch[name] = value
+		patch[name] = &value
 	}
 	return patch
 }

@@ -8,23 +8,15 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
-
-const certificateAuthorities = "certificate-authorities"
 
 type certificateAuthority struct {
 	object
 	loginPolicy
-	Certificate  string       `tfsdk:"certificate"`
-	Verification types.String `tfsdk:"verification_wo"`
-	UsernameFrom string       `tfsdk:"username_from"`
-}
-
-type certificateAuthorityAnswer struct {
-	loginPolicyAnswer
-	Certificate  string `json:"certificate"`
-	UsernameFrom string `json:"username_from"`
+	Certificate  string                   `tfsdk:"certificate"`
+	Verification types.String             `tfsdk:"verification_wo"`
+	UsernameFrom tessera.CertificateField `tfsdk:"username_from"`
 }
 
 func (*certificateAuthority) schema() schema.Schema {
@@ -41,29 +33,35 @@ func (*certificateAuthority) schema() schema.Schema {
 }
 
 func (c *certificateAuthority) read(ctx context.Context, op operation) (string, error) {
-	var answer certificateAuthorityAnswer
-	etag, err := op.client.Get(ctx, c.pathIn(certificateAuthorities), &answer)
-	// Of a file with a chain or with comments, the API keeps only the authority's certificate.
-	if !strings.Contains(withoutSpace(c.Certificate), withoutSpace(answer.Certificate)) {
-		c.Certificate = answer.Certificate
+	found, err := op.client.GetCertificateAuthority(ctx, c.TenantID, c.Name)
+	if err != nil {
+		return "", err
 	}
-	c.UsernameFrom, c.loginPolicy = answer.UsernameFrom, answer.loginPolicy()
-	return etag, err
+	// Of a file with a chain or with comments, the API keeps only the authority's certificate.
+	if !strings.Contains(withoutSpace(c.Certificate), withoutSpace(found.Certificate)) {
+		c.Certificate = found.Certificate
+	}
+	c.UsernameFrom, c.loginPolicy = found.UsernameFrom, loginPolicyOf(found.PolicyName, found.Policy)
+	return found.ETag, nil
 }
 
 func withoutSpace(text string) string { return strings.Join(strings.Fields(text), "") }
 
 func (c *certificateAuthority) create(ctx context.Context, op operation) error {
-	return c.update(ctx, op, *c, "")
+	return createIfAbsent(ctx, op, c.Name, c)
 }
 
 func (c *certificateAuthority) update(ctx context.Context, op operation, _ certificateAuthority, etag string) error {
-	var verification *string
-	op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("verification_wo"), &verification)...)
-	body := api.Object{"certificate": c.Certificate, "verification": verification, "username_from": c.UsernameFrom}
-	return c.put(ctx, op, certificateAuthorities, c.withPolicy(body), etag, nil)
+	body := tessera.CertificateAuthorityPut{
+		Certificate:  c.Certificate,
+		UsernameFrom: c.UsernameFrom,
+		PolicyName:   c.PolicyName,
+		Policy:       c.ownPolicy(),
+	}
+	op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("verification_wo"), &body.Verification)...)
+	return errorOf(op.client.PutCertificateAuthority(ctx, c.TenantID, c.Name, body, op.write(etag)...))
 }
 
 func (c *certificateAuthority) delete(ctx context.Context, op operation) error {
-	return op.delete(ctx, c.pathIn(certificateAuthorities))
+	return errorOf(op.client.DeleteCertificateAuthority(ctx, c.TenantID, c.Name, op.write("")...))
 }

@@ -2,9 +2,10 @@ package provider
 
 import (
 	"context"
-	"net/http"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/int64validator"
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
@@ -18,7 +19,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 type credential struct {
@@ -33,40 +34,6 @@ type credential struct {
 	PasswordSetAt   types.String `tfsdk:"password_set_at"`
 	Fingerprints    []string     `tfsdk:"certificate_fingerprints"`
 	loginPolicy
-}
-
-type credentialAnswer struct {
-	ID           string  `json:"id"`
-	Username     string  `json:"username"`
-	MQTTUsername string  `json:"mqtt_username"`
-	Secret       *string `json:"secret"`
-	loginPolicyAnswer
-	Secrets []struct {
-		KeyID string `json:"key_id"`
-	} `json:"secrets"`
-	Passwords []struct {
-		CreatedAt string `json:"created_at"`
-	} `json:"passwords"`
-	Certificates []struct {
-		Fingerprint string `json:"fingerprint"`
-	} `json:"certificates"`
-}
-
-func (a credentialAnswer) passwordSetAt() types.String {
-	if len(a.Passwords) == 0 {
-		return types.StringNull()
-	}
-	return types.StringValue(a.Passwords[0].CreatedAt)
-}
-
-// accepts reports whether a generated secret is still valid. Null stands for any secret.
-func (a credentialAnswer) accepts(secret types.String) bool {
-	for _, valid := range a.Secrets {
-		if secret.IsNull() || strings.HasPrefix(secret.ValueString(), "tsd_"+valid.KeyID) {
-			return true
-		}
-	}
-	return false
 }
 
 func (*credential) schema() schema.Schema {
@@ -113,10 +80,6 @@ func (*credential) schema() schema.Schema {
 	}
 }
 
-func (c *credential) path() string {
-	return api.Path("tenants", c.TenantID, "credentials", c.ID.ValueString())
-}
-
 func (c *credential) identify(ctx context.Context, op operation, id string) error {
 	tenantID, name, err := splitImportID(ctx, op.client, id)
 	c.TenantID, c.ID = tenantID, types.StringValue(name)
@@ -124,55 +87,80 @@ func (c *credential) identify(ctx context.Context, op operation, id string) erro
 }
 
 func (c *credential) read(ctx context.Context, op operation) (string, error) {
-	var answer credentialAnswer
-	etag, err := op.client.Get(ctx, c.path(), &answer)
+	found, err := op.client.GetCredential(ctx, c.TenantID, c.ID.ValueString())
+	if err != nil {
+		return "", err
+	}
+	known := c.PasswordSetAt
+	c.setComputed(found)
 	// Somebody else has changed the password. Without a version in the state, the next apply sets it again.
-	if !c.PasswordSetAt.IsUnknown() && !c.PasswordSetAt.Equal(answer.passwordSetAt()) {
+	if !known.IsUnknown() && !known.Equal(c.PasswordSetAt) {
 		c.PasswordVersion = types.Int64Null()
 	}
-	c.setComputed(answer)
-	c.Username, c.GenerateSecret = answer.Username, answer.accepts(c.Secret)
+	c.Username, c.GenerateSecret = found.Username, acceptsSecret(found, c.Secret)
 	c.Fingerprints = []string{}
-	for _, certificate := range answer.Certificates {
+	for _, certificate := range found.Certificates {
 		c.Fingerprints = append(c.Fingerprints, certificate.Fingerprint)
 	}
-	c.loginPolicy = answer.loginPolicy()
-	return etag, err
+	c.loginPolicy = loginPolicyOf(found.PolicyName, found.Policy)
+	return found.ETag, nil
 }
 
-func (c *credential) setComputed(answer credentialAnswer) {
-	c.ID, c.MQTTUsername = types.StringValue(answer.ID), types.StringValue(answer.MQTTUsername)
-	c.PasswordSetAt = answer.passwordSetAt()
+// acceptsSecret reports whether a generated secret is still valid. Null stands for any secret.
+func acceptsSecret(found *tessera.Credential, secret types.String) bool {
+	return slices.ContainsFunc(found.Secrets, func(valid tessera.LiveSecret) bool {
+		return secret.IsNull() || strings.HasPrefix(secret.ValueString(), "tsd_"+valid.KeyID)
+	})
 }
 
-// body returns what both create and update send.
-func (c *credential) body(ctx context.Context, op operation, before credential) api.Object {
-	body := c.withPolicy(api.Object{"certificates": c.Fingerprints})
-	if !c.PasswordVersion.Equal(before.PasswordVersion) {
-		var password *string
-		op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("password_wo"), &password)...)
-		body["password"] = password
+func (c *credential) setComputed(found *tessera.Credential) {
+	var passwordSetAt time.Time
+	if len(found.Passwords) > 0 {
+		passwordSetAt = found.Passwords[0].CreatedAt
 	}
-	return body
+	c.ID, c.MQTTUsername = types.StringValue(found.ID), types.StringValue(found.MQTTUsername)
+	c.PasswordSetAt = types.StringPointerValue(timeText(passwordSetAt, c.PasswordSetAt.ValueStringPointer()))
+}
+
+// configuredPassword is nil without password_wo.
+func configuredPassword(ctx context.Context, op operation) (password *tessera.Secret) {
+	op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("password_wo"), &password)...)
+	return password
 }
 
 func (c *credential) create(ctx context.Context, op operation) error {
-	body := c.body(ctx, op, credential{})
-	body["username"], body["secret"] = c.Username, c.GenerateSecret
-	request := api.Request{Method: http.MethodPost, Path: api.Path("tenants", c.TenantID, "credentials"), Body: body}
-	var answer credentialAnswer
-	err := op.write(ctx, request, &answer)
-	c.setComputed(answer)
-	c.Secret = types.StringPointerValue(answer.Secret)
-	return err
+	created, err := op.client.CreateCredential(ctx, c.TenantID, tessera.CredentialCreate{
+		Username:     c.Username,
+		Secret:       &c.GenerateSecret,
+		Password:     configuredPassword(ctx, op),
+		Certificates: c.Fingerprints,
+		PolicyName:   c.PolicyName,
+		Policy:       c.ownPolicy(),
+	}, op.write("")...)
+	if err != nil {
+		return err
+	}
+	c.setComputed(&created.Credential)
+	c.Secret = secretValue(created.Secret)
+	return nil
 }
 
 func (c *credential) update(ctx context.Context, op operation, before credential, etag string) error {
-	request := api.Request{Method: http.MethodPatch, Path: before.path(), Body: c.body(ctx, op, before), IfMatch: etag}
-	var answer credentialAnswer
-	err := op.write(ctx, request, &answer)
-	c.setComputed(answer)
-	return err
+	patch := tessera.CredentialPatch{Certificates: c.Fingerprints, PolicyName: c.PolicyName}
+	if c.PolicyName == nil {
+		patch.Policy = tessera.SetOrNull(c.ownPolicy())
+	}
+	if !c.PasswordVersion.Equal(before.PasswordVersion) {
+		patch.Password = tessera.SetOrNull(configuredPassword(ctx, op))
+	}
+	updated, err := op.client.PatchCredential(ctx, c.TenantID, before.ID.ValueString(), patch, op.write(etag)...)
+	if err != nil {
+		return err
+	}
+	c.setComputed(updated)
+	return nil
 }
 
-func (c *credential) delete(ctx context.Context, op operation) error { return op.delete(ctx, c.path()) }
+func (c *credential) delete(ctx context.Context, op operation) error {
+	return errorOf(op.client.DeleteCredential(ctx, c.TenantID, c.ID.ValueString(), op.write("")...))
+}

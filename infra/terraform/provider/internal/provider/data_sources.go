@@ -2,7 +2,6 @@ package provider
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/datasource/schema"
@@ -10,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 // source is what all data sources share.
@@ -57,16 +57,16 @@ func (s *tenantSource) Read(ctx context.Context, req datasource.ReadRequest, res
 	if resp.Diagnostics.Append(req.Config.GetAttribute(ctx, path.Root("slug"), &slug)...); resp.Diagnostics.HasError() {
 		return
 	}
-	var quotas quotasAnswer
-	answer, _, err := getTenant(ctx, s.client, slug)
+	var quotas *tessera.Quotas
+	found, err := s.client.GetTenant(ctx, slug)
 	if err == nil {
-		_, err = s.client.Get(ctx, api.Path("tenants", answer.ID, "quotas"), &quotas)
+		quotas, err = s.client.GetQuotas(ctx, found.ID)
 	}
 	if err != nil {
 		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
 		return
 	}
-	data := tenantData{tenant: answer.attributes(), Status: answer.Status, Limits: limitsByName(quotas.Data)}
+	data := tenantData{tenant: tenantOf(found), Status: string(found.Status), Limits: limitsOfQuotas(quotas.Data)}
 	resp.Diagnostics.Append(resp.State.Set(ctx, data)...)
 }
 
@@ -84,14 +84,14 @@ func (*plansSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *
 }
 
 func (s *plansSource) Read(ctx context.Context, _ datasource.ReadRequest, resp *datasource.ReadResponse) {
-	plans, err := api.List[planAnswer](ctx, s.client, api.Path("plans"))
+	plans, err := s.client.ListPlans(ctx).Collect()
 	if err != nil {
 		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
 		return
 	}
 	bySlug := map[string]limits{}
 	for _, plan := range plans {
-		bySlug[plan.Slug] = limitsByName(plan.Limits)
+		bySlug[plan.Slug] = limitsOfPlan(&plan)
 	}
 	resp.Diagnostics.Append(resp.State.SetAttribute(ctx, path.Root("limits"), bySlug)...)
 }
@@ -99,15 +99,15 @@ func (s *plansSource) Read(ctx context.Context, _ datasource.ReadRequest, resp *
 type endpointsSource struct{ source }
 
 type endpoint struct {
-	URL    string `json:"url" tfsdk:"url"`
-	Scheme string `json:"scheme" tfsdk:"scheme"`
-	Host   string `json:"host" tfsdk:"host"`
-	Port   int64  `json:"port" tfsdk:"port"`
+	URL    string `tfsdk:"url"`
+	Scheme string `tfsdk:"scheme"`
+	Host   string `tfsdk:"host"`
+	Port   int64  `tfsdk:"port"`
 }
 
 type endpointsData struct {
 	TenantID  string     `tfsdk:"tenant_id"`
-	Endpoints []endpoint `json:"data" tfsdk:"endpoints"`
+	Endpoints []endpoint `tfsdk:"endpoints"`
 }
 
 func (*endpointsSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
@@ -132,9 +132,14 @@ func (s *endpointsSource) Read(ctx context.Context, req datasource.ReadRequest, 
 	if resp.Diagnostics.Append(req.Config.Get(ctx, &data)...); resp.Diagnostics.HasError() {
 		return
 	}
-	if _, err := s.client.Get(ctx, api.Path("tenants", data.TenantID, "endpoints"), &data); err != nil {
+	found, err := s.client.GetEndpoints(ctx, data.TenantID)
+	if err != nil {
 		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
 		return
+	}
+	data.Endpoints = []endpoint{}
+	for _, one := range found.Data {
+		data.Endpoints = append(data.Endpoints, endpoint{URL: one.URL, Scheme: one.Scheme, Host: one.Host, Port: int64(one.Port)})
 	}
 	resp.Diagnostics.Append(resp.State.Set(ctx, data)...)
 }
@@ -142,8 +147,8 @@ func (s *endpointsSource) Read(ctx context.Context, req datasource.ReadRequest, 
 type verificationCodeSource struct{ source }
 
 type verificationCodeData struct {
-	TenantID string `json:"-" tfsdk:"tenant_id"`
-	Code     string `json:"code" tfsdk:"code"`
+	TenantID string `tfsdk:"tenant_id"`
+	Code     string `tfsdk:"code"`
 }
 
 func (*verificationCodeSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
@@ -163,10 +168,11 @@ func (s *verificationCodeSource) Read(ctx context.Context, req datasource.ReadRe
 		return
 	}
 	// This POST changes nothing.
-	request := api.Request{Method: http.MethodPost, Path: api.Path("tenants", data.TenantID, certificateAuthorities, "verification-code")}
-	if _, err := s.client.Write(ctx, request, &data); err != nil {
+	verification, err := s.client.CreateVerificationCode(ctx, data.TenantID)
+	if err != nil {
 		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
 		return
 	}
+	data.Code = verification.Code
 	resp.Diagnostics.Append(resp.State.Set(ctx, data)...)
 }

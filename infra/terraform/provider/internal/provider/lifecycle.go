@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 // model is a pointer to the attributes of one resource. Its methods call the API and fill in computed attributes.
@@ -34,32 +34,39 @@ type operation struct {
 	diagnostics *diag.Diagnostics
 	// config is set for create and update. Only it has the values of write-only attributes.
 	config tfsdk.Config
+	// lastWrite is the response to the last write. A node that has applied that one has applied the earlier ones too.
+	lastWrite *tessera.Response
 }
 
-func (op operation) write(ctx context.Context, request api.Request, answer any) error {
-	applied, err := op.client.Write(ctx, request, answer)
-	if err == nil && !applied {
-		op.diagnostics.AddWarning("A node has not applied the change yet",
-			"The change is stored, and every node will get it. `tessera platform nodes` shows which node is late.")
+// write returns the options of a write. Unless etag is empty, the resource must have it.
+func (op operation) write(etag string) []tessera.Option { return api.WriteOptions(etag, op.lastWrite) }
+
+func (op operation) finish() {
+	if op.lastWrite.IsPending() {
+		op.warnOfLateNode()
 	}
-	return err
 }
 
-func (op operation) delete(ctx context.Context, path string) error {
-	return op.write(ctx, api.Request{Method: http.MethodDelete, Path: path}, nil)
+func (op operation) warnOfLateNode() {
+	op.diagnostics.AddWarning("A node has not applied the change yet",
+		"The change is stored, and every node will get it. `tessera platform nodes` shows which node is late.")
 }
 
-// requireAbsent is for resources whose create request would also overwrite one that exists.
-func (op operation) requireAbsent(ctx context.Context, path, name string) error {
-	_, err := op.client.Get(ctx, path, nil)
+// createIfAbsent is for resources whose create request would also overwrite one that exists.
+func createIfAbsent[M any, P model[M]](ctx context.Context, op operation, name string, planned P) error {
+	current := *planned
+	_, err := P(&current).read(ctx, op)
 	if err == nil {
 		return fmt.Errorf("%q exists: import it", name)
 	}
-	if api.IsNotFound(err) {
-		return nil
+	if !api.IsNotFound(err) {
+		return err
 	}
-	return err
+	return planned.update(ctx, op, *planned, "")
 }
+
+// errorOf drops the result of a call.
+func errorOf[T any](_ T, err error) error { return err }
 
 // lifecycle makes a Terraform resource of a model.
 type lifecycle[M any, P model[M]] struct {
@@ -69,6 +76,10 @@ type lifecycle[M any, P model[M]] struct {
 
 func newResource[M any, P model[M]](name string) func() resource.Resource {
 	return func() resource.Resource { return &lifecycle[M, P]{name: name} }
+}
+
+func (l *lifecycle[M, P]) begin(diagnostics *diag.Diagnostics, config tfsdk.Config) operation {
+	return operation{client: l.client, diagnostics: diagnostics, config: config, lastWrite: new(tessera.Response)}
 }
 
 func (l *lifecycle[M, P]) Metadata(_ context.Context, _ resource.MetadataRequest, resp *resource.MetadataResponse) {
@@ -89,7 +100,8 @@ func (l *lifecycle[M, P]) Create(ctx context.Context, req resource.CreateRequest
 	if resp.Diagnostics.Append(req.Plan.Get(ctx, &planned)...); resp.Diagnostics.HasError() {
 		return
 	}
-	op := operation{client: l.client, diagnostics: &resp.Diagnostics, config: req.Config}
+	op := l.begin(&resp.Diagnostics, req.Config)
+	defer op.finish()
 	err := P(&planned).create(ctx, op)
 	if api.IsStaleAfterRetry(err) && l.readIfAsPlanned(ctx, op, req.Plan, &planned) {
 		err = nil
@@ -127,7 +139,8 @@ func (l *lifecycle[M, P]) Update(ctx context.Context, req resource.UpdateRequest
 	if resp.Diagnostics.Append(req.Plan.Get(ctx, &planned)...); resp.Diagnostics.HasError() {
 		return
 	}
-	op := operation{client: l.client, diagnostics: &resp.Diagnostics, config: req.Config}
+	op := l.begin(&resp.Diagnostics, req.Config)
+	defer op.finish()
 	if err := l.updateIfUnchanged(ctx, op, req, before, &planned); err != nil {
 		resp.Diagnostics.AddError("Cannot update "+l.name, err.Error())
 		return
@@ -153,7 +166,7 @@ func (l *lifecycle[M, P]) updateIfUnchanged(ctx context.Context, op operation, r
 		if !isBeforeOrPlanned(current.Raw, req.State.Raw, req.Plan.Raw) {
 			return errors.New("it was changed after the plan was made: plan again")
 		}
-		if err = planned.update(ctx, op, before, etag); !api.IsStale(err) || attempt == attempts {
+		if err = planned.update(ctx, op, before, etag); !errors.Is(err, tessera.ErrStaleRevision) || attempt == attempts {
 			return err
 		}
 		mayBeDone = mayBeDone || api.IsStaleAfterRetry(err)
@@ -200,8 +213,9 @@ func (l *lifecycle[M, P]) Delete(ctx context.Context, req resource.DeleteRequest
 	if resp.Diagnostics.Append(req.State.Get(ctx, &current)...); resp.Diagnostics.HasError() {
 		return
 	}
-	err := P(&current).delete(ctx, operation{client: l.client, diagnostics: &resp.Diagnostics})
-	if err != nil && !api.IsNotFound(err) {
+	op := l.begin(&resp.Diagnostics, tfsdk.Config{})
+	defer op.finish()
+	if err := P(&current).delete(ctx, op); err != nil && !api.IsNotFound(err) {
 		resp.Diagnostics.AddError("Cannot delete "+l.name, err.Error())
 	}
 }

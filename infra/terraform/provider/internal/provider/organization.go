@@ -3,34 +3,41 @@ package provider
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 type organization struct {
-	ID   types.String `tfsdk:"id"`
-	Slug string       `tfsdk:"slug"`
-	Name string       `tfsdk:"name"`
+	ID              types.String `tfsdk:"id"`
+	Slug            string       `tfsdk:"slug"`
+	Name            string       `tfsdk:"name"`
+	DeleteOnDestroy types.Bool   `tfsdk:"delete_on_destroy"`
 }
 
-type organizationAnswer struct {
-	ID   string `json:"id"`
-	Slug string `json:"slug"`
-	Name string `json:"name"`
+func findOrganizationID(ctx context.Context, client *api.Client, slugOrID string) (string, error) {
+	found, err := client.GetOrganization(ctx, slugOrID)
+	if err != nil {
+		return "", err
+	}
+	return found.ID, nil
 }
 
 func (*organization) schema() schema.Schema {
 	return schema.Schema{
-		Description: "A customer that owns tenants. The provider neither changes nor deletes it.",
+		Description: "A customer that owns tenants. The provider does not change it, and deletes it only if told to.",
 		Attributes: map[string]schema.Attribute{
 			"id": generated("Its id."),
 			// A change is an error, not a replacement: that would replace all of its tenants.
 			"slug": schema.StringAttribute{Description: "Its name in paths.", Required: true},
 			"name": schema.StringAttribute{Description: "Its name for people.", Required: true},
+			"delete_on_destroy": schema.BoolAttribute{
+				Description: "Whether destroy deletes it, with its keys and memberships. Apply it before you destroy. Default: false.",
+				Optional:    true,
+			},
 		},
 	}
 }
@@ -41,26 +48,36 @@ func (o *organization) identify(_ context.Context, _ operation, id string) error
 }
 
 func (o *organization) read(ctx context.Context, op operation) (string, error) {
-	var answer organizationAnswer
-	etag, err := op.client.Get(ctx, api.Path("organizations", o.ID.ValueString()), &answer)
-	o.ID, o.Slug, o.Name = types.StringValue(answer.ID), answer.Slug, answer.Name
-	return etag, err
+	found, err := op.client.GetOrganization(ctx, o.ID.ValueString())
+	if err != nil {
+		return "", err
+	}
+	o.ID, o.Slug, o.Name = types.StringValue(found.ID), found.Slug, found.Name
+	return found.ETag, nil
 }
 
 func (o *organization) create(ctx context.Context, op operation) error {
-	body := api.Object{"slug": o.Slug, "name": o.Name}
-	var answer organizationAnswer
-	err := op.write(ctx, api.Request{Method: http.MethodPost, Path: api.Path("organizations"), Body: body}, &answer)
-	o.ID = types.StringValue(answer.ID)
-	return err
+	created, err := op.client.CreateOrganization(ctx, tessera.OrganizationCreate{Slug: o.Slug, Name: &o.Name}, op.write("")...)
+	if err != nil {
+		return err
+	}
+	o.ID = types.StringValue(created.ID)
+	return nil
 }
 
-func (*organization) update(_ context.Context, _ operation, before organization, _ string) error {
-	return fmt.Errorf("an organization cannot be changed: keep the slug %q and the name %q", before.Slug, before.Name)
+// update has nothing to send: delete_on_destroy is only in the state.
+func (o *organization) update(_ context.Context, _ operation, before organization, _ string) error {
+	if o.Slug != before.Slug || o.Name != before.Name {
+		return fmt.Errorf("an organization cannot be changed: keep the slug %q and the name %q", before.Slug, before.Name)
+	}
+	return nil
 }
 
-func (o *organization) delete(_ context.Context, op operation) error {
+func (o *organization) delete(ctx context.Context, op operation) error {
+	if o.DeleteOnDestroy.ValueBool() {
+		return op.client.DeleteOrganization(ctx, o.ID.ValueString(), op.write("")...)
+	}
 	op.diagnostics.AddWarning("The organization still exists",
-		fmt.Sprintf("The provider does not delete organizations. To use %q again, import it.", o.Slug))
+		fmt.Sprintf("The provider deletes an organization only with delete_on_destroy. To use %q again, import it.", o.Slug))
 	return nil
 }

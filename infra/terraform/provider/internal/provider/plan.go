@@ -4,12 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 type plan struct {
@@ -18,10 +17,12 @@ type plan struct {
 	Version types.Int64 `tfsdk:"version"`
 }
 
-type planAnswer struct {
-	Slug    string        `json:"slug"`
-	Version int64         `json:"version"`
-	Limits  []limitAnswer `json:"limits"`
+func limitsOfPlan(found *tessera.Plan) limits {
+	byName := limits{}
+	for _, row := range found.Limits {
+		byName[row.Name] = row.Limit
+	}
+	return byName
 }
 
 func (*plan) schema() schema.Schema {
@@ -45,9 +46,11 @@ func (p *plan) identify(_ context.Context, _ operation, id string) error {
 }
 
 func (p *plan) read(ctx context.Context, op operation) (string, error) {
-	var answer planAnswer
-	etag, err := op.client.Get(ctx, api.Path("plans", p.Slug), &answer)
-	current := limitsByName(answer.Limits)
+	found, err := op.client.GetPlan(ctx, p.Slug)
+	if err != nil {
+		return "", err
+	}
+	current := limitsOfPlan(found)
 	// After an import there are no names yet, and all limits are taken.
 	if p.Limits != nil {
 		maps.DeleteFunc(current, func(name string, _ *int64) bool {
@@ -55,24 +58,25 @@ func (p *plan) read(ctx context.Context, op operation) (string, error) {
 			return !isNamed
 		})
 	}
-	p.Limits, p.Version = current, types.Int64Value(answer.Version)
-	return etag, err
+	p.Limits, p.Version = current, types.Int64PointerValue(found.Version)
+	return "", nil
 }
 
 func (p *plan) create(ctx context.Context, op operation) error {
-	if err := op.requireAbsent(ctx, api.Path("plans", p.Slug), p.Slug); err != nil {
-		return err
-	}
-	return p.update(ctx, op, plan{}, "")
+	return createIfAbsent(ctx, op, p.Slug, p)
 }
 
 func (p *plan) update(ctx context.Context, op operation, _ plan, _ string) error {
-	path := api.Path("platform", "plans", p.Slug, "versions")
-	request := api.Request{Method: http.MethodPost, Path: path, Body: api.Object{"quotas": quotasOf(p.Limits)}}
-	var answer planAnswer
-	err := op.write(ctx, request, &answer)
-	p.Version = types.Int64Value(answer.Version)
-	return err
+	quotas := tessera.PlanQuotas{}
+	for name, limit := range p.Limits {
+		quotas[name] = tessera.PlanQuota{Limit: limit}
+	}
+	created, err := op.client.CreatePlanVersion(ctx, p.Slug, tessera.PlanChange{Quotas: quotas}, op.write("")...)
+	if err != nil {
+		return err
+	}
+	p.Version = types.Int64PointerValue(created.Version)
+	return nil
 }
 
 func (p *plan) delete(_ context.Context, op operation) error {

@@ -2,9 +2,8 @@ package provider
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net/http"
-	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/path"
@@ -12,35 +11,39 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
-
-const policies = "policies"
 
 type policy struct {
 	object
 	Statements []statement `tfsdk:"statements"`
 }
 
+// statement has the fields of tessera.PolicyStatement in their order, so that each converts to the other.
 type statement struct {
-	Effect  string   `tfsdk:"effect" json:"effect"`
-	Actions []string `tfsdk:"actions" json:"actions"`
-	Topics  []string `tfsdk:"topics" json:"topics,omitempty"`
+	Actions []tessera.PolicyAction `tfsdk:"actions"`
+	Effect  tessera.PolicyEffect   `tfsdk:"effect"`
+	Topics  []string               `tfsdk:"topics"`
 }
 
-type policyAnswer struct {
-	Statements []statement `json:"statements"`
-}
-
-// statements returns them as the schema has them: no topics are null, not an empty set.
-func (a policyAnswer) statements() []statement {
-	statements := slices.Clone(a.Statements)
-	for i := range statements {
-		if len(statements[i].Topics) == 0 {
-			statements[i].Topics = nil
+// statementsOf returns them as the schema has them: no topics are null, not an empty set.
+func statementsOf(found []tessera.PolicyStatement) []statement {
+	statements := make([]statement, len(found))
+	for i, one := range found {
+		if len(one.Topics) == 0 {
+			one.Topics = nil
 		}
+		statements[i] = statement(one)
 	}
 	return statements
+}
+
+func statementsForAPI(statements []statement) []tessera.PolicyStatement {
+	converted := make([]tessera.PolicyStatement, len(statements))
+	for i, one := range statements {
+		converted[i] = tessera.PolicyStatement(one)
+	}
+	return converted
 }
 
 var statementSchema = schema.NestedAttributeObject{
@@ -72,27 +75,30 @@ func (*policy) schema() schema.Schema {
 }
 
 func (p *policy) read(ctx context.Context, op operation) (string, error) {
-	var answer policyAnswer
-	etag, err := op.client.Get(ctx, p.pathIn(policies), &answer)
-	p.Statements = answer.statements()
-	return etag, err
+	found, err := op.client.GetPolicy(ctx, p.TenantID, p.Name)
+	if err != nil {
+		return "", err
+	}
+	p.Statements = statementsOf(found.Statements)
+	return found.ETag, nil
 }
 
-func (p *policy) create(ctx context.Context, op operation) error { return p.update(ctx, op, *p, "") }
+func (p *policy) create(ctx context.Context, op operation) error {
+	return createIfAbsent(ctx, op, p.Name, p)
+}
 
 // update renames last: after an error, the state still has the name under which the policy is found.
 func (p *policy) update(ctx context.Context, op operation, before policy, etag string) error {
-	err := before.put(ctx, op, policies, api.Object{"statements": p.Statements}, etag, nil)
-	if err != nil || p.Name == before.Name {
+	body := tessera.PolicyPut{Statements: statementsForAPI(p.Statements)}
+	if _, err := op.client.PutPolicy(ctx, p.TenantID, before.Name, body, op.write(etag)...); err != nil || p.Name == before.Name {
 		return err
 	}
-	body := api.Object{"name": p.Name}
-	return op.write(ctx, api.Request{Method: http.MethodPost, Path: before.pathIn(policies) + "/rename", Body: body}, nil)
+	return errorOf(op.client.RenamePolicy(ctx, p.TenantID, before.Name, tessera.PolicyRename{Name: p.Name}, op.write("")...))
 }
 
 func (p *policy) delete(ctx context.Context, op operation) error {
-	err := op.delete(ctx, p.pathIn(policies))
-	if api.IsPolicyInUse(err) {
+	_, err := op.client.DeletePolicy(ctx, p.TenantID, p.Name, op.write("")...)
+	if errors.Is(err, tessera.ErrPolicyInUse) {
 		return fmt.Errorf("%w. Terraform moves logins to another policy first only if this one has create_before_destroy", err)
 	}
 	return err
@@ -104,16 +110,11 @@ type loginPolicy struct {
 	Statements []statement `tfsdk:"statements"`
 }
 
-type loginPolicyAnswer struct {
-	PolicyName *string      `json:"policy_name"`
-	Policy     policyAnswer `json:"policy"`
-}
-
-func (a loginPolicyAnswer) loginPolicy() loginPolicy {
-	if a.PolicyName != nil {
-		return loginPolicy{PolicyName: a.PolicyName}
+func loginPolicyOf(name string, own *tessera.Policy) loginPolicy {
+	if name != "" || own == nil {
+		return loginPolicy{PolicyName: nilIfZero(name)}
 	}
-	return loginPolicy{Statements: a.Policy.statements()}
+	return loginPolicy{Statements: statementsOf(own.Statements)}
 }
 
 var loginPolicyAttributes = attributes{
@@ -126,15 +127,10 @@ var loginPolicyAttributes = attributes{
 	},
 }
 
-// withPolicy adds the policy to the body of a request.
-func (l loginPolicy) withPolicy(body api.Object) api.Object {
-	switch {
-	case l.PolicyName != nil:
-		body["policy_name"] = l.PolicyName
-	case l.Statements != nil:
-		body["policy"] = api.Object{"statements": l.Statements}
-	default:
-		body["policy"] = nil
+// ownPolicy is nil if the login has a shared policy, or none.
+func (l loginPolicy) ownPolicy() *tessera.Policy {
+	if l.Statements == nil {
+		return nil
 	}
-	return body
+	return &tessera.Policy{Statements: statementsForAPI(l.Statements)}
 }

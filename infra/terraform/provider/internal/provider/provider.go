@@ -16,16 +16,16 @@ import (
 	"terraform-provider-tessera/internal/api"
 )
 
-type tessera struct{}
+type tesseraProvider struct{}
 
 // New returns the provider.
-func New() provider.Provider { return tessera{} }
+func New() provider.Provider { return tesseraProvider{} }
 
-func (tessera) Metadata(_ context.Context, _ provider.MetadataRequest, resp *provider.MetadataResponse) {
+func (tesseraProvider) Metadata(_ context.Context, _ provider.MetadataRequest, resp *provider.MetadataResponse) {
 	resp.TypeName = "tessera"
 }
 
-func (tessera) Schema(_ context.Context, _ provider.SchemaRequest, resp *provider.SchemaResponse) {
+func (tesseraProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *provider.SchemaResponse) {
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"api_url": schema.StringAttribute{
 			Description: "The address of the REST API. Default: TESSERA_API_URL.",
@@ -43,7 +43,7 @@ func (tessera) Schema(_ context.Context, _ provider.SchemaRequest, resp *provide
 	}
 }
 
-func (tessera) Configure(ctx context.Context, req provider.ConfigureRequest, resp *provider.ConfigureResponse) {
+func (tesseraProvider) Configure(ctx context.Context, req provider.ConfigureRequest, resp *provider.ConfigureResponse) {
 	const summary = "Cannot configure the Tessera provider"
 	// The environment must not replace an unknown value: it may name another installation.
 	if !req.Config.Raw.IsFullyKnown() {
@@ -68,24 +68,27 @@ func (tessera) Configure(ctx context.Context, req provider.ConfigureRequest, res
 	resp.ResourceData, resp.DataSourceData = client, client
 }
 
-func (tessera) Resources(context.Context) []func() resource.Resource {
+func (tesseraProvider) Resources(context.Context) []func() resource.Resource {
 	return []func() resource.Resource{
 		newResource[apiKey]("tessera_api_key"),
+		newResource[ban]("tessera_ban"),
 		newResource[certificateAuthority]("tessera_certificate_authority"),
 		newResource[credential]("tessera_credential"),
 		newResource[eventWebhook]("tessera_event_webhook"),
 		newResource[loginWebhook]("tessera_login_webhook"),
+		newResource[member]("tessera_member"),
 		newResource[organization]("tessera_organization"),
 		newResource[plan]("tessera_plan"),
 		newResource[policy]("tessera_policy"),
 		newResource[quotaOverride]("tessera_quota_override"),
 		newResource[settings]("tessera_settings"),
+		newResource[spendLimit]("tessera_spend_limit"),
 		newResource[tenant]("tessera_tenant"),
 		newResource[tokenIssuer]("tessera_token_issuer"),
 	}
 }
 
-func (tessera) DataSources(context.Context) []func() datasource.DataSource {
+func (tesseraProvider) DataSources(context.Context) []func() datasource.DataSource {
 	return []func() datasource.DataSource{
 		func() datasource.DataSource { return &endpointsSource{source{name: "tessera_endpoints"}} },
 		func() datasource.DataSource { return &plansSource{source{name: "tessera_plans"}} },

@@ -3,13 +3,12 @@ package provider
 import (
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 type quotaOverride struct {
@@ -21,32 +20,12 @@ type quotaOverride struct {
 // limits has a value for each name; nil is unlimited. Only the server knows which names there are.
 type limits = map[string]*int64
 
-type limitAnswer struct {
-	Name   string  `json:"name"`
-	Limit  *int64  `json:"limit"`
-	Source string  `json:"source"`
-	Reason *string `json:"reason"`
-}
-
-type quotasAnswer struct {
-	Data []limitAnswer `json:"data"`
-}
-
-func limitsByName(rows []limitAnswer) limits {
+func limitsOfQuotas(quotas []tessera.Quota) limits {
 	byName := limits{}
-	for _, row := range rows {
-		byName[row.Name] = row.Limit
+	for _, quota := range quotas {
+		byName[quota.Name] = quota.Limit
 	}
 	return byName
-}
-
-// quotasOf returns limits in the form that requests have.
-func quotasOf(byName limits) api.Object {
-	quotas := api.Object{}
-	for name, limit := range byName {
-		quotas[name] = api.Object{"limit": limit}
-	}
-	return quotas
 }
 
 func (*quotaOverride) schema() schema.Schema {
@@ -64,23 +43,22 @@ func (*quotaOverride) schema() schema.Schema {
 	}
 }
 
-func (q *quotaOverride) path() string { return api.Path("platform", "tenants", q.TenantID, "quotas") }
-
-func (q *quotaOverride) identify(ctx context.Context, op operation, id string) error {
-	owner, _, err := getTenant(ctx, op.client, id)
-	q.TenantID = owner.ID
+func (q *quotaOverride) identify(ctx context.Context, op operation, id string) (err error) {
+	q.TenantID, err = findTenantID(ctx, op.client, id)
 	return err
 }
 
 func (q *quotaOverride) read(ctx context.Context, op operation) (string, error) {
-	var answer quotasAnswer
-	etag, err := op.client.Get(ctx, q.path(), &answer)
-	overrides := slices.DeleteFunc(answer.Data, func(row limitAnswer) bool { return row.Source != "override" })
-	q.Limits = limitsByName(overrides)
-	if len(overrides) > 0 {
-		q.Reason = overrides[0].Reason
+	found, err := op.client.GetQuotasOf(ctx, q.TenantID)
+	if err != nil {
+		return "", err
 	}
-	return etag, err
+	overrides := slices.DeleteFunc(found.Data, func(quota tessera.Quota) bool { return quota.Source != tessera.QuotaSourceOverride })
+	q.Limits = limitsOfQuotas(overrides)
+	if len(overrides) > 0 {
+		q.Reason = nilIfZero(overrides[0].Reason)
+	}
+	return found.ETag, nil
 }
 
 func (q *quotaOverride) create(ctx context.Context, op operation) error {
@@ -97,8 +75,11 @@ func (q *quotaOverride) create(ctx context.Context, op operation) error {
 }
 
 func (q *quotaOverride) update(ctx context.Context, op operation, _ quotaOverride, etag string) error {
-	body := api.Object{"quotas": quotasOf(q.Limits), "reason": q.Reason}
-	return op.write(ctx, api.Request{Method: http.MethodPut, Path: q.path(), Body: body, IfMatch: etag}, nil)
+	body := tessera.QuotasPut{Quotas: tessera.QuotaOverrides{}, Reason: q.Reason}
+	for name, limit := range q.Limits {
+		body.Quotas[name] = tessera.QuotaOverride{Limit: limit}
+	}
+	return errorOf(op.client.PutQuotas(ctx, q.TenantID, etag, body, op.write("")...))
 }
 
 func (q *quotaOverride) delete(ctx context.Context, op operation) error {

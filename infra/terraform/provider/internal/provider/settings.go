@@ -45,9 +45,20 @@ func (s *settings) encode(values api.Object) error {
 	return err
 }
 
+// tenantSettings is a tenant with all settings that the server has, also those that the SDK does not know.
+type tenantSettings struct {
+	ID       string     `json:"id"`
+	Settings api.Object `json:"settings"`
+}
+
+func getSettings(ctx context.Context, client *api.Client, slugOrID string) (owner tenantSettings, etag string, err error) {
+	etag, err = client.Get(ctx, api.Path("tenants", slugOrID), &owner)
+	return owner, etag, err
+}
+
 // identify takes all settings, because the API does not say which ones were set.
 func (s *settings) identify(ctx context.Context, op operation, id string) error {
-	owner, _, err := getTenant(ctx, op.client, id)
+	owner, _, err := getSettings(ctx, op.client, id)
 	if err != nil {
 		return err
 	}
@@ -60,7 +71,7 @@ func (s *settings) read(ctx context.Context, op operation) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	owner, etag, err := getTenant(ctx, op.client, s.TenantID)
+	owner, etag, err := getSettings(ctx, op.client, s.TenantID)
 	if err != nil {
 		return "", err
 	}
@@ -85,12 +96,16 @@ func (s *settings) update(ctx context.Context, op operation, before settings, et
 	if err != nil {
 		return err
 	}
-	return op.write(ctx, api.Request{
+	applied, err := op.client.Write(ctx, api.Request{
 		Method:  http.MethodPatch,
 		Path:    api.Path("tenants", s.TenantID),
 		Body:    api.Object{"settings": mergePatch(former, values)},
 		IfMatch: etag,
 	}, nil)
+	if err == nil && !applied {
+		op.warnOfLateNode()
+	}
+	return err
 }
 
 func (s *settings) delete(ctx context.Context, op operation) error {

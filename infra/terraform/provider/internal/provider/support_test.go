@@ -20,6 +20,16 @@ import (
 	"terraform-provider-tessera/internal/api"
 )
 
+// The lists below a tenant that several tests read.
+const (
+	certificateAuthorities = "certificate-authorities"
+	eventWebhooks          = "event-webhooks"
+	loginWebhooks          = "login-webhooks"
+	tokenIssuers           = "token-issuers"
+)
+
+type apiKeyAnswer struct{ ID string }
+
 // installation is the running Tessera that the environment names. `.ci/terraform` starts one.
 type installation struct {
 	t      *testing.T

@@ -3,7 +3,6 @@ package provider
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
 
 type tenant struct {
@@ -24,31 +24,23 @@ type tenant struct {
 	DeletionProtection types.Bool        `tfsdk:"deletion_protection"`
 }
 
-type tenantAnswer struct {
-	ID                 string            `json:"id"`
-	Slug               string            `json:"slug"`
-	Plan               string            `json:"plan"`
-	Status             string            `json:"status"`
-	Organization       *string           `json:"organization"`
-	Labels             map[string]string `json:"labels"`
-	Settings           api.Object        `json:"settings"`
-	DeletionProtection bool              `json:"deletion_protection"`
-}
-
-func (a tenantAnswer) attributes() tenant {
+func tenantOf(found *tessera.Tenant) tenant {
 	return tenant{
-		ID:                 types.StringValue(a.ID),
-		Slug:               a.Slug,
-		Plan:               a.Plan,
-		OrganizationID:     a.Organization,
-		Labels:             a.Labels,
-		DeletionProtection: types.BoolValue(a.DeletionProtection),
+		ID:                 types.StringValue(found.ID),
+		Slug:               found.Slug,
+		Plan:               found.Plan,
+		OrganizationID:     nilIfZero(found.Organization),
+		Labels:             found.Labels,
+		DeletionProtection: types.BoolValue(found.DeletionProtection),
 	}
 }
 
-func getTenant(ctx context.Context, client *api.Client, slugOrID string) (answer tenantAnswer, etag string, err error) {
-	etag, err = client.Get(ctx, api.Path("tenants", slugOrID), &answer)
-	return answer, etag, err
+func findTenantID(ctx context.Context, client *api.Client, slugOrID string) (string, error) {
+	found, err := client.GetTenant(ctx, slugOrID)
+	if err != nil {
+		return "", err
+	}
+	return found.ID, nil
 }
 
 // splitImportID reads TENANT/NAME, where TENANT is a slug or an id.
@@ -57,8 +49,8 @@ func splitImportID(ctx context.Context, client *api.Client, id string) (tenantID
 	if owner == "" || name == "" {
 		return "", "", fmt.Errorf("%q must have the form TENANT/NAME", id)
 	}
-	answer, _, err := getTenant(ctx, client, owner)
-	return answer.ID, name, err
+	tenantID, err = findTenantID(ctx, client, owner)
+	return tenantID, name, err
 }
 
 func (*tenant) schema() schema.Schema {
@@ -87,40 +79,47 @@ func (*tenant) schema() schema.Schema {
 	}
 }
 
-func (t *tenant) path() string { return api.Path("tenants", t.ID.ValueString()) }
-
 func (t *tenant) identify(_ context.Context, _ operation, id string) error {
 	t.ID = types.StringValue(id)
 	return nil
 }
 
 func (t *tenant) read(ctx context.Context, op operation) (string, error) {
-	answer, etag, err := getTenant(ctx, op.client, t.ID.ValueString())
-	*t = answer.attributes()
-	return etag, err
+	found, err := op.client.GetTenant(ctx, t.ID.ValueString())
+	if err != nil {
+		return "", err
+	}
+	*t = tenantOf(found)
+	return found.ETag, nil
 }
 
 func (t *tenant) create(ctx context.Context, op operation) error {
-	body := api.Object{"slug": t.Slug, "plan": t.Plan, "organization": t.OrganizationID, "labels": t.Labels}
-	if t.DeletionProtection.ValueBool() {
-		body["deletion_protection"] = true
+	created, err := op.client.CreateTenant(ctx, tessera.TenantCreate{
+		Slug:               t.Slug,
+		Plan:               t.Plan,
+		Organization:       t.OrganizationID,
+		Labels:             t.Labels,
+		DeletionProtection: nilIfZero(t.DeletionProtection.ValueBool()),
+	}, op.write("")...)
+	if err != nil {
+		return err
 	}
-	var answer tenantAnswer
-	err := op.write(ctx, api.Request{Method: http.MethodPost, Path: api.Path("tenants"), Body: body}, &answer)
-	t.ID, t.DeletionProtection = types.StringValue(answer.ID), types.BoolValue(answer.DeletionProtection)
-	return err
+	t.ID, t.DeletionProtection = types.StringValue(created.ID), types.BoolValue(created.DeletionProtection)
+	return nil
 }
 
 func (t *tenant) update(ctx context.Context, op operation, before tenant, etag string) error {
-	body := api.Object{"labels": mergePatch(before.Labels, t.Labels)}
+	patch := tessera.TenantPatch{Labels: tessera.Set(mergePatch(before.Labels, t.Labels))}
 	// The key of a tenant may change labels, but neither the plan nor the protection.
 	if t.Plan != before.Plan {
-		body["plan"] = t.Plan
+		patch.Plan = &t.Plan
 	}
 	if !t.DeletionProtection.Equal(before.DeletionProtection) {
-		body["deletion_protection"] = t.DeletionProtection.ValueBool()
+		patch.DeletionProtection = new(t.DeletionProtection.ValueBool())
 	}
-	return op.write(ctx, api.Request{Method: http.MethodPatch, Path: t.path(), Body: body, IfMatch: etag}, nil)
+	return errorOf(op.client.PatchTenant(ctx, t.ID.ValueString(), patch, op.write(etag)...))
 }
 
-func (t *tenant) delete(ctx context.Context, op operation) error { return op.delete(ctx, t.path()) }
+func (t *tenant) delete(ctx context.Context, op operation) error {
+	return errorOf(op.client.DeleteTenant(ctx, t.ID.ValueString(), op.write("")...))
+}

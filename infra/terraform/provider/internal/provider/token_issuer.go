@@ -14,35 +14,21 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 
 	"terraform-provider-tessera/internal/api"
+	"tessera.internal/tessera"
 )
-
-const tokenIssuers = "token-issuers"
 
 type tokenIssuer struct {
 	object
-	tokenRules
 	loginPolicy
-	Keys        *string `tfsdk:"keys"`
-	AnyAudience *bool   `tfsdk:"any_audience"`
-}
-
-// tokenRules are the attributes that have the same form in Terraform and in the API.
-type tokenRules struct {
-	Issuer        string   `tfsdk:"issuer" json:"issuer"`
-	Audience      *string  `tfsdk:"audience" json:"audience"`
-	KeysURL       *string  `tfsdk:"keys_url" json:"keys_url"`
-	Algorithms    []string `tfsdk:"algorithms" json:"algorithms"`
-	UsernameClaim string   `tfsdk:"username_claim" json:"username_claim"`
-	ClientIDClaim *string  `tfsdk:"client_id_claim" json:"client_id_claim"`
-	PolicyClaim   *string  `tfsdk:"policy_claim" json:"policy_claim"`
-}
-
-type tokenIssuerAnswer struct {
-	tokenRules
-	loginPolicyAnswer
-	Keys        api.Object `json:"keys"`
-	AnyAudience *bool      `json:"any_audience"`
-	Warnings    []string   `json:"warnings"`
+	Issuer        string                   `tfsdk:"issuer"`
+	Audience      *string                  `tfsdk:"audience"`
+	AnyAudience   *bool                    `tfsdk:"any_audience"`
+	Keys          *string                  `tfsdk:"keys"`
+	KeysURL       *string                  `tfsdk:"keys_url"`
+	Algorithms    []tessera.TokenAlgorithm `tfsdk:"algorithms"`
+	UsernameClaim string                   `tfsdk:"username_claim"`
+	ClientIDClaim *string                  `tfsdk:"client_id_claim"`
+	PolicyClaim   *string                  `tfsdk:"policy_claim"`
 }
 
 func (*tokenIssuer) schema() schema.Schema {
@@ -71,29 +57,29 @@ func (*tokenIssuer) schema() schema.Schema {
 }
 
 func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
-	var answer tokenIssuerAnswer
-	etag, err := op.client.Get(ctx, t.pathIn(tokenIssuers), &answer)
+	found, err := op.client.GetTokenIssuer(ctx, t.TenantID, t.Name)
 	if err != nil {
 		return "", err
 	}
-	t.tokenRules, t.loginPolicy = answer.tokenRules, answer.loginPolicy()
-	t.Algorithms = asSet(t.Algorithms)
+	t.Issuer, t.Audience, t.KeysURL = found.Issuer, nilIfZero(found.Audience), nilIfZero(found.KeysURL)
+	t.UsernameClaim, t.ClientIDClaim, t.PolicyClaim = found.UsernameClaim, nilIfZero(found.ClientIDClaim), nilIfZero(found.PolicyClaim)
+	t.Algorithms, t.loginPolicy = asSet(found.Algorithms), loginPolicyOf(found.PolicyName, found.Policy)
 	// With keys_url the API shows its default, which is no change of an argument that is left out.
-	isDefault := answer.KeysURL != nil && answer.AnyAudience != nil && !*answer.AnyAudience
+	isDefault := t.KeysURL != nil && found.AnyAudience != nil && !*found.AnyAudience
 	if t.AnyAudience != nil || !isDefault {
-		t.AnyAudience = answer.AnyAudience
+		t.AnyAudience = found.AnyAudience
 	}
-	for _, warning := range answer.Warnings {
+	for _, warning := range found.Warnings {
 		op.diagnostics.AddWarning("The token issuer "+t.Name+" is not safe", warning)
 	}
-	if answer.Keys == nil {
+	if keys := withoutSecrets(string(found.Keys)); keys == nil {
 		t.Keys = nil
-	} else if t.Keys == nil || !reflect.DeepEqual(withoutSecrets(*t.Keys), answer.Keys) {
-		text, err := json.Marshal(answer.Keys)
+	} else if t.Keys == nil || !reflect.DeepEqual(withoutSecrets(*t.Keys), keys) {
+		text, err := json.Marshal(keys)
 		t.Keys = new(string(text))
-		return etag, err
+		return found.ETag, err
 	}
-	return etag, nil
+	return found.ETag, nil
 }
 
 // withoutSecrets returns a key set as the API shows it: without the values of secret keys.
@@ -111,31 +97,30 @@ func withoutSecrets(keySet string) api.Object {
 }
 
 func (t *tokenIssuer) create(ctx context.Context, op operation) error {
-	return t.update(ctx, op, *t, "")
+	return createIfAbsent(ctx, op, t.Name, t)
 }
 
 func (t *tokenIssuer) update(ctx context.Context, op operation, _ tokenIssuer, etag string) error {
-	body := t.withPolicy(api.Object{
-		"issuer":          t.Issuer,
-		"audience":        t.Audience,
-		"keys_url":        t.KeysURL,
-		"algorithms":      t.Algorithms,
-		"username_claim":  t.UsernameClaim,
-		"client_id_claim": t.ClientIDClaim,
-		"policy_claim":    t.PolicyClaim,
-	})
-	if t.AnyAudience != nil {
-		body["any_audience"] = t.AnyAudience
+	body := tessera.TokenIssuerPut{
+		Issuer:        t.Issuer,
+		Audience:      t.Audience,
+		AnyAudience:   t.AnyAudience,
+		KeysURL:       t.KeysURL,
+		Algorithms:    t.Algorithms,
+		UsernameClaim: &t.UsernameClaim,
+		ClientIDClaim: t.ClientIDClaim,
+		PolicyClaim:   t.PolicyClaim,
+		PolicyName:    t.PolicyName,
+		Policy:        t.ownPolicy(),
 	}
 	if t.Keys != nil {
-		if !json.Valid([]byte(*t.Keys)) {
+		if body.Keys = json.RawMessage(*t.Keys); !json.Valid(body.Keys) {
 			return errors.New("keys must be JSON: use jsonencode({ keys = [ … ] }) or file()")
 		}
-		body["keys"] = json.RawMessage(*t.Keys)
 	}
-	return t.put(ctx, op, tokenIssuers, body, etag, nil)
+	return errorOf(op.client.PutTokenIssuer(ctx, t.TenantID, t.Name, body, op.write(etag)...))
 }
 
 func (t *tokenIssuer) delete(ctx context.Context, op operation) error {
-	return op.delete(ctx, t.pathIn(tokenIssuers))
+	return errorOf(op.client.DeleteTokenIssuer(ctx, t.TenantID, t.Name, op.write("")...))
 }

@@ -2,8 +2,6 @@ package provider
 
 import (
 	"context"
-	"fmt"
-	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
@@ -11,12 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
-	"terraform-provider-tessera/internal/api"
-)
-
-const (
-	eventWebhooks = "event-webhooks"
-	loginWebhooks = "login-webhooks"
+	"tessera.internal/tessera"
 )
 
 // webhook is what both types of webhook share.
@@ -26,14 +19,6 @@ type webhook struct {
 	Secret        types.String `tfsdk:"secret"`
 	SecretVersion types.Int64  `tfsdk:"secret_version"`
 	Overlap       *int64       `tfsdk:"secret_overlap_seconds"`
-}
-
-type webhookAnswer struct {
-	loginPolicyAnswer
-	URL          string   `json:"url"`
-	Secret       *string  `json:"secret"`
-	Events       []string `json:"events"`
-	CacheSeconds int64    `json:"cache_seconds"`
 }
 
 func webhookAttributes() attributes {
@@ -71,25 +56,13 @@ func (keepUntilRotation) PlanModifyString(ctx context.Context, req planmodifier.
 	}
 }
 
-// write puts the webhook, and gets a new secret if the plan expects one.
-func (w *webhook) write(ctx context.Context, op operation, list string, body api.Object, etag string) error {
-	body["url"] = w.URL
-	var answer webhookAnswer
-	if err := w.put(ctx, op, list, body, etag, &answer); err != nil || !w.Secret.IsUnknown() {
-		return err
+// keepSecret stores the secret of a response if the plan expects a new one, and reports whether one is still missing.
+// Only the response that creates a webhook has its secret. If that response was lost, nobody knows the secret.
+func (w *webhook) keepSecret(secret tessera.Secret) (needsRotation bool) {
+	if w.Secret.IsUnknown() && secret != "" {
+		w.Secret = secretValue(secret)
 	}
-	// Only the answer that creates a webhook has its secret. If that answer was lost, nobody knows the secret.
-	if answer.Secret == nil {
-		rotation := api.Request{Method: http.MethodPost, Path: w.pathIn(list) + "/rotate"}
-		if w.Overlap != nil {
-			rotation.Query = fmt.Sprint("overlap_seconds=", *w.Overlap)
-		}
-		if err := op.write(ctx, rotation, &answer); err != nil {
-			return err
-		}
-	}
-	w.Secret = types.StringPointerValue(answer.Secret)
-	return nil
+	return w.Secret.IsUnknown()
 }
 
 type eventWebhook struct {
@@ -104,28 +77,39 @@ func (*eventWebhook) schema() schema.Schema {
 }
 
 func (w *eventWebhook) read(ctx context.Context, op operation) (string, error) {
-	var answer webhookAnswer
-	etag, err := op.client.Get(ctx, w.pathIn(eventWebhooks), &answer)
-	w.URL, w.Events = answer.URL, asSet(answer.Events)
-	return etag, err
+	found, err := op.client.GetEventWebhook(ctx, w.TenantID, w.Name)
+	if err != nil {
+		return "", err
+	}
+	w.URL, w.Events = found.URL, asSet(found.Events)
+	return found.ETag, nil
 }
 
 func (w *eventWebhook) create(ctx context.Context, op operation) error {
-	return w.update(ctx, op, *w, "")
+	return createIfAbsent(ctx, op, w.Name, w)
 }
 
 func (w *eventWebhook) update(ctx context.Context, op operation, _ eventWebhook, etag string) error {
-	return w.write(ctx, op, eventWebhooks, api.Object{"events": w.Events}, etag)
+	body := tessera.EventWebhookPut{URL: w.URL, Events: w.Events}
+	stored, err := op.client.PutEventWebhook(ctx, w.TenantID, w.Name, body, op.write(etag)...)
+	if err != nil || !w.keepSecret(stored.Secret) {
+		return err
+	}
+	options := append(op.write(""), tessera.RotateEventWebhookParams{OverlapSeconds: w.Overlap})
+	if stored, err = op.client.RotateEventWebhook(ctx, w.TenantID, w.Name, options...); err == nil {
+		w.Secret = secretValue(stored.Secret)
+	}
+	return err
 }
 
 func (w *eventWebhook) delete(ctx context.Context, op operation) error {
-	return op.delete(ctx, w.pathIn(eventWebhooks))
+	return errorOf(op.client.DeleteEventWebhook(ctx, w.TenantID, w.Name, op.write("")...))
 }
 
 type loginWebhook struct {
 	webhook
 	loginPolicy
-	CacheSeconds int64 `tfsdk:"cache_seconds"`
+	CacheSeconds *int64 `tfsdk:"cache_seconds"`
 }
 
 func (*loginWebhook) schema() schema.Schema {
@@ -140,20 +124,31 @@ func (*loginWebhook) schema() schema.Schema {
 }
 
 func (w *loginWebhook) read(ctx context.Context, op operation) (string, error) {
-	var answer webhookAnswer
-	etag, err := op.client.Get(ctx, w.pathIn(loginWebhooks), &answer)
-	w.URL, w.CacheSeconds, w.loginPolicy = answer.URL, answer.CacheSeconds, answer.loginPolicy()
-	return etag, err
+	found, err := op.client.GetLoginWebhook(ctx, w.TenantID, w.Name)
+	if err != nil {
+		return "", err
+	}
+	w.URL, w.CacheSeconds, w.loginPolicy = found.URL, found.CacheSeconds, loginPolicyOf(found.PolicyName, found.Policy)
+	return found.ETag, nil
 }
 
 func (w *loginWebhook) create(ctx context.Context, op operation) error {
-	return w.update(ctx, op, *w, "")
+	return createIfAbsent(ctx, op, w.Name, w)
 }
 
 func (w *loginWebhook) update(ctx context.Context, op operation, _ loginWebhook, etag string) error {
-	return w.write(ctx, op, loginWebhooks, w.withPolicy(api.Object{"cache_seconds": w.CacheSeconds}), etag)
+	body := tessera.LoginWebhookPut{URL: w.URL, CacheSeconds: new(int(*w.CacheSeconds)), PolicyName: w.PolicyName, Policy: w.ownPolicy()}
+	stored, err := op.client.PutLoginWebhook(ctx, w.TenantID, w.Name, body, op.write(etag)...)
+	if err != nil || !w.keepSecret(stored.Secret) {
+		return err
+	}
+	options := append(op.write(""), tessera.RotateLoginWebhookParams{OverlapSeconds: w.Overlap})
+	if stored, err = op.client.RotateLoginWebhook(ctx, w.TenantID, w.Name, options...); err == nil {
+		w.Secret = secretValue(stored.Secret)
+	}
+	return err
 }
 
 func (w *loginWebhook) delete(ctx context.Context, op operation) error {
-	return op.delete(ctx, w.pathIn(loginWebhooks))
+	return errorOf(op.client.DeleteLoginWebhook(ctx, w.TenantID, w.Name, op.write("")...))
 }
