@@ -164,6 +164,7 @@ fn attach(client: &ClientId) -> AttachRequest {
         },
         owner: Arc::new(Nobody),
         will: None,
+        log: tessera_inbox::AttachLog::Nothing,
     }
 }
 

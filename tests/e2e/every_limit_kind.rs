@@ -38,9 +38,10 @@ const AMOUNTS: [(&str, Use, u64, u8); 4] = [
 ];
 
 #[test]
-fn each_kind_of_limit_that_nodes_enforce_has_a_case() {
+fn each_kind_of_limit_that_devices_notice_has_a_case() {
     let is_tested = |name| name == rates::LIMIT || AMOUNTS.iter().any(|case| case.0 == name);
-    for row in LIMITS.iter().filter(|row| row.kind != LimitKind::Api) {
+    let is_noticed = |kind| !matches!(kind, LimitKind::Api | LimitKind::History);
+    for row in LIMITS.iter().filter(|row| is_noticed(row.kind)) {
         let mut tested = LIMITS.iter().filter(|other| is_tested(other.name));
         assert!(
             tested.any(|other| discriminant(&other.kind) == discriminant(&row.kind)),

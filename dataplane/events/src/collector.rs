@@ -8,6 +8,7 @@ use std::time::Duration;
 use tessera_tenancy::TenantId;
 
 use crate::event::Event;
+use crate::logged::LogReaders;
 use crate::sample::Samples;
 
 /// A type of event that a busy or broken device causes again and again. Only some are told.
@@ -48,6 +49,7 @@ pub struct Events(Arc<Collectors>);
 #[derive(Debug, Default)]
 struct Collectors {
     collectors: Vec<Arc<dyn EventCollector>>,
+    log_readers: Option<Arc<dyn LogReaders>>,
     /// Increased when the answers of [`EventCollector::wants`] may change.
     generation: AtomicU64,
 }
@@ -58,8 +60,27 @@ impl Events {
     pub fn new(collectors: Vec<Arc<dyn EventCollector>>) -> Self {
         Self(Arc::new(Collectors {
             collectors,
-            generation: AtomicU64::new(0),
+            ..Collectors::default()
         }))
+    }
+
+    /// The same, and events that go into a tenant's event log instead are read by `readers`.
+    #[must_use]
+    pub fn with_log_readers(
+        collectors: Vec<Arc<dyn EventCollector>>,
+        readers: Arc<dyn LogReaders>,
+    ) -> Self {
+        Self(Arc::new(Collectors {
+            collectors,
+            log_readers: Some(readers),
+            ..Collectors::default()
+        }))
+    }
+
+    /// Who reads the event logs of tenants.
+    #[must_use]
+    pub fn log_readers(&self) -> Option<&dyn LogReaders> {
+        self.0.log_readers.as_deref()
     }
 
     /// Whether nobody collects events.

@@ -33,8 +33,10 @@ pub enum Event {
         device: Device,
         /// Who ended it.
         ended_by: EndedBy,
-        /// Why.
+        /// Why, for people.
         reason: String,
+        /// Why, for programs: such as `taken_over`.
+        cause: String,
     },
     /// A device could not connect.
     ConnectionRefused(RefusedConnection),
@@ -182,6 +184,13 @@ impl Event {
             Self::MessagesDropped { .. } => "tessera.messages.dropped.v1",
             Self::EventsDropped { .. } => "tessera.events.dropped.v1",
         }
+    }
+
+    /// Its members as a JSON object.
+    #[must_use]
+    pub fn data(&self) -> String {
+        // Serialising cannot fail: no map has keys that are not text.
+        serde_json::to_string(self).unwrap_or_default()
     }
 
     /// The client identifier that it is about, if there is one.

@@ -11,6 +11,7 @@
 //! - [`Events`]: hands events over. [`TenantEvents`]: the same for a tenant with connections, whose answer to "does
 //!   anybody want events?" costs two reads of memory.
 //! - [`EventCollector`]: who gets events. To add one, implement it and name it where the node starts.
+//! - [`LogEvent`]: an event that went through a tenant's event log instead. [`LogReaders`]: who gets those.
 //!
 //! # Invariants
 //! - Reporting never waits: not for the network, and not for another tenant.
@@ -19,8 +20,10 @@
 #![warn(missing_docs)]
 
 mod collector;
+mod envelope;
 mod event;
 mod log;
+mod logged;
 mod message;
 mod refused;
 mod sample;
@@ -29,5 +32,6 @@ mod webhooks;
 pub use collector::{EventCollector, Events, Occurrence, Sampled, TenantEvents};
 pub use event::{Device, EndedBy, Event, RefusedConnection, SHORT_TEXT_MAX, short_text};
 pub use log::LogCollector;
+pub use logged::{LogEvent, LogReaders};
 pub use refused::{LISTED_MAX, MERGED_FOR, RefusedConnections};
 pub use webhooks::{Webhooks, bounds};

@@ -1,41 +1,21 @@
-//! The form in which events leave the node: `CloudEvents` 1.0 as JSON.
+//! Encodes an event that does not go through a tenant's event log.
 
-use serde::Serialize;
 use tessera_tenancy::TenantId;
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use crate::collector::Occurrence;
-
-#[derive(Serialize)]
-struct CloudEvent<'a> {
-    specversion: &'static str,
-    id: &'a str,
-    source: &'a str,
-    r#type: &'static str,
-    time: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    subject: Option<&'a str>,
-    datacontenttype: &'static str,
-    data: &'a crate::event::Event,
-}
+use crate::envelope::Envelope;
 
 /// One event. `id` names it among all events of the tenant.
 pub(crate) fn encode(tenant: TenantId, id: &str, occurrence: &Occurrence) -> String {
-    let at = i128::from(occurrence.at_ms) * 1_000_000;
-    let time = OffsetDateTime::from_unix_timestamp_nanos(at).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    let event = CloudEvent {
-        specversion: "1.0",
+    let Occurrence { at_ms, event } = occurrence;
+    let envelope = Envelope {
+        tenant,
         id,
-        source: &format!("/tenants/{tenant}"),
-        r#type: occurrence.event.type_name(),
-        time: &time.format(&Rfc3339).unwrap_or_default(),
-        subject: occurrence.event.client_id(),
-        datacontenttype: "application/json",
-        data: &occurrence.event,
+        type_name: event.type_name(),
+        at_ms: *at_ms,
+        subject: event.client_id(),
     };
-    // Serialising these types cannot fail: no map has keys that are not text.
-    serde_json::to_string(&event).unwrap_or_default()
+    envelope.encode(event)
 }
 
 #[cfg(test)]
@@ -68,6 +48,7 @@ mod tests {
             device: device(),
             ended_by: EndedBy::Server,
             reason: "the credential was revoked".into(),
+            cause: "credential_revoked".into(),
         };
         let golden = json!({
             "specversion": "1.0",
@@ -78,7 +59,7 @@ mod tests {
             "subject": "s7",
             "datacontenttype": "application/json",
             "data": {"client_id": "s7", "username": "sensor-7", "address": "192.0.2.7",
-                "ended_by": "server", "reason": "the credential was revoked"},
+                "ended_by": "server", "reason": "the credential was revoked", "cause": "credential_revoked"},
         });
         assert_eq!(encoded(event), golden);
     }

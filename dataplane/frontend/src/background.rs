@@ -12,6 +12,7 @@ use tessera_dist::Dist;
 use tessera_events::Events;
 use tessera_inbox::{Inbox, SessionEnd};
 use tessera_retain::Retain;
+use tessera_tenancy::is_http_client;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
@@ -63,8 +64,13 @@ impl Background {
     async fn expire_sessions(&self) -> bool {
         match self.inbox.expire(self.environment.now_ms()).await {
             Ok(expired) => {
-                for (tenant, client) in &expired.clients {
-                    let event = session_ended(client, SessionEnd::Expired);
+                let devices = expired.clients.iter();
+                for (tenant, client) in devices.filter(|(_, id)| !is_http_client(id.as_bytes())) {
+                    // An open log has the event from the command which ended the session.
+                    if self.inbox.has_open_log(*tenant) {
+                        continue;
+                    }
+                    let event = session_ended(client.as_bytes(), SessionEnd::Expired);
                     self.events
                         .report(*tenant, self.environment.date_ms(), event);
                 }

@@ -22,6 +22,8 @@ mod inbox_delivery;
 mod inbox_session;
 mod large_packets;
 mod mailbox;
+mod presence;
+mod preview;
 mod publish;
 mod rate;
 mod read;
@@ -38,6 +40,7 @@ mod subscribe;
 mod subscription_error;
 mod subscription_state;
 mod subscriptions;
+mod traced;
 mod turn;
 mod writer;
 

@@ -25,6 +25,7 @@ use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
 use crate::connection::Connection;
 use crate::counts::{AllCounts, TenantCounts};
+use crate::event_log::readers;
 use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::{DropReason, Metrics};
@@ -96,6 +97,7 @@ impl Frontend {
         state.tasks.spawn(turn_wheel(Arc::clone(&state)));
         state.tasks.spawn(watch_delays(Arc::clone(&state)));
         state.tasks.spawn(will::publish_due(Arc::clone(&state)));
+        state.tasks.spawn(readers::run(Arc::clone(&state)));
         state
             .tasks
             .spawn(system_topics::publish(Arc::clone(&state)));
@@ -319,8 +321,9 @@ impl Listener for ConfigListener {
         match change {
             ConfigChange::TenantSet { tenant, record } => {
                 let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);
-                let before = wide();
+                let (before, was_log_on) = (wide(), state.is_log_configured(tenant));
                 limits.set(tenant, record);
+                state.reconsider_log(tenant, was_log_on);
                 if wide() != before {
                     // Each connection checks its subscriptions again.
                     connections.objects_changed(tenant);
@@ -347,7 +350,11 @@ impl Listener for ConfigListener {
             ConfigChange::CredentialRemoved { tenant, id } => {
                 connections.end_credential(tenant, id);
             }
-            ConfigChange::ObjectsChanged { tenant } => connections.objects_changed(tenant),
+            ConfigChange::ObjectsChanged { tenant } => {
+                state.end_banned(tenant);
+                state.reconsider_log(tenant, false);
+                connections.objects_changed(tenant);
+            }
         }
     }
 }

@@ -11,7 +11,7 @@
 //!
 //! The path of a message:
 //! - `stream` defines the byte stream to a device, over TCP or another protocol ([`DeviceStream`]).
-//! - `connection` is the task that serves one device.
+//! - `connection` is the task that serves one device. `http_login` tells the HTTP requests on a connection who they are.
 //! - `publish` finds the receivers of a message and hands it to them. It also publishes wills and `$SYS` topics.
 //! - `outbox` holds the messages that wait for one client.
 //! - `tenant` holds what this node keeps in memory for each tenant.
@@ -26,7 +26,9 @@
 //! - `connected` finds this node's connections from outside their tasks.
 //! - `management` carries out the control plane's requests about clients, sessions and subscriptions.
 //! - `counts` counts the messages and bytes of each tenant, and `metrics` those of all tenants ([`Metrics`]).
+//! - `diagnostics` keeps each tenant's last drops and live traces.
 //! - `usage` measures what tenants use of their limits ([`UsageMeter`]), and reads their meters ([`MeterReader`]).
+//! - `event_log` runs the readers of each tenant's event log, and says how its events look.
 //! - `background` removes what has expired or ended ([`Background`]).
 //!
 //! # Invariants
@@ -55,13 +57,17 @@
 //!   publishes are refused with the reason until the tenant has kept the rate for a second.
 
 mod background;
+mod bans;
 mod clock;
 mod cluster;
 mod connected;
 mod connection;
 mod counts;
+mod diagnostics;
+mod event_log;
 mod fairness;
 mod frontend;
+mod http_login;
 mod management;
 mod metrics;
 mod outbox;
@@ -76,8 +82,12 @@ mod usage;
 
 pub use background::Background;
 pub use clock::Environment;
+pub use event_log::LogError;
+pub use event_log::render::{LastEnd, LastSeen};
 pub use frontend::{Frontend, Services, TenantLive};
+pub use http_login::HttpLogin;
 pub use management::error::RequestError;
+pub use management::event_log::{EventPage, EventQuery, LastSeenPage, ReaderStatus};
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
@@ -85,7 +95,7 @@ pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
 pub use served_slots::ServedSlots;
 pub use stores::{Stores, StoresError};
 pub use stream::DeviceStream;
-pub use tessera_events::Events;
-pub use tessera_login::{LoginOptions, Peer, PeerDetails};
+pub use tessera_events::{Events, LogEvent, LogReaders};
+pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails};
 pub use usage::meter_reader::MeterReader;
 pub use usage::{UsageMeter, UsageReports};

@@ -2,12 +2,21 @@
 //!
 //! `requests` dispatches them. `clients` lists clients, and `client_search` those that match a filter. `sessions` ends
 //! connections and sessions, and `subscriptions` lists and changes subscriptions. `credentials` tells which credentials are
-//! in use.
+//! in use. `stored` dispatches the requests about `retained` messages, `queues` and the `receivers` of a topic.
+//! `diagnosis` inspects a client, previews a policy, and serves traces.
+//! `event_log` reads events and when clients were last seen.
 
 mod client_search;
 mod clients;
 mod credentials;
+mod diagnosis;
 pub(crate) mod error;
+pub(crate) mod event_log;
+mod excerpt;
+mod queues;
+mod receivers;
 mod requests;
+mod retained;
 mod sessions;
+mod stored;
 mod subscriptions;

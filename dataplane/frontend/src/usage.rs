@@ -178,18 +178,34 @@ impl UsageMeter {
             if level > told
                 && let (Some(percent), Some(value)) = (level, value_of(limits, code))
             {
-                let event = || Event::LimitUsage {
+                let event = Event::LimitUsage {
                     limit: code.name(),
                     value,
                     usage,
                     percent,
                 };
-                let events = self.state.events.of_tenant(limits.tenant());
-                events.report(|| self.state.environment.date_ms(), event);
+                self.tell(limits, event);
             }
             let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
             levels.extend(level.max(kept).map(|level| (code, level)));
         }
+    }
+
+    /// Measuring does not wait for the tenant's log. If that does not take the event, the collectors get it.
+    fn tell(&self, limits: &TenantLimits, event: Event) {
+        let (state, tenant) = (Arc::clone(&self.state), limits.tenant());
+        if state.log_bounds(limits).is_none() {
+            return state
+                .events
+                .report(tenant, state.environment.date_ms(), event);
+        }
+        self.state.detach(async move {
+            if state.note_event(tenant, event.clone()).await.is_err() {
+                state
+                    .events
+                    .report(tenant, state.environment.date_ms(), event);
+            }
+        });
     }
 }
 

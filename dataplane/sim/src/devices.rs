@@ -11,6 +11,7 @@
 //! - [`World`], [`Wire`]: what a run gives its clients. [`start`]: all clients of a tenant.
 //! - `device`: a client with random actions. `reader`: a client that reads retained messages. `dashboard`: subscribes
 //!   while a sensor retains values. `keeper`: publishes the messages that the run itself needs ([`set_sentinel`]).
+//! - `presence`: a client that collects events, and clients that never come back.
 //! - `session`: creates and handles packets, without a connection. `client_connection`: sends and receives them.
 //!   `names`: topics and filters.
 //! - [`Phases`]: what clients should do now. [`settle`]: waits until all of them are idle. `take_turns`: lets them
@@ -29,6 +30,7 @@ mod idle;
 mod keeper;
 mod names;
 mod phases;
+pub(crate) mod presence;
 mod reader;
 mod recorder;
 mod session;

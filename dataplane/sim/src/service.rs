@@ -32,6 +32,7 @@
 //! - `clock`: the clock of a machine, which may be wrong.
 //! - `network`: how a process calls others, also through a relay.
 //! - `pipe`: a connection, in bytes. What clients do with it is in [`devices`](crate::devices).
+//! - `presence`: checks the event log, which about half of the runs have. `log_reader`: reads it as a webhook does.
 //! - `counted`: the figures that nodes and clients must agree on.
 //!
 //! # Decisions
@@ -51,6 +52,7 @@ mod clock;
 mod counted;
 mod environment;
 mod faults;
+mod log_reader;
 mod members;
 mod network;
 pub(crate) mod node;
@@ -59,6 +61,7 @@ mod outcome;
 pub(crate) mod pipe;
 mod placement;
 pub(crate) mod plan;
+mod presence;
 mod run;
 pub(crate) mod tenants;
 mod topology;

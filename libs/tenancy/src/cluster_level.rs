@@ -23,6 +23,12 @@ impl ClusterLevel {
     pub const ORDERED_DELIVERY: Self = Self(4);
     /// A third node relays the calls between two nodes that cannot reach each other.
     pub const RELAY: Self = Self(4);
+    /// A refused QoS 2 publish keeps its number, for the case that its client does not get the refusal.
+    pub const REFUSED_PUBLISHES: Self = Self(4);
+    /// The inbox stores the event log of tenants.
+    pub const EVENT_LOG: Self = Self(4);
+    /// Queued messages can be dropped on request.
+    pub const DROP_QUEUED: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

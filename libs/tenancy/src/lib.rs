@@ -14,6 +14,7 @@
 //! - [`change`]: what the control plane pushes and how a frame is signed.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //! - [`metering`]: what tenants have used.
+//! - [`EventCursor`]: a position in a tenant's event log.
 //! - [`CheckIn`]: how a node asks whether it belongs to the installation.
 //!
 //! # Invariants
@@ -42,6 +43,7 @@ mod base32;
 mod check_in;
 mod cluster_level;
 mod cluster_request;
+mod event_cursor;
 mod hex;
 mod key_file;
 
@@ -52,6 +54,7 @@ pub use change::{
 pub use check_in::{AcceptedCluster, CheckIn, CheckInResponse, NodeProfile};
 pub use cluster_level::ClusterLevel;
 pub use cluster_request::ClusterRequest;
+pub use event_cursor::{EventCursor, EventCursorError};
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{

@@ -136,6 +136,14 @@ settings! {
         /// It is granted, and gets only the messages that the policy allows, as in mosquitto.
         Filter = "filter",
     }
+    /// Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs
+    /// level 4.
+    event_log: EventLog, if_unset: Off, values: {
+        /// Events go only to webhooks, from memory. Switching the log off removes it.
+        Off = "off",
+        /// Events of later connections are stored, and also published below `$SYS/events/`.
+        On = "on",
+    }
 }
 
 impl SettingRow {

@@ -1,10 +1,9 @@
 //! The event that tells a tenant that a stored session has ended.
 
-use tessera_events::{Event, short_text};
+use tessera_events::Event;
 use tessera_inbox::SessionEnd;
-use tessera_mqtt::ClientId;
 
-pub(crate) fn session_ended(client: &ClientId, end: SessionEnd) -> Event {
+pub(crate) fn session_ended(client: &[u8], end: SessionEnd) -> Event {
     ended(
         client,
         match end {
@@ -16,13 +15,13 @@ pub(crate) fn session_ended(client: &ClientId, end: SessionEnd) -> Event {
 }
 
 /// It was deleted over the REST API.
-pub(crate) fn deleted_session(client: &ClientId) -> Event {
+pub(crate) fn deleted_session(client: &[u8]) -> Event {
     ended(client, "deleted")
 }
 
-fn ended(client: &ClientId, reason: &'static str) -> Event {
+fn ended(client: &[u8], reason: &'static str) -> Event {
     Event::SessionEnded {
-        client_id: short_text(&String::from_utf8_lossy(client.as_bytes())),
+        client_id: String::from_utf8_lossy(client).into_owned(),
         reason,
     }
 }

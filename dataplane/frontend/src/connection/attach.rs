@@ -35,6 +35,7 @@ impl Connection {
     ) -> Result<Attached, Refusal> {
         let request = AttachRequest {
             tenant: tenant.id,
+            log: self.attach_log(request, (tenant, identity), &client),
             client,
             principal: identity.principal,
             arrived_ms,

@@ -34,6 +34,7 @@ impl Connection {
     pub(super) async fn close(mut self, end: End) {
         tracing::debug!(peer = %self.peer, ?end, "connection ended");
         self.store_last_publishes(&end).await;
+        let pending_disconnect = self.report_ended(&end);
         let Some(session) = &mut self.session else {
             self.state.metrics.connects_refused.add(1);
             if self.write_last_packets(&end).await {
@@ -59,7 +60,7 @@ impl Connection {
             return;
         };
         self.state.metrics.connections.add(-1);
-        self.report_ended(&session, &end);
+        session.trace_closed(&end);
         let is_stored = session.inbox.has_queue();
         session.tenant.stored_online.add(-i64::from(is_stored));
         session.tenant.counts.note_disconnected();
@@ -73,6 +74,9 @@ impl Connection {
                 .store_last_acknowledgement(&state, acknowledged_below)
                 .await;
             session.detach(&state, &end, loans).await;
+            if let Some(pending) = pending_disconnect {
+                state.inbox.finish_disconnect(*pending).await;
+            }
         };
         tokio::pin!(detaching);
         // A client that sent DISCONNECT and connects again at once must find its session as it left it. Other clients

@@ -381,19 +381,19 @@ impl Connection {
     }
 
     /// Adds the CONNACK to the write buffer and resumes unfinished handshakes.
-    fn begin(&mut self, session: Session, attached: Attached, assigned: Option<ClientId>) {
+    fn begin(&mut self, mut session: Session, mut attached: Attached, assigned: Option<ClientId>) {
         // Certificates take kilobytes, and nobody needs them any more.
         self.peer.details = None;
         let session_present = attached.session_present;
         let accepted = Accepted {
             session_present,
             assigned_client_id: assigned,
-            unreleased: attached.received_qos2,
+            unreleased: std::mem::take(&mut attached.received_qos2),
             ..Accepted::default()
         };
         self.inbound.accept(accepted, &mut self.unwritten);
         self.write_position = WritePosition::BeforeConnack;
-        let released: Vec<Sequence> = attached.released.into_iter().map(Sequence).collect();
+        let released: Vec<Sequence> = attached.released.iter().copied().map(Sequence).collect();
         session.outbox.with(|outbound, out| {
             outbound.resume(Sequence(attached.cursor), &released, out);
         });
@@ -408,8 +408,7 @@ impl Connection {
             self.state
                 .observe(&session.tenant.limits, LimitCode::Sessions);
         }
-        session.report_session_ended(&self.state, attached.ended);
-        self.report_connected(&session, session_present);
+        self.report_started(&mut session, &attached);
         self.session = Some(Box::new(session));
     }
 

@@ -1,47 +1,16 @@
-//! What a connection tells its tenant: an event for each, made only if somebody wants it.
+//! Tells a tenant what was refused: an event for each, made only if somebody wants it.
 
-use tessera_events::{Device, EndedBy, Event, RefusedConnection, Sampled, short_text};
-use tessera_inbox::SessionEnd;
+use tessera_events::{Device, Event, RefusedConnection, Sampled, short_text};
 use tessera_limits::Refusal as LimitRefusal;
 use tessera_login::{Attempt, Identity, Refused};
-use tessera_mqtt::{ClientId, ProtocolVersion, ReasonCode};
+use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest, is_dot_segment};
 
+use super::Connection;
 use super::session::Session;
-use super::{Connection, End};
-use crate::background::ended::session_ended;
 use crate::state::FrontendState;
 
 impl Connection {
-    pub(super) fn report_connected(&self, session: &Session, session_present: bool) {
-        let events = &session.tenant.counts.events;
-        let date_ms = || self.state.environment.date_ms();
-        events.report(date_ms, || Event::ClientConnected {
-            device: self.device(session),
-            protocol: protocol(self.inbound.version()),
-            session_present,
-        });
-        if !session_present && session.inbox.is_persistent() {
-            events.report(date_ms, || Event::SessionBegun {
-                device: self.device(session),
-                expiry_seconds: self.inbound.session_expiry_seconds(),
-            });
-        }
-    }
-
-    pub(super) fn report_ended(&self, session: &Session, end: &End) {
-        let date_ms = || self.state.environment.date_ms();
-        let events = &session.tenant.counts.events;
-        events.report(date_ms, || {
-            let (ended_by, reason) = reason_of(end);
-            Event::ClientDisconnected {
-                device: self.device(session),
-                ended_by,
-                reason,
-            }
-        });
-    }
-
     /// The device has logged in, but gets no session.
     pub(super) fn report_refused(
         &self,
@@ -49,6 +18,7 @@ impl Connection {
         client: Option<&ClientId>,
         refusal: &Refusal,
     ) {
+        self.trace_refused(identity, client, refusal);
         if self.state.events.is_off() {
             return;
         }
@@ -127,20 +97,10 @@ impl Connection {
     }
 }
 
-impl Session {
-    /// The device's stored session has ended, if `end` says why.
-    pub(super) fn report_session_ended(&self, state: &FrontendState, end: Option<SessionEnd>) {
-        let events = &self.tenant.counts.events;
-        if let Some(end) = end {
-            let event = || session_ended(self.outbox.client(), end);
-            events.report(|| state.environment.date_ms(), event);
-        }
-    }
-}
-
 impl FrontendState {
     /// A device has not shown who it is. Unless it named a tenant, nobody is told.
     pub(super) fn report_refused_login(&self, attempt: &Attempt<'_>, refused: &Refused) {
+        self.trace_refused_login(attempt, refused);
         let tenant = refused.tenant;
         let Some((tenant, record)) = tenant.and_then(|id| Some((id, self.config.tenant(id)?)))
         else {
@@ -173,39 +133,6 @@ fn client_text(client: Option<&[u8]>) -> String {
     short_text(&String::from_utf8_lossy(client.unwrap_or_default()))
 }
 
-const fn protocol(version: Option<ProtocolVersion>) -> &'static str {
-    match version {
-        Some(ProtocolVersion::V31) => "MQTT 3.1",
-        Some(ProtocolVersion::V311) => "MQTT 3.1.1",
-        Some(ProtocolVersion::V5) => "MQTT 5",
-        None => "",
-    }
-}
-
-fn reason_of(end: &End) -> (EndedBy, String) {
-    match end {
-        End::Client(disconnect) if disconnect.reason == ReasonCode::Success => {
-            (EndedBy::Client, "the device disconnected".into())
-        }
-        End::Client(disconnect) => {
-            let text = format!("the device disconnected with {}", disconnect.reason);
-            (EndedBy::Client, text)
-        }
-        End::Lost => (EndedBy::Network, "the connection was lost".into()),
-        End::WriteTimeout => (EndedBy::Server, "the device took no data any more".into()),
-        End::Server(reason) => (EndedBy::Server, reason.text().into()),
-        End::Error(refusal) => {
-            let text = refusal.detail.text.as_deref().map(short_text);
-            (
-                EndedBy::Server,
-                text.unwrap_or_else(|| refusal.reason.to_string()),
-            )
-        }
-        // Only a connection without a session is refused.
-        End::Refused => (EndedBy::Server, "the connection was refused".into()),
-    }
-}
-
 /// A name for a refusal after the login, and what to do.
 fn advice(refusal: &Refusal, client: Option<&ClientId>) -> (&'static str, &'static str) {
     let reason = refusal.reason;
@@ -228,6 +155,9 @@ fn advice(refusal: &Refusal, client: Option<&ClientId>) -> (&'static str, &'stat
             "Give each device a client identifier of its own. If this device has only changed its login, see the \
              setting `session_handover`, or delete its stored session.",
         );
+    }
+    if reason == ReasonCode::Banned {
+        return ("banned", "Delete that ban, or wait until it ends.");
     }
     if reason == ReasonCode::NotAuthorized {
         return ("not_allowed", "Change the policy, or the device.");

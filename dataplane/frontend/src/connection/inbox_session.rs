@@ -4,8 +4,8 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_inbox::{Attached, Inbox, SessionError, SessionKind, SessionRef};
-use tessera_mqtt::{PacketId, Qos};
+use tessera_inbox::{Attached, Inbox, LoggedConnection, SessionError, SessionKind, SessionRef};
+use tessera_mqtt::{Message, PacketId, Qos};
 use tessera_session::InboundPublish;
 
 use crate::state::FrontendState;
@@ -18,6 +18,10 @@ pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(crate) struct InboxSession {
     pub(crate) session: SessionRef,
+    /// See [`Attached::logged`].
+    pub(super) logged: Option<LoggedConnection>,
+    /// The collectors of events were told of this connection, so they get its end too.
+    pub(super) is_reported: bool,
     /// The session is transient, and has a queue only for shared subscriptions. The connection numbers all messages
     /// to the client itself.
     pub(super) has_shared_queue: bool,
@@ -45,6 +49,8 @@ impl InboxSession {
     pub(crate) fn new(attached: &Attached) -> Self {
         Self {
             session: attached.session.clone(),
+            logged: attached.logged,
+            is_reported: false,
             has_shared_queue: false,
             next_fetch: attached.cursor,
             is_resumed: attached.session_present,
@@ -111,6 +117,18 @@ impl InboxSession {
         async move { inbox.qos2_received(&session, id).await }
     }
 
+    /// Stores that a QoS 2 message of the client is refused. The refusal leaves after this.
+    pub(crate) fn qos2_refused(
+        &self,
+        state: &Arc<FrontendState>,
+        id: PacketId,
+        message: &Message,
+    ) -> impl Future<Output = Result<(), SessionError>> + Send + use<> {
+        let (inbox, session, message) =
+            (state.inbox.clone(), self.session.clone(), message.clone());
+        async move { inbox.qos2_refused(&session, id, &message).await }
+    }
+
     /// Frees the packet identifier of a QoS 2 message of the client for another message.
     pub(crate) fn released(
         &self,
@@ -130,7 +148,9 @@ impl InboxSession {
     ) -> Option<PacketId> {
         let may_be = publish.dup && publish.message.qos == Qos::ExactlyOnce && self.is_persistent();
         let id = publish.packet_id.filter(|_| may_be)?;
-        let has_begun = state.inbox.qos2_has_begun(&self.session, id);
+        let has_begun = state
+            .inbox
+            .qos2_has_begun(&self.session, id, &publish.message);
         has_begun.unwrap_or(true).then_some(id)
     }
 }

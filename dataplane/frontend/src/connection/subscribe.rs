@@ -213,7 +213,8 @@ impl Session {
             return Ok(results.refuse_with(ReasonCode::NotAuthorized, text));
         }
         if is_unknown_system_filter(&filter.filter) {
-            let text = "the server has no such topic below $SYS; $SYS/broker/# shows all";
+            let text =
+                "the server has no such topic below $SYS; $SYS/broker/# and $SYS/events/# show all";
             return Ok(results.refuse_with(ReasonCode::TopicFilterInvalid, text));
         }
         let known = &self.subscriptions;

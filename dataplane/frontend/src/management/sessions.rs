@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_inbox::{
-    AttachRequest, LiveGrant, Owner, SessionError, SessionKind, StoredClient, WillEnd,
+    AttachLog, AttachRequest, LiveGrant, Owner, SessionError, SessionKind, StoredClient, WillEnd,
 };
 use tessera_mqtt::{ClientId, Message};
 use tessera_tenancy::TenantId;
@@ -72,6 +72,10 @@ impl Frontend {
             kind: SessionKind::Transient,
             owner: Arc::new(NoConnection),
             will: None,
+            log: match self.state.require_log(tenant) {
+                Ok(_) => AttachLog::Deletion,
+                Err(_) => AttachLog::Nothing,
+            },
         };
         let attached = self.state.inbox.attach(request).await?;
         if let Some(former) = &attached.former
@@ -92,9 +96,9 @@ impl Frontend {
             Ok(_) | Err(SessionError::Stale) => {}
             Err(error) => return Err(error.into()),
         }
-        if attached.ended.is_some() {
+        if attached.ended.is_some() && !self.state.inbox.has_open_log(tenant) {
             let date_ms = self.state.environment.date_ms();
-            let event = deleted_session(&stored.client);
+            let event = deleted_session(stored.client.as_bytes());
             self.state.events.report(tenant, date_ms, event);
         }
         Ok(())

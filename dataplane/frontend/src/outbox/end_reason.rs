@@ -1,5 +1,6 @@
 //! Why the server ends a connection, and what it tells the client.
 
+use tessera_inbox::ConnectionEnd;
 use tessera_mqtt::ReasonCode;
 
 /// Why the server ends a connection.
@@ -55,6 +56,22 @@ impl EndReason {
             Self::TenantClosed | Self::EndedByOperator => ReasonCode::AdministrativeAction,
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
             Self::LeaseLost => ReasonCode::ServerBusy,
+        }
+    }
+
+    /// The reason as a name, for the programs that get events.
+    pub(crate) const fn cause(self) -> &'static str {
+        match self {
+            Self::TakenOver => ConnectionEnd::TAKEN_OVER,
+            Self::KeepAliveTimeout => "keep_alive_timeout",
+            Self::CredentialRevoked => "credential_revoked",
+            Self::TokenExpired => "token_expired",
+            Self::ConnectDenied | Self::SubscriptionDenied => "policy_denied",
+            Self::TenantClosed => "tenant_closed",
+            Self::EndedByOperator => "ended_by_operator",
+            Self::Banned => "banned",
+            Self::ShuttingDown => "server_shutdown",
+            Self::LeaseLost => ConnectionEnd::SERVER_FAILED,
         }
     }
 

@@ -12,6 +12,7 @@ use tessera_tenancy::PrincipalId;
 
 use crate::metrics::DropReason;
 use crate::outbox::Outbox;
+use crate::publish::event_topics;
 use crate::publish::route::{Publication, route};
 use crate::publish::targets::{Origin, Targets};
 use crate::state::FrontendState;
@@ -113,10 +114,12 @@ impl Figures {
     }
 }
 
-/// Whether a filter is below `$SYS` and matches none of these topics. Nobody else can publish there, so a subscription
+/// Whether a filter is below `$SYS` and matches none of these topics, and none of an event. Nobody else can publish there, so a subscription
 /// to it would never get a message.
 pub(crate) fn is_unknown_system_filter(filter: &TopicFilter) -> bool {
-    is_system_filter(filter) && !TOPICS.iter().any(|(topic, _)| filter.matches(topic))
+    is_system_filter(filter)
+        && !TOPICS.iter().any(|(topic, _)| filter.matches(topic))
+        && !event_topics::matches_any(filter)
 }
 
 fn is_system_filter(filter: &TopicFilter) -> bool {

@@ -5,6 +5,7 @@ mod large_messages;
 mod late;
 mod limits;
 mod nodes;
+mod presence;
 mod refusals;
 mod routing;
 mod takeover;

@@ -29,6 +29,15 @@ impl EventCollector for Told {
 }
 
 impl Told {
+    /// The types of the events about one client that were not taken yet, in their order.
+    pub(crate) fn types_of(&self, client: &str) -> Vec<&'static str> {
+        let events = self.events.lock();
+        let own = events
+            .iter()
+            .filter(|(_, event)| event.client_id() == Some(client));
+        own.map(|(_, event)| event.type_name()).collect()
+    }
+
     /// The next event of this type, which must be tenant `acme`'s.
     pub(crate) async fn next(&self, type_name: &str) -> Event {
         loop {

@@ -32,6 +32,7 @@ mod messages;
 mod meters;
 mod once;
 mod policies;
+mod presence;
 mod reauthorised;
 mod receivers;
 mod refused;

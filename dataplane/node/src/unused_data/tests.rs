@@ -84,6 +84,7 @@ async fn routes_of_sessions_that_are_no_more_go_and_the_others_stay() {
         kind: SessionKind::Persistent { expiry_seconds: 60 },
         owner: Arc::new(Silent),
         will: None,
+        log: tessera_inbox::AttachLog::Nothing,
     };
     let attached = unused_data.stores.inbox.attach(request).await.unwrap();
     let now = attached.session.incarnation.0;

@@ -111,6 +111,11 @@ impl Recorder {
         self.0.begun.elapsed().saturating_sub(last)
     }
 
+    /// The number that the next connection gets.
+    pub(crate) fn next_connection(&self) -> Connection {
+        Connection(self.0.connections.load(Ordering::Relaxed))
+    }
+
     /// The log of a new connection.
     pub(crate) fn connection_log(
         &self,
@@ -132,6 +137,11 @@ impl Recorder {
 
     pub(crate) fn message(&self) -> MessageId {
         MessageId(self.0.messages.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// Reads the history so far.
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&History) -> T) -> T {
+        read(&self.0.history.lock())
     }
 
     /// Returns the history, and leaves an empty one.

@@ -106,7 +106,7 @@ fn cases<'a>(nodes: &'a Nodes<'a>) -> Result<Vec<Case<'a>>, Failure> {
         for row in &LIMITS {
             let Some(probe) = probes::of_limit(row.code) else {
                 holds(
-                    row.kind == LimitKind::Api,
+                    matches!(row.kind, LimitKind::Api | LimitKind::History),
                     format_args!("{} has no probe", row.name),
                 )?;
                 continue;

@@ -56,7 +56,7 @@ const fn never_passes(code: u8) -> [Sees; 2] {
     [Sees::Code(code), Sees::Dropped]
 }
 
-/// `None`: the control plane enforces the limit, and its tests show that.
+/// `None`: no device notices the limit. The tests of the control plane, or those of the event log, show that it holds.
 pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
     use LimitCode as Limit;
     use Sees::{Code, Dropped, Less, Nothing, Slow};
@@ -101,7 +101,10 @@ pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
         Limit::OutboundBytesPerSecond => rate(Traffic::DeliverBytes, SLOW),
         Limit::ClientOutboundBytesPerSecond => rate(Traffic::DeliverPacket, SLOW),
         Limit::StoredBytesPerSecond => rate(Traffic::Retain, SLOW),
-        Limit::Credentials | Limit::ApiRequestsPerSecond => return None,
+        Limit::Credentials
+        | Limit::ApiRequestsPerSecond
+        | Limit::EventsKept
+        | Limit::ClientsRemembered => return None,
     })
 }
 
@@ -121,6 +124,7 @@ pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> 
         "over_rate" => (Feature::OverRateDrops, "wait", SLOW),
         "session_handover" => (Feature::Handover, "same_login", [Code(0x85); 2]),
         "wide_subscriptions" => (Feature::WideIsRefused, "filter", [Less; 2]),
+        "event_log" => (Feature::NoEventTopics, "on", [Less; 2]),
         _ => return None,
     };
     Some(probe(Use::Feature(feature, off), sees))

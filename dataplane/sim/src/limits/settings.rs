@@ -25,6 +25,7 @@ pub(super) enum Feature {
     OverRateDrops,
     Handover,
     WideIsRefused,
+    NoEventTopics,
 }
 
 impl Feature {
@@ -41,6 +42,7 @@ impl Feature {
             | Self::SubscriptionId
             | Self::Handover
             | Self::WideIsRefused
+            | Self::NoEventTopics
             | Self::MembersTakeTurns => None,
         }
     }
@@ -102,6 +104,14 @@ impl Feature {
             Self::WideIsRefused => {
                 tenant.set_policy(all_but_reading("t/secret")?)?;
                 subscribe_widely(&mut device).await
+            }
+            Self::NoEventTopics => {
+                let client = format!("e{name}");
+                let topic = format!("$SYS/events/client/connected/{client}");
+                prepared(device.subscribe(&topic, Qos::AtMostOnce).await)?;
+                let _watched = tenant.connect(node, &client).await?;
+                let arrived = device.messages_after(Duration::from_secs(5)).await?;
+                passes_if(arrived == 0, Stop::Less)
             }
             Self::OverRateDrops => {
                 prepared(device.subscribe(name, Qos::AtMostOnce).await)?;

@@ -50,7 +50,11 @@ impl Traffic {
 pub(super) fn workers_for(tenant: Tenant<'_>, code: LimitCode) -> usize {
     match code.row().kind {
         LimitKind::Rate => tenant.nodes.count(),
-        LimitKind::Total | LimitKind::Each(_) | LimitKind::Connection | LimitKind::Api => 1,
+        LimitKind::Total
+        | LimitKind::Each(_)
+        | LimitKind::Connection
+        | LimitKind::History
+        | LimitKind::Api => 1,
     }
 }
 

@@ -11,6 +11,7 @@ use crate::invariants::TimeNeverJumps;
 use crate::journal::Journal;
 use crate::net::{NetFaults, SimNet};
 use crate::rng::Rng;
+use crate::service::log_reader::LogReader;
 use crate::service::members::Members;
 use crate::service::plan::Plan;
 
@@ -20,6 +21,7 @@ pub(crate) struct Environment {
     pub(crate) plan: Plan,
     pub(crate) journal: Journal,
     pub(crate) recorder: Recorder,
+    pub(crate) log_reader: Arc<LogReader>,
     /// Between engines.
     pub(crate) shards: SimNet,
     /// Between front ends.
@@ -39,6 +41,7 @@ impl Environment {
         let net = |part| SimNet::new(quiet, Rng::of_part(seed, part), journal.clone(), None);
         Arc::new(Self {
             recorder: Recorder::new(Some(journal.clone())),
+            log_reader: Arc::default(),
             shards: net(2),
             peers: net(3),
             relays: net(20),

@@ -30,6 +30,7 @@ use crate::net::RequestHandler;
 use crate::rng::Rng;
 use crate::service::clock::MachineClock;
 use crate::service::environment::Environment;
+use crate::service::log_reader::LogReader;
 use crate::service::network::Link;
 use crate::service::pipe::{CutHandle, ServerEnd};
 use crate::service::placement::View;
@@ -289,7 +290,7 @@ impl Node {
         };
         let (shared, id) = (Arc::clone(env), self.id);
         engine.keep_time(move || shared.members.present(id));
-        let config = tenants::config(&self.config_disk)?;
+        let config = tenants::config(&self.config_disk, env.plan.has_event_log)?;
         let frontend_environment = tessera_frontend::Environment {
             random: Some(self.rng(env, life, 1).into_random()),
             ..tessera_frontend::Environment::of(&clock)
@@ -299,7 +300,7 @@ impl Node {
             stores: stores.clone(),
             server_key: tenants::server_key(),
             login: LoginOptions::default(),
-            events: Events::default(),
+            events: Events::with_log_readers(Vec::new(), Arc::<LogReader>::clone(&env.log_reader)),
         };
         let frontend = Frontend::start(services, frontend_environment);
         if let Some(view) = view.clone() {

@@ -89,6 +89,8 @@ pub(crate) struct Plan {
     pub(crate) is_placed: bool,
     /// If the cluster begins at the released level: how long clients work before it is raised. No fault comes earlier.
     pub(crate) raises_level_after: Option<Duration>,
+    /// Whether the tenants have an event log, so that the promise of presence is checked.
+    pub(crate) has_event_log: bool,
     /// A cut that happens for certain, besides the random `faults`.
     pub(crate) pair_cut: Option<PairCut>,
     /// The nodes whose machines can have another wrong clock at each start.
@@ -134,6 +136,8 @@ impl Plan {
             let nodes = &plan.topology.0;
             plan.wrong_clocks = vec![nodes[rng.index(nodes.len())].id];
         }
+        // Connections from before the level is raised would not be logged.
+        plan.has_event_log = plan.raises_level_after.is_none() && rng.chance(500);
         plan
     }
 
@@ -157,6 +161,7 @@ impl Plan {
             is_placed: topology.0.len() > 1,
             topology,
             raises_level_after: None,
+            has_event_log: false,
             pair_cut: None,
             wrong_clocks: Vec::new(),
             ranges: rng.pick(&[1, 1, 2]),

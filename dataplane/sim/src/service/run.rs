@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join;
+use futures_util::future::{join, join3};
 use tokio::time::{sleep, timeout};
 
 use crate::contract::{Act, Clause, Event, History, Micros, Rules, check};
@@ -12,6 +12,7 @@ use crate::invariants::no_panic;
 use crate::journal::{Journal, Record, Violation};
 use crate::service::counted::{self, Reading};
 use crate::service::plan::{CutSpan, Plan};
+use crate::service::presence::Watchers;
 use crate::service::tenants::{self, Refused};
 use crate::service::world::World;
 use crate::service::{faults, operator};
@@ -75,6 +76,8 @@ pub struct Counts {
     pub deliveries: u64,
     /// Reads of a retained message that ended.
     pub retained_reads: u64,
+    /// Events that the reader of the event logs took.
+    pub logged_events: u64,
     /// Requests that were answered while there was a bound for the wait.
     pub answers_timed: u64,
     /// The longest of these waits, in percent of its bound.
@@ -105,6 +108,8 @@ pub(crate) fn run(plan: Plan, is_traced: bool) -> std::io::Result<Ran> {
         world.end();
         let mut counts = judge(&world.env.recorder.take(), &journal);
         (counts.answers_timed, counts.longest_wait_percent) = world.env.recorder.timed_answers();
+        let taken = tenants::all().map(|tenant| world.env.log_reader.taken(tenants::id(tenant)).len());
+        counts.logged_events = taken.sum::<usize>() as u64;
         Ran {
             counts,
             simulated: journal.elapsed(),
@@ -136,6 +141,7 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
         let set = timeout(SERVE_WITHIN, devices::set_sentinel(world, tenant)).await;
         set.map_err(|_late| Refused(format!("tenant {} is not served", tenant.0)))??;
     }
+    let watchers = Watchers::start(world).await?;
     let idle_states = start_clients(world);
     settle(world, &idle_states, "at the start").await?;
     take_turns(world, &idle_states, at_rest(plan, first_cut.is_some()), rng).await?;
@@ -143,7 +149,8 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
     world.phases.set(Phase::Work);
     join(sleep(WORK_BEFORE_FAULTS), operator::raise_level(world)).await;
     recorder.set_condition(under_faults(plan));
-    join(faults::inject(world), operator::resize(world)).await;
+    let visits = watchers.send_visitors(world, |task| spawn_client(world, task));
+    join3(faults::inject(world), operator::resize(world), visits).await;
     journal.trace(|| "healed".to_owned());
     world.heal();
     settle(world, &idle_states, "healed").await?;
@@ -162,6 +169,10 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
     let wills_due_within = Duration::from_micros(RULES.will_grace.0 + RULES.will_late.0);
     sleep(wills_due_within.saturating_sub(QUIET)).await;
     settle(world, &idle_states, "at the end").await?;
+    if plan.has_event_log {
+        Box::pin(watchers.check(world)).await?;
+        settle(world, &idle_states, "after the watchers").await?;
+    }
     let before = Reading::take(world);
     for tenant in tenants::all() {
         counted::publish(world, tenant).await?;
@@ -223,9 +234,13 @@ fn under_faults(plan: &Plan) -> Condition {
 
 /// Starts all clients. Returns the handles that say whether each is idle.
 fn start_clients(world: &Arc<World>) -> Vec<Arc<IdleState>> {
-    let spawn = |task| drop(tokio::spawn(live(world.env.journal.clone(), task)));
+    let spawn = |task| spawn_client(world, task);
     let of_tenant = |tenant| devices::start(world, tenant, world.env.plan.clients, spawn);
     tenants::all().flat_map(of_tenant).collect()
+}
+
+fn spawn_client(world: &World, task: ClientTask) {
+    tokio::spawn(live(world.env.journal.clone(), task));
 }
 
 async fn live(journal: Journal, task: ClientTask) {
@@ -308,6 +323,7 @@ impl Counts {
         self.acknowledged += other.acknowledged;
         self.deliveries += other.deliveries;
         self.retained_reads += other.retained_reads;
+        self.logged_events += other.logged_events;
         self.answers_timed += other.answers_timed;
         self.longest_wait_percent = self.longest_wait_percent.max(other.longest_wait_percent);
         for (sum, one) in self.judged.iter_mut().zip(other.judged) {

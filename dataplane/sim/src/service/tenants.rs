@@ -6,9 +6,9 @@ use std::sync::Arc;
 use tessera_config::{Config, MemoryDisk, PushStream};
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
-    Change, ChangeBody, CredentialId, CredentialRecord, CredentialSecret, Frame, FrameKey,
-    GeneratedSecret, LimitCode, LimitValues, Policy, PushEnvelope, Revision, SecretKind, ServerKey,
-    TenantId, TenantRecord, TenantSettings, TenantStatus, TimelineId,
+    Change, ChangeBody, CredentialId, CredentialRecord, CredentialSecret, EventLog, Frame,
+    FrameKey, GeneratedSecret, LimitCode, LimitValues, Policy, PushEnvelope, Revision, SecretKind,
+    ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus, TimelineId,
 };
 
 use crate::contract::Tenant;
@@ -55,14 +55,26 @@ pub(crate) fn access(tenant: Tenant) -> (String, String) {
 }
 
 /// The configuration on a node's disk. A new disk gets all tenants.
-pub(crate) fn config(disk: &MemoryDisk) -> Result<Config, Refused> {
+pub(crate) fn config(disk: &MemoryDisk, has_event_log: bool) -> Result<Config, Refused> {
     let config = Config::open(Arc::new(disk.clone()))?;
     if config.position().0.is_some() {
         return Ok(config);
     }
+    let settings = TenantSettings {
+        event_log: if has_event_log {
+            EventLog::On
+        } else {
+            EventLog::Off
+        },
+        ..TenantSettings::default()
+    };
     let mut changes = Vec::new();
     for tenant in all() {
-        for body in [ChangeBody::Tenant(record(tenant)?), credential(tenant)?] {
+        let record = TenantRecord {
+            settings: settings.into(),
+            ..record(tenant)?
+        };
+        for body in [ChangeBody::Tenant(record), credential(tenant)?] {
             let (revision, tenant) = (REVISION, id(tenant));
             changes.push(Change {
                 revision,

@@ -204,8 +204,13 @@ impl devices::World for World {
         let (node, process) = self.server(rng, tenants::id(tenant))?;
         let capacity = rng.pick(&self.env.plan.pipe_bytes);
         let (wire, server) = pipe::connect(capacity);
+        // Events name a connection only by its address.
+        let address = match self.env.plan.has_event_log {
+            true => Ipv4Addr::from_bits(self.env.recorder.next_connection().0),
+            false => Ipv4Addr::LOCALHOST,
+        };
         let port = self.ports.fetch_add(1, Ordering::Relaxed);
-        process.serve(server, SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        process.serve(server, SocketAddr::from((address, port)));
         let (username, password) = tenants::access(tenant);
         Some(Dialed {
             wire,

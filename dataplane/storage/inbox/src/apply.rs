@@ -8,7 +8,9 @@ mod ended;
 mod erase;
 mod insert;
 mod load;
+mod log_rows;
 mod overflow;
+mod presence;
 mod publish;
 mod registration;
 mod remove;
@@ -45,6 +47,8 @@ pub(crate) struct Machine {
     wills_due: Arc<DueTenants>,
     /// Tenants with ended sessions that still have rows.
     ended: Arc<DueTenants>,
+    /// Tenants whose event logs may need work.
+    logs_due: Arc<DueTenants>,
     /// Set when a full scan of the rows is needed.
     full_scan_due: Arc<AtomicBool>,
     pending: Mutex<Pending>,
@@ -65,6 +69,8 @@ struct Pending {
     wills_due: BTreeMap<TenantId, u64>,
     /// Tenants with ended sessions that still have rows.
     ended: BTreeSet<TenantId>,
+    /// Tenants whose event logs have changed.
+    changed_logs: BTreeSet<TenantId>,
     /// A backup was loaded.
     is_loaded: bool,
 }
@@ -80,6 +86,8 @@ pub(crate) struct Effects {
     pub(crate) will_due_ms: Option<u64>,
     /// Whether a session has ended and still has rows.
     pub(crate) has_ended: bool,
+    /// Whether the event log, or the cursor of one of its readers, has changed.
+    pub(crate) has_changed_log: bool,
     /// Whether a backup was loaded: no command has told what is due in it, and who was online.
     pub(crate) is_loaded: bool,
 }
@@ -89,7 +97,7 @@ impl Machine {
     pub(crate) fn new(
         owners: Arc<Owners>,
         shared_members: Arc<SharedMembers>,
-        [due, wills_due, ended]: [Arc<DueTenants>; 3],
+        [due, wills_due, ended, logs_due]: [Arc<DueTenants>; 4],
         full_scan_due: Arc<AtomicBool>,
     ) -> Self {
         Self {
@@ -98,6 +106,7 @@ impl Machine {
             due,
             wills_due,
             ended,
+            logs_due,
             full_scan_due,
             pending: Mutex::default(),
         }
@@ -112,6 +121,9 @@ impl Machine {
         }
         if effects.has_ended {
             self.pending.lock().ended.insert(tenant);
+        }
+        if effects.has_changed_log {
+            self.pending.lock().changed_logs.insert(tenant);
         }
         if effects.is_loaded {
             self.pending.lock().is_loaded = true;
@@ -164,6 +176,9 @@ impl StateMachine for Machine {
         }
         for tenant in pending.ended {
             self.ended.note(tenant, 0);
+        }
+        for tenant in pending.changed_logs {
+            self.logs_due.note(tenant, 0);
         }
         if pending.is_loaded {
             self.full_scan_due.store(true, Ordering::Release);
@@ -225,7 +240,10 @@ pub(crate) fn apply_command(
     if change.figures.is_erased {
         return Ok((Reply::Malformed, Effects::default()));
     }
-    let reply = dispatch(&mut change, command)?;
+    let reply = match change.figures.has_log {
+        true => presence::observe(&mut change, command, dispatch)?,
+        false => dispatch(&mut change, command)?,
+    };
     Ok((reply, change.finish()?))
 }
 
@@ -284,6 +302,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
             end,
         } => will::end_will(change, client, *number, *end),
         Command::ForgetWill { client, number } => will::forget(change, client, *number),
+        Command::Log(command) => presence::apply(change, command),
         Command::Bounded(bounded) => {
             change.bounds = bounded.0;
             dispatch(change, &bounded.1)

@@ -1,6 +1,7 @@
 //! What the rows of a tenant become in a backup, and the check of them before they are loaded.
 //!
 //! A backup has no wills and no registrations: they belong to connections, which a restore does not bring back.
+//! Nor has it the event log, which tells of such connections.
 
 use std::hash::{BuildHasher as _, RandomState};
 
@@ -10,6 +11,8 @@ use tessera_store_base::{OwnedRow, read_page, row_in_page};
 
 use crate::batch::Batch;
 use crate::body::large_payload_of;
+use crate::event_log::PUBLISHER_INCARNATION;
+use crate::event_log::keys::is_log_key;
 use crate::keys::{BlockId, Row, read_filter};
 use crate::query::options_from;
 use crate::rows::{
@@ -136,7 +139,7 @@ fn check_tenant(row: &TenantRow) -> Option<()> {
         row.last_incarnation,
         row.registrations,
     ];
-    check_counters(&counters).filter(|()| row.is_erased)
+    check_counters(&counters).filter(|()| row.is_erased && !row.has_log)
 }
 
 fn check_session(row: &SessionRow) -> Option<()> {
@@ -158,10 +161,17 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     if is_payload_key(key) {
         return Ok(Some((key.to_vec(), value.to_vec())));
     }
+    if is_log_key(key) {
+        return Ok(None);
+    }
     let (tenant, row) = Row::parse(key).ok_or_else(|| RowError::undecodable("key"))?;
     let converted = match row {
         Row::Will { .. } | Row::WillDue { .. } | Row::Registration { .. } => return Ok(None),
-        Row::Publisher { .. } if is_of_will(value) => return Ok(None),
+        Row::Publisher { incarnation, .. }
+            if incarnation == PUBLISHER_INCARNATION || is_of_will(value) =>
+        {
+            return Ok(None);
+        }
         Row::Tenant => marked(value).map(|value| (row, value)),
         Row::Block(block) => moved(block).map(|block| (Row::Block(block), value.to_vec())),
         Row::BlockRefs(block) => moved(block).map(|block| (Row::BlockRefs(block), value.to_vec())),
@@ -214,6 +224,7 @@ fn marked(value: &[u8]) -> Option<Vec<u8>> {
     let row = TenantRow {
         is_erased: true,
         registrations: 0,
+        has_log: false,
         block_index: 0,
         block_chunk: 0,
         ..TenantRow::decode(value)?

@@ -7,6 +7,8 @@
 //! still read. A command that cannot be read gets the reply
 //! [`Reply::Malformed`](crate::answer::Answer::Malformed) and changes nothing.
 
+mod drop_queued;
+mod event_log;
 mod fields;
 mod kind;
 mod subscriptions;
@@ -27,6 +29,8 @@ use crate::rows::Mark;
 use crate::session::{SessionRef, WillEnd};
 use crate::tenant_bounds::TenantBounds;
 
+pub(crate) use drop_queued::{DropQueued, PausedOwner};
+pub(crate) use event_log::LogCommand;
 use fields::{
     read_inserts, read_will_end, write_detach, write_end_will, write_inserts, write_set_offline,
 };
@@ -107,6 +111,9 @@ pub(crate) enum Command<'a> {
     TakeShared(TakeShared<'a>),
     /// All messages with a smaller sequence number are acknowledged.
     Acknowledge { fence: Fence<'a>, below: u64 },
+    /// Drops some of the oldest messages of a queue. Needs
+    /// [`ClusterLevel::DROP_QUEUED`](tessera_tenancy::ClusterLevel::DROP_QUEUED).
+    DropQueued(DropQueued<'a>),
     /// PUBREC or PUBCOMP arrived for one message.
     Mark {
         fence: Fence<'a>,
@@ -115,6 +122,10 @@ pub(crate) enum Command<'a> {
     },
     /// The client sent a QoS 2 PUBLISH: gives its packet identifier a number.
     Publishing { fence: Fence<'a>, id: u16 },
+    /// The same for a PUBLISH that is marked as sent again (DUP). It may be one that was refused.
+    PublishingAgain(Qos2Packet<'a>),
+    /// The publish is refused.
+    PublishRefused(Qos2Packet<'a>),
     /// All receivers have the message.
     PublishReceived { fence: Fence<'a>, id: u16 },
     /// PUBREL arrived: the packet identifier is free again.
@@ -134,6 +145,8 @@ pub(crate) enum Command<'a> {
     Load { page: &'a [u8] },
     /// All rows of a backup are stored.
     FinishLoad,
+    /// Changes the event log.
+    Log(Box<LogCommand<'a>>),
     /// Another command, with the limits of its tenant.
     Bounded(Box<(TenantBounds, Self)>),
 }
@@ -180,6 +193,16 @@ pub(crate) struct StoreSession<'a> {
     pub(crate) principal: PrincipalId,
     /// The registration of the connection, if there are several nodes.
     pub(crate) registration: Option<u64>,
+}
+
+/// A QoS 2 PUBLISH of the client. Commands with it need
+/// [`ClusterLevel::REFUSED_PUBLISHES`](tessera_tenancy::ClusterLevel::REFUSED_PUBLISHES).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Qos2Packet<'a> {
+    pub(crate) fence: Fence<'a>,
+    pub(crate) id: u16,
+    /// The checksum of topic and payload.
+    pub(crate) checksum: u32,
 }
 
 /// Fields of [`Command::TakeShared`].
@@ -251,22 +274,36 @@ impl<'a> Command<'a> {
             | Self::Confirm { .. }
             | Self::TakeShared(_)
             | Self::Acknowledge { .. }
+            | Self::DropQueued(_)
             | Self::Mark { .. }
             | Self::PublishReceived { .. }
+            | Self::PublishRefused(_)
             | Self::PublishReleased { .. }
             | Self::EndWill { .. }
             | Self::ForgetWill { .. }
             | Self::RemoveParts
             | Self::FinishLoad
             | Self::Erase => DiskUse::Frees,
-            Self::Attach(_) | Self::StoreSession(_) | Self::Publishing { .. } => DiskUse::Serves,
+            Self::Attach(_)
+            | Self::StoreSession(_)
+            | Self::Publishing { .. }
+            | Self::PublishingAgain(_) => DiskUse::Serves,
             Self::Subscribe { .. }
             | Self::Insert(_)
             | Self::InsertAll(_)
             | Self::PutPart(_)
             | Self::Load { .. } => DiskUse::Stores,
+            Self::Log(command) => command.disk_use(),
             Self::Bounded(bounded) => bounded.1.disk_use(),
         }
+    }
+
+    /// The command without the limits that it may carry.
+    pub(crate) fn without_bounds(&self) -> &Self {
+        if let Self::Bounded(bounded) = self {
+            return &bounded.1;
+        }
+        self
     }
 
     /// Reads what [`encode`](Self::encode) wrote, and nothing else.
@@ -327,6 +364,7 @@ impl<'a> Command<'a> {
             Self::InsertAll(inserts) => write_inserts(out, inserts),
             Self::PutPart(part) => part.write(out.u8(kind::PUT_PART)),
             Self::RemoveParts => write_without_fields(out, kind::REMOVE_PARTS),
+            Self::DropQueued(request) => request.write(out.u8(kind::DROP_QUEUED)),
             Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
             Self::Acknowledge { fence, below } => {
                 fence.write(out.u8(kind::ACKNOWLEDGE)).varint(*below);
@@ -339,6 +377,8 @@ impl<'a> Command<'a> {
             Self::Publishing { fence, id } => {
                 fence.write(out.u8(kind::PUBLISHING)).u16(*id);
             }
+            Self::PublishingAgain(packet) => packet.write(out.u8(kind::PUBLISHING_AGAIN)),
+            Self::PublishRefused(packet) => packet.write(out.u8(kind::PUBLISH_REFUSED)),
             Self::PublishReceived { fence, id } => {
                 fence.write(out.u8(kind::PUBLISH_RECEIVED)).u16(*id);
             }
@@ -358,6 +398,7 @@ impl<'a> Command<'a> {
                 out.u8(kind::LOAD).blob(page);
             }
             Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
+            Self::Log(command) => command.write(out),
             Self::Bounded(bounded) => {
                 bounded.0.write(out.u8(kind::BOUNDED));
                 bounded.1.write(out);
@@ -436,6 +477,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             filters: read_some(kind, reader, Reader::name)?,
         },
         kind::INSERT => Command::Insert(Insert::read(reader)?),
+        kind::DROP_QUEUED => Command::DropQueued(DropQueued::read(reader)?),
         kind::TAKE_SHARED => Command::TakeShared(TakeShared::read(reader)?),
         kind::ACKNOWLEDGE => Command::Acknowledge {
             fence: Fence::read(reader)?,
@@ -450,6 +492,8 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             fence: Fence::read(reader)?,
             id: reader.u16()?,
         },
+        kind::PUBLISHING_AGAIN => Command::PublishingAgain(Qos2Packet::read(reader)?),
+        kind::PUBLISH_REFUSED => Command::PublishRefused(Qos2Packet::read(reader)?),
         kind::PUBLISH_RECEIVED => Command::PublishReceived {
             fence: Fence::read(reader)?,
             id: reader.u16()?,
@@ -475,7 +519,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         },
         kind::FINISH_LOAD => Command::FinishLoad,
         kind::INSERT_ALL => Command::InsertAll(read_inserts(reader)?),
-        _ => return None,
+        _ => Command::Log(Box::new(LogCommand::read(kind, reader)?)),
     })
 }
 

@@ -12,12 +12,13 @@
 //! tenant(16) · 04 · log index(8) · chunk(4)                   how many batches refer to that block
 //! tenant(16) · 05 · due ms(8) · len(2) client                 a session that ends at that time
 //! tenant(16) · 06 · len(2) client                             a client that is online and has a stored
-//!                                                             session or a will
+//!                                                             session, a will or a logged connection
 //! tenant(16) · 07 · len(2) client · incarnation(8)            a publisher's QoS 2 numbers
 //! tenant(16) · 08 · due ms(8) · len(2) client · number(8)     a will that is published at that time
 //! tenant(16) · 09 · len(2) client                             which of several nodes has the client
 //! tenant(16) · 0A · incarnation(8) · 02 to 05 · …             rows of a session, as above
 //! tenant(16) · 0B · incarnation(8)                            a session that has ended, with rows left
+//! tenant(16) · 0C and 0D · …                                  the event log ([`crate::event_log::keys`])
 //! tenant(16) · 20 · …                                         large payloads ([`tessera_store_base::payloads`])
 //! ```
 //! The rows of a session have its incarnation in their keys (`0A`). So the client's next session

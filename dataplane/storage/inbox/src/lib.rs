@@ -28,6 +28,7 @@
 //!   limits.
 //! - `query`, `scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`: what is only
 //!   in memory.
+//! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
 //!   client.
@@ -41,6 +42,7 @@
 //!   twice: the packet identifier is derived from it.
 //! - A block exists exactly as long as a batch refers to it.
 //! - The figures of a tenant are the sums of its rows.
+//! - In the event log, `connected` and `disconnected` of each client alternate.
 //! - Every key starts with the tenant. No command reads or writes rows of another tenant.
 //! - A command touches at most about 1,000 rows. Larger work is done in steps.
 //!
@@ -102,6 +104,7 @@ mod client_lock;
 mod clients;
 mod command;
 mod error;
+mod event_log;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod keys;
@@ -115,6 +118,7 @@ mod rows;
 mod scan;
 mod service;
 mod session;
+mod session_end;
 mod shared_members;
 mod tenant_bounds;
 mod will;
@@ -123,17 +127,25 @@ pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
 pub use error::{AttachError, InsertError, SessionError};
+pub use event_log::{
+    AttachLog, ClientEvent, ConnectionEnd, EVENT_PUBLISHER, EventContent, EventSearch, FoundEvents,
+    GoneEvents, LogBounds, LogState, LoggedConnection, LoggedDevice, LoggedEvent, NewConnection,
+    Note, ReaderCursor, SeenClient, SeenPage, event_origin,
+};
 pub use queue::{
     Fetched, InsertOutcome, InsertRequest, OverflowPolicy, QueueBound, QueueBounds, Queued,
     SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
 pub use registration::{Nodes, Registration};
-pub use service::{Inbox, LiveOutcome, RoutesCursor, SessionRoutes};
+pub use service::{
+    Dropped, Inbox, LiveOutcome, PendingDisconnect, QueuePage, RoutesCursor, SessionRoutes,
+};
 pub use session::{
     AttachRequest, Attached, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
-    NewSubscription, Owner, SessionEnd, SessionKind, SessionRef, StoredSubscription,
-    SubscriptionState, TenantFigures, WillEnd,
+    NewSubscription, Owner, SessionKind, SessionRef, StoredSubscription, SubscriptionState,
+    TenantFigures, WillEnd,
 };
+pub use session_end::SessionEnd;
 pub use shared_members::SharedMembership;
 pub use tenant_bounds::TenantBounds;
 pub use tessera_store_base::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};

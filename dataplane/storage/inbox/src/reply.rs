@@ -6,7 +6,8 @@ use tessera_tenancy::NodeId;
 
 use crate::queue::{InsertOutcome, QueueBound};
 use crate::rows::SessionRow;
-use crate::session::{Intent, SessionEnd};
+use crate::session::Intent;
+use crate::session_end::SessionEnd;
 
 const FORM: u8 = 1;
 
@@ -37,6 +38,8 @@ pub(crate) enum Reply {
         /// The number of the client's registration, if there are several nodes.
         registration: Option<u64>,
     },
+    /// The reply to an attach, and the sequence number of the `connected` event that it has logged.
+    Logged { connection: u64, reply: Box<Self> },
     /// The session has ended.
     Ended,
     /// The session goes on without a connection. `done`: all messages that belong to shared
@@ -141,6 +144,9 @@ impl Reply {
                 out.u8(ended.map_or(0, SessionEnd::as_byte));
                 out.optional_varint(*will).optional_varint(*registration);
             }
+            Self::Logged { connection, reply } => {
+                out.u8(41).u64(*connection).blob(&reply.encode());
+            }
             Self::Ended => {
                 out.u8(8);
             }
@@ -188,6 +194,10 @@ impl Reply {
                 },
                 will: reader.optional_varint()?,
                 registration: reader.optional_varint()?,
+            },
+            41 => Self::Logged {
+                connection: reader.u64()?,
+                reply: Box::new(Self::decode(reader.blob()?)?),
             },
             8 => Self::Ended,
             11 => Self::Offline {
@@ -254,25 +264,6 @@ impl AttachOutcome {
                 },
                 registration: reader.varint()?,
             },
-            _ => return None,
-        })
-    }
-}
-
-impl SessionEnd {
-    const fn as_byte(self) -> u8 {
-        match self {
-            Self::Expired => 1,
-            Self::CleanStart => 2,
-            Self::Disconnected => 3,
-        }
-    }
-
-    const fn of_byte(byte: u8) -> Option<Self> {
-        Some(match byte {
-            1 => Self::Expired,
-            2 => Self::CleanStart,
-            3 => Self::Disconnected,
             _ => return None,
         })
     }

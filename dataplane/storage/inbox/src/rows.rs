@@ -28,6 +28,8 @@ pub(crate) struct TenantRow {
     pub(crate) is_erased: bool,
     /// Clients that are registered with a node.
     pub(crate) registrations: u64,
+    /// Its event log is open. So the commands of other tenants need not look for one.
+    pub(crate) has_log: bool,
 }
 
 impl TenantRow {
@@ -39,11 +41,14 @@ impl TenantRow {
         row.varint(self.queue_messages).varint(self.queue_bytes);
         row.varint(self.last_incarnation).varint(self.block_index);
         row.varint(u64::from(self.block_chunk));
-        if self.is_erased || self.registrations > 0 {
+        if self.is_erased || self.registrations > 0 || self.has_log {
             row.flag(self.is_erased);
         }
-        if self.registrations > 0 {
+        if self.registrations > 0 || self.has_log {
             row.varint(self.registrations);
+        }
+        if self.has_log {
+            row.flag(true);
         }
         row.finish()
     }
@@ -65,6 +70,10 @@ impl TenantRow {
             registrations: match row.rest() {
                 [] => 0,
                 _ => row.varint()?,
+            },
+            has_log: match row.rest() {
+                [] => false,
+                _ => row.flag()?,
             },
         };
         row.end(decoded)

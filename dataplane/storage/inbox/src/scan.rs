@@ -11,6 +11,7 @@ use tessera_store_base::{SessionIncarnation, first_tenant, next_tenant};
 use tessera_tenancy::TenantId;
 
 use crate::body::decode_body;
+use crate::event_log::keys::head_key;
 use crate::keys::{
     Row, SessionPrefix, Span, due_until, ended_of, online_of, registrations_of, subscriptions_of,
     wills_due_until, wills_of,
@@ -65,6 +66,8 @@ pub(crate) struct Scanned {
     pub(crate) wills_due: Vec<(TenantId, u64)>,
     /// Tenants with ended sessions that still have rows.
     pub(crate) ended: Vec<TenantId>,
+    /// Tenants with an event log.
+    pub(crate) logs: Vec<TenantId>,
     /// Clients that are online according to the rows.
     pub(crate) online: Vec<FoundOnline>,
     /// Where the next step starts; `None`: the whole shard was read.
@@ -97,6 +100,9 @@ pub(crate) fn full_scan(
             .extend(first_will_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
         if has_ended(rows, tenant)? {
             scanned.ended.push(tenant);
+        }
+        if rows.get(&head_key(tenant))?.is_some() {
+            scanned.logs.push(tenant);
         }
         if scan_online(rows, tenant, scan_for, &mut position, &mut scanned)? {
             break;

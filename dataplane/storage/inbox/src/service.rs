@@ -3,13 +3,16 @@
 mod abandoned;
 mod attach;
 mod backup;
+mod browse;
 mod clients;
 mod ended;
 mod erase;
+mod event_log;
 mod expire;
 mod handover;
 mod insert;
 mod owner;
+mod qos2_publishes;
 mod share;
 mod subscriptions;
 mod takeover;
@@ -44,6 +47,8 @@ use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
 
 pub use backup::{RoutesCursor, SessionRoutes};
+pub use browse::{Dropped, QueuePage};
+pub use event_log::PendingDisconnect;
 use expire::Round;
 
 /// What happened to a message that is not queued.
@@ -84,6 +89,8 @@ struct Inner {
     wills_due: Arc<DueTenants>,
     /// Tenants with ended sessions that still have rows.
     ended: Arc<DueTenants>,
+    /// Tenants whose event logs may need work.
+    logs_due: Arc<DueTenants>,
     /// A full scan of the rows is needed: memory does not know all that expires, or all abandoned
     /// sessions.
     full_scan_due: Arc<AtomicBool>,
@@ -136,6 +143,7 @@ impl Inbox {
             due: memory.due,
             wills_due: memory.wills_due,
             ended: memory.ended,
+            logs_due: memory.logs_due,
             full_scan_due: memory.full_scan_due,
             round: tokio::sync::Mutex::default(),
             nodes,
@@ -293,13 +301,14 @@ struct Memory {
     due: Arc<DueTenants>,
     wills_due: Arc<DueTenants>,
     ended: Arc<DueTenants>,
+    logs_due: Arc<DueTenants>,
     full_scan_due: Arc<AtomicBool>,
 }
 
 impl Memory {
     fn maker(&self) -> impl Fn(ShardId) -> Machine + Send + Sync + 'static {
         let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
-        let dues = [&self.due, &self.wills_due, &self.ended].map(Arc::clone);
+        let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);
         move |_shard| {
             Machine::new(

@@ -13,8 +13,10 @@ use tessera_mqtt::{
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::{PrincipalId, TenantId};
 
+use crate::event_log::{AttachLog, LoggedConnection};
 use crate::keys::read_filter;
 use crate::registration::Registration;
+use crate::session_end::SessionEnd;
 use crate::will::WillNumber;
 
 /// A Session Expiry Interval that never ends (MQTT 5, 3.1.2.11.2).
@@ -31,17 +33,6 @@ pub enum SessionKind {
         /// session ends with its connection.
         expiry_seconds: u32,
     },
-}
-
-/// Why a stored session has ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SessionEnd {
-    /// The client did not come back within the Session Expiry Interval.
-    Expired,
-    /// The client connected again and asked for a new session.
-    CleanStart,
-    /// The client disconnected, and wanted the session to last no longer.
-    Disconnected,
 }
 
 /// The right to use a session. Each call that changes the session needs it. After another
@@ -148,6 +139,8 @@ pub struct AttachRequest {
     pub owner: Arc<dyn Owner>,
     /// The client's will. It is on disk before the attach is answered.
     pub will: Option<Box<Will>>,
+    /// What the attach adds to the event log.
+    pub log: AttachLog,
 }
 
 impl fmt::Debug for AttachRequest {
@@ -196,6 +189,8 @@ pub struct Attached {
     pub ended: Option<SessionEnd>,
     /// Another connection owned the session. It was told, and can change nothing any more.
     pub former: Option<FormerOwner>,
+    /// The connection is in the event log: [log its end](crate::Inbox::submit_disconnect) too.
+    pub logged: Option<LoggedConnection>,
     /// `false`: [`Inbox::earlier_wills`](crate::Inbox::earlier_wills) would find none.
     pub may_have_earlier_wills: bool,
     /// Packet identifiers of QoS 2 messages from the client that are stored for every receiver and

@@ -84,3 +84,6 @@ pub(super) const MESSAGE_EXPIRY: AtLimit =
 pub(super) const FORBIDDEN: AtLimit = both("nothing; REST answers 403 quota_exceeded");
 pub(super) const TOO_MANY_REQUESTS: AtLimit =
     both("nothing; REST answers 429 rate_limited with Retry-After");
+pub(super) const EVENTS_KEPT: AtLimit = both("nothing; the oldest events are removed");
+pub(super) const CLIENTS_REMEMBERED: AtLimit =
+    both("nothing; the clients that were offline longest are removed");

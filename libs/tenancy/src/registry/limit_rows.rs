@@ -41,6 +41,8 @@ pub enum LimitKind {
     Each(&'static str),
     /// Fixed for a connection when it begins.
     Connection,
+    /// What the tenant's event log keeps. Nothing is refused: the oldest entries are removed.
+    History,
     /// Enforced by the control plane.
     Api,
 }
@@ -49,7 +51,7 @@ impl LimitKind {
     /// Whose total it bounds.
     pub const fn scope(self) -> &'static str {
         match self {
-            Self::Total | Self::Rate | Self::Api => "tenant",
+            Self::Total | Self::Rate | Self::History | Self::Api => "tenant",
             Self::Each(scope) => scope,
             Self::Connection => "connection",
         }
@@ -369,6 +371,20 @@ limits! {
         kind: LimitKind::Api, at_limit: at_limit::TOO_MANY_REQUESTS,
         defaults: all_plans(None),
         value_max: 1_000_000, if_unset: None,
+    }
+    /// Events in the event log. None stays longer than 30 days.
+    EventsKept {
+        name: "events_kept", unit: "events",
+        kind: LimitKind::History, at_limit: at_limit::EVENTS_KEPT,
+        defaults: plans(Some(1_000), Some(100_000), Some(1_000_000)),
+        value_max: 10_000_000, if_unset: Some(100_000),
+    }
+    /// Clients of which the event log knows when they were last seen.
+    ClientsRemembered {
+        name: "clients_remembered", unit: "clients",
+        kind: LimitKind::History, at_limit: at_limit::CLIENTS_REMEMBERED,
+        defaults: plans(Some(1_000), Some(100_000), Some(2_000_000)),
+        value_max: 10_000_000, if_unset: Some(100_000),
     }
 }
 

@@ -36,7 +36,8 @@ const fn section(row: &LimitRow) -> (u8, &'static str) {
         LimitKind::Rate => (1, "Rates of a tenant"),
         LimitKind::Each(_) => (2, "Per client, credential, shared subscription or node"),
         LimitKind::Connection => (3, "Per connection"),
-        LimitKind::Api => (4, "REST"),
+        LimitKind::History => (4, "Event log"),
+        LimitKind::Api => (5, "REST"),
     }
 }
 

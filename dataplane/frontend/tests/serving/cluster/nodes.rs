@@ -23,6 +23,7 @@ use tessera_tenancy::{
 };
 
 use crate::client::{Device, Hello, TIMEOUT};
+use crate::events::Told;
 use crate::harness::{ACME, Port, Push, free_but, remove_left, server_key, set_tenant, unix_ms};
 
 /// Fast, so that elections do not take long.
@@ -39,6 +40,8 @@ pub(super) struct Cluster {
     nodes: BTreeMap<u64, Node>,
     engines: LocalNetwork,
     peers: PeerBoard,
+    /// The events of all nodes.
+    pub(super) told: Arc<Told>,
     _folder: TempDir,
 }
 
@@ -76,14 +79,16 @@ impl Cluster {
             }
             opened.insert(node, engine);
         }
+        let told = Arc::<Told>::default();
         let started = opened
             .into_iter()
-            .map(async |(node, engine)| (node, Node::start(node, engine, &peers).await));
+            .map(async |(node, engine)| (node, Node::start(node, engine, &peers, &told).await));
         let nodes = join_all(started).await.into_iter().collect();
         let cluster = Self {
             nodes,
             engines,
             peers,
+            told,
             _folder: folder,
         };
         for node in NODES {
@@ -191,7 +196,7 @@ impl Cluster {
 }
 
 impl Node {
-    async fn start(number: u64, engine: Engine, peers: &PeerBoard) -> Self {
+    async fn start(number: u64, engine: Engine, peers: &PeerBoard, told: &Arc<Told>) -> Self {
         let stores = Stores::open(&engine, 2).await.unwrap();
         let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
         let inbox = stores.inbox.clone();
@@ -200,7 +205,7 @@ impl Node {
             stores: stores.clone(),
             server_key: server_key(),
             login: LoginOptions::default(),
-            events: Events::default(),
+            events: Events::new(vec![Arc::<Told>::clone(told)]),
         };
         let frontend = Frontend::start(services, Environment::default());
         peers.connect(NodeId(number), frontend.clone());

@@ -13,7 +13,8 @@ use crate::command::{Attach, Fence, StoreSession};
 use crate::keys::Row;
 use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::{Presence, SessionRow};
-use crate::session::{EXPIRY_NEVER, SessionEnd, WillEnd};
+use crate::session::{EXPIRY_NEVER, WillEnd};
+use crate::session_end::SessionEnd;
 use crate::tenant_bounds::is_full;
 
 /// Takes a stored session over, or makes a new one. With clean start, or if the old session has

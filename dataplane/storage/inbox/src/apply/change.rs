@@ -116,6 +116,11 @@ impl<'a> Change<'a> {
         self.tenant
     }
 
+    /// For rows that are never buffered.
+    pub(super) fn rows(&mut self) -> &mut dyn RowsMut {
+        self.rows
+    }
+
     pub(super) fn get(&self, row: Row<'_>) -> Result<Option<Bytes>, RowError> {
         self.rows.get(&row.key(self.tenant))
     }
@@ -421,6 +426,11 @@ impl<'a> Change<'a> {
     /// A session has ended and still has rows.
     pub(super) fn note_ended(&mut self) {
         self.effects.has_ended = true;
+    }
+
+    /// The event log, or the cursor of one of its readers, has changed.
+    pub(super) fn note_log_changed(&mut self) {
+        self.effects.has_changed_log = true;
     }
 
     /// A will is due at this time.

@@ -14,6 +14,7 @@ use crate::batch::{Delivery, Reference};
 use crate::body::{has_expired, large_payload_of, queued_len};
 use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SPAN_MAX, TARGETS_MAX};
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
+use crate::event_log::PUBLISHER_INCARNATION;
 use crate::keys::{Row, shared_queue_name};
 use crate::queue::{InsertOutcome, OverflowPolicy};
 use crate::reply::Reply;
@@ -125,7 +126,7 @@ fn insert_once(
 }
 
 /// Whether the record of what was stored of this publish is gone. Then the publish is late: its
-/// session has ended, or it is a will that every receiver has.
+/// session has ended, it is a will that every receiver has, or it is an event of a log that is closed.
 fn is_over(change: &Change<'_>, origin: &Origin<'_>) -> Result<bool, RowError> {
     let Origin {
         client,
@@ -135,6 +136,9 @@ fn is_over(change: &Change<'_>, origin: &Origin<'_>) -> Result<bool, RowError> {
     } = *origin;
     if number == WILL_PUBLISH {
         return is_forgotten(change, client, incarnation);
+    }
+    if incarnation == PUBLISHER_INCARNATION {
+        return Ok(!change.figures.has_log);
     }
     let session = change.session(client)?;
     Ok(session.is_none_or(|row| row.incarnation != incarnation || row.presence == Presence::Ended))

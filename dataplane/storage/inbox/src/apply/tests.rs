@@ -1,10 +1,13 @@
 //! `apply` and `query` over rows in memory.
 
 mod backups;
+mod dropping;
+mod event_log;
 mod invariants;
 mod messages;
 mod model;
 mod refusals;
+mod refused_publishes;
 mod registrations;
 mod sessions;
 mod shares;

@@ -120,6 +120,12 @@ pub(super) fn is_forgotten(
     Ok(will(change, client, number)?.is_none())
 }
 
+/// Whether the client's present connection has a will.
+pub(super) fn is_armed(change: &mut Change<'_>, client: &[u8]) -> Result<bool, RowError> {
+    let wills = wills(change, client)?;
+    Ok(wills.iter().any(|(_, row)| row.state == WillState::Armed))
+}
+
 /// Every receiver has the will, or the policy does not allow it.
 pub(super) fn forget(
     change: &mut Change<'_>,

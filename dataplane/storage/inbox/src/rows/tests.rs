@@ -43,6 +43,7 @@ fn values_are_golden() {
         block_chunk: 7,
         is_erased: false,
         registrations: 0,
+        has_log: false,
     };
     let erased = TenantRow {
         is_erased: true,

@@ -50,7 +50,7 @@ impl Inbox {
         self.note_abandoned(key_of(session), None);
     }
 
-    fn note_abandoned(&self, key: SessionKey, will: Option<WillEnd>) {
+    pub(super) fn note_abandoned(&self, key: SessionKey, will: Option<WillEnd>) {
         let mut abandoned = self.inner.abandoned.lock();
         if abandoned.len() >= ABANDONED_MAX {
             return self.request_full_scan();

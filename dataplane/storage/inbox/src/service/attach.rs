@@ -1,5 +1,6 @@
 //! Connections take sessions, and leave them.
 
+use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -15,17 +16,17 @@ use super::takeover::CLOSE_TIMEOUT;
 use super::{Inbox, key_of};
 use crate::body::encode_body;
 use crate::client_lock::Contended;
-use crate::command::{Attach, Command, Fence, NewWill};
+use crate::command::{Attach, Command, Fence, LogCommand, NewWill};
 use crate::error::{AttachError, SessionError};
+use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
 use crate::owners::{Ownership, Registered, SessionKey};
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::registration::Registration;
 use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::Mark;
-use crate::session::{
-    AttachRequest, Attached, FormerOwner, SessionEnd, SessionKind, SessionRef, WillEnd,
-};
+use crate::session::{AttachRequest, Attached, FormerOwner, SessionKind, SessionRef, WillEnd};
+use crate::session_end::SessionEnd;
 use crate::will::WillNumber;
 
 /// What the shard answered to an attach.
@@ -37,6 +38,7 @@ struct Stored {
     ended: Option<SessionEnd>,
     will: Option<WillNumber>,
     registration: Option<Registration>,
+    logged: Option<LoggedConnection>,
     /// The attach has ended another connection of the client.
     took_over: bool,
     /// The shard has neither a session nor a will of the client, so it was not asked.
@@ -63,7 +65,7 @@ impl Inbox {
     ///
     /// Before this returns, the former owner is told and can change nothing any more. The new owner
     /// may be called before this returns. A transient session needs no write, except if it has a
-    /// will, or if a stored session or will has to be removed.
+    /// will or is logged, or if a stored session or will has to be removed.
     ///
     /// If the future is dropped, the session has no owner: the next call of
     /// [`expire`](Self::expire) sets it offline. Drop the future when the connection ends, so that
@@ -229,7 +231,8 @@ impl Inbox {
 
     /// Whether the shard has nothing to do for the attach of a transient session.
     fn needs_no_command(&self, request: &AttachRequest) -> Result<bool, ReadError> {
-        if self.inner.nodes.is_some() || request.will.is_some() {
+        if self.inner.nodes.is_some() || request.will.is_some() || request.log != AttachLog::Nothing
+        {
             return Ok(false);
         }
         let (tenant, client) = (request.tenant, request.client.as_bytes());
@@ -321,8 +324,8 @@ impl Inbox {
         let tenant = request.tenant;
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
-            let command = self.bounded(tenant, Command::Attach(attach));
-            let reply = self.propose(tenant, command).await?;
+            let command = self.bounded(tenant, attach_command(attach, &request.log));
+            let (reply, logged) = without_log(self.propose(tenant, command).await?);
             let Reply::Attach {
                 outcome,
                 ended,
@@ -371,6 +374,7 @@ impl Inbox {
                 ended,
                 will: will.map(WillNumber),
                 registration: registration.map(Registration),
+                logged,
                 took_over: attach.takes_over,
                 is_unknown: false,
             });
@@ -413,6 +417,7 @@ impl Inbox {
             session_present,
             ended: stored.ended,
             former: None,
+            logged: stored.logged,
             may_have_earlier_wills: !stored.is_unknown,
             received_qos2: Vec::new(),
             cursor: 0,
@@ -462,6 +467,7 @@ impl Inbox {
             session_present: false,
             ended: stored.ended,
             former: None,
+            logged: stored.logged,
             may_have_earlier_wills: !stored.is_unknown,
             received_qos2: Vec::new(),
             cursor: 0,
@@ -492,6 +498,25 @@ impl Inbox {
         former.owner.taken_over();
         Some(FormerOwner(former.owner))
     }
+}
+
+fn attach_command<'a>(attach: Attach<'a>, log: &AttachLog) -> Command<'a> {
+    let logged = match log {
+        AttachLog::Nothing => return Command::Attach(attach),
+        AttachLog::Connection(connection) => {
+            LogCommand::Connect(attach, NewConnection::clone(connection))
+        }
+        AttachLog::Deletion => LogCommand::DeleteSession(attach),
+    };
+    Command::Log(Box::new(logged))
+}
+
+/// The reply to the attach itself, and the connection that it has logged.
+fn without_log(reply: Reply) -> (Reply, Option<LoggedConnection>) {
+    if let Reply::Logged { connection, reply } = reply {
+        return (*reply, NonZeroU64::new(connection).map(LoggedConnection));
+    }
+    (reply, None)
 }
 
 fn session_ref(

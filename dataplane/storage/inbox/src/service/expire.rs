@@ -154,6 +154,9 @@ impl Inbox {
         for tenant in scanned.ended {
             self.inner.ended.note(tenant, 0);
         }
+        for tenant in scanned.logs {
+            self.note_log_due(tenant, 0);
+        }
         let gone = self.gone_of(scanned.online, self.leads(shard)).await;
         self.set_all_offline(&gone, expired).await?;
         round.continue_scan(scanned.next);

@@ -3,14 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tessera_mqtt::{ClientId, PacketId};
 use tessera_shard::ReadError;
-use tessera_store_base::PublishOrigin;
 use tessera_store_base::payloads::PayloadRef;
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
-use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
 use crate::owners::Ownership;
@@ -115,78 +112,6 @@ impl Inbox {
         self.mark(session, sequence, Mark::Completed).await
     }
 
-    /// The client sent a QoS 2 PUBLISH. Returns the number of this publish. Until PUBREL, the same
-    /// packet identifier gets the same number. So each queue stores the message once, even if it is
-    /// sent again.
-    pub async fn qos2_publishing(
-        &self,
-        session: &SessionRef,
-        id: PacketId,
-    ) -> Result<PublishOrigin, SessionError> {
-        let command = Command::Publishing {
-            fence: self.fence(session)?,
-            id: id.get(),
-        };
-        let reply = self.command(session, command).await?;
-        if reply == Reply::Full {
-            return Err(SessionError::TooManyPacketIds {
-                limit: PACKET_IDS_MAX,
-            });
-        }
-        let Reply::Number { number, floor } = reply else {
-            return Err(refusal(&reply));
-        };
-        let (client, incarnation) = (ClientId::clone(&session.client), session.incarnation);
-        Ok(PublishOrigin {
-            client,
-            incarnation,
-            number,
-            floor,
-        })
-    }
-
-    /// Whether an earlier connection has begun to publish the QoS 2 message with this packet identifier. Ask before
-    /// [`qos2_publishing`](Self::qos2_publishing). The answer is exact, because the attach waited until this node showed
-    /// all that earlier connections did.
-    pub fn qos2_has_begun(&self, session: &SessionRef, id: PacketId) -> Result<bool, ReadError> {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
-        self.read(tenant, |rows| {
-            let Some(row) = query::session(rows, tenant, client)? else {
-                return Ok(false);
-            };
-            let received = query::received(rows, tenant, row.prefix(client))?;
-            Ok(received.0.iter().any(|known| known.id == id.get()))
-        })
-    }
-
-    /// Every receiver has the message. When this returns, PUBREC may be sent. From now on the
-    /// message is not routed again.
-    pub async fn qos2_received(
-        &self,
-        session: &SessionRef,
-        id: PacketId,
-    ) -> Result<(), SessionError> {
-        let command = Command::PublishReceived {
-            fence: self.fence(session)?,
-            id: id.get(),
-        };
-        done(&self.command(session, command).await?)
-    }
-
-    /// PUBREL arrived. When this returns, the packet identifier is free and PUBCOMP may be sent.
-    /// Idempotent.
-    pub async fn qos2_released(
-        &self,
-        session: &SessionRef,
-        id: PacketId,
-    ) -> Result<(), SessionError> {
-        let command = Command::PublishReleased {
-            fence: self.fence(session)?,
-            id: id.get(),
-        };
-        done(&self.command(session, command).await?)
-    }
-
     async fn mark(
         &self,
         session: &SessionRef,
@@ -236,7 +161,10 @@ impl Inbox {
         self.progress(session).map(|_| Fence::of(session))
     }
 
-    fn progress(&self, session: &SessionRef) -> Result<Arc<OwnerProgress>, SessionError> {
+    pub(super) fn progress(
+        &self,
+        session: &SessionRef,
+    ) -> Result<Arc<OwnerProgress>, SessionError> {
         if session.kind == SessionKind::Transient {
             return Err(SessionError::Transient);
         }
@@ -281,6 +209,8 @@ pub(super) fn refusal(reply: &Reply) -> SessionError {
         | Reply::Offline { .. }
         | Reply::Number { .. }
         | Reply::Inserted(_)
+        | Reply::Dropped { .. }
+        | Reply::Logged { .. }
         | Reply::Erased(_) => SessionError::UnexpectedReply,
     }
 }

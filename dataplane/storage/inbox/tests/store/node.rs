@@ -311,6 +311,7 @@ pub(crate) fn request(
         kind,
         owner: Arc::clone(calls) as Arc<dyn Owner>,
         will: None,
+        log: tessera_inbox::AttachLog::Nothing,
     }
 }
 

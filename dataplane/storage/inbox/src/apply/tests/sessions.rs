@@ -336,7 +336,7 @@ fn a_command_that_cannot_be_applied_gets_a_reply_and_changes_nothing() {
     let machine = Machine::new(
         Arc::new(Owners::new()),
         Arc::default(),
-        <[Arc<DueTenants>; 3]>::default(),
+        <[Arc<DueTenants>; 4]>::default(),
         Arc::default(),
     );
     let cx = ApplyContext {
@@ -392,7 +392,12 @@ fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
     let machine = Machine::new(
         Arc::clone(&owners),
         Arc::default(),
-        [Arc::clone(&due), Arc::default(), Arc::clone(&ended)],
+        [
+            Arc::clone(&due),
+            Arc::default(),
+            Arc::clone(&ended),
+            Arc::default(),
+        ],
         Arc::clone(&full_scan_due),
     );
     let owner = Arc::new(Woken::default());

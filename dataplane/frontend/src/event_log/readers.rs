@@ -1,0 +1,258 @@
+//! Runs the readers of event logs, on the node that leads each tenant's sessions.
+//!
+//! A commit makes its tenant due. The tenant then gets a turn, which publishes a batch of events to MQTT topics and keeps
+//! the log in order. Each other reader takes its batches on its own, so a slow webhook delays nobody. A cursor moves only
+//! after its batch is done, so the next leader goes on there. A log that everybody has read costs nothing.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use tessera_events::LogEvent;
+use tessera_inbox::{LogState, ReaderCursor, SessionError};
+use tessera_store_base::NOT_LEADER_PAUSE_MS;
+use tessera_tenancy::{EventCursor, ObjectId, TenantId};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::render::Renderer;
+use super::work::Work;
+use super::{LogError, configured_bounds};
+use crate::publish::event_topics;
+use crate::state::FrontendState;
+
+/// Events that a reader takes at once.
+const BATCH_EVENTS_MAX: u32 = 100;
+/// Tenants whose turns run at the same time. A turn can wait for seconds, if a store or another node does not answer.
+const TURNS_AT_ONCE: usize = 64;
+/// Tenants that are looked at before other tasks run.
+const TENANTS_PER_ROUND: usize = 16;
+/// Pause after a store or another node did not answer.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The longest time between two checks for what is due, and for the changes that end a reader's pause.
+const WAIT_MAX: Duration = Duration::from_secs(1);
+/// Pause before the log of a tenant that the configuration lacks is looked at again.
+const UNKNOWN_TENANT_PAUSE_MS: u64 = 60_000;
+
+/// Work for one tenant. The same job never runs twice at a time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Job {
+    Turn,
+    Reader(ObjectId),
+}
+
+/// Runs until the front end shuts down.
+pub(crate) async fn run(state: Arc<FrontendState>) {
+    let turns = Semaphore::new(TURNS_AT_ONCE);
+    let (mut due, mut started, mut running) =
+        (VecDeque::new(), BTreeSet::new(), FuturesUnordered::new());
+    loop {
+        let now_ms = state.environment.now_ms();
+        if due.is_empty() {
+            due.extend(state.inbox.take_due_logs(now_ms));
+        }
+        for tenant in due.drain(..due.len().min(TENANTS_PER_ROUND)) {
+            for job in jobs_of(&state, tenant, now_ms) {
+                if started.insert((tenant, job)) {
+                    running.push(run_job(&state, &turns, tenant, job));
+                }
+            }
+        }
+        let wait = state.inbox.next_log_due().map_or(WAIT_MAX, |due_ms| {
+            Duration::from_millis(due_ms.saturating_sub(now_ms)).min(WAIT_MAX)
+        });
+        tokio::select! {
+            biased;
+            () = state.shutdown.cancelled() => return,
+            Some((tenant, job)) = running.next() => {
+                started.remove(&(tenant, job));
+                state.inbox.note_log_due(tenant, 0);
+            }
+            () = tokio::task::yield_now(), if !due.is_empty() || wait.is_zero() => {}
+            () = state.inbox.next_log_due_changed() => {}
+            () = sleep(wait) => {}
+        }
+    }
+}
+
+/// The jobs that this node has for the tenant now. It notes when to look again.
+fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
+    let look_again = |due_ms| {
+        state.inbox.note_log_due(tenant, due_ms);
+        Vec::new()
+    };
+    let log = match state.inbox.log_state(tenant) {
+        Ok(Some(log)) => log,
+        Err(_) if state.inbox.has(tenant) => return look_again(now_ms + NOT_LEADER_PAUSE_MS),
+        Ok(None) | Err(_) => return Vec::new(),
+    };
+    let Some(work) = work_of(state, tenant, log) else {
+        return look_again(now_ms + UNKNOWN_TENANT_PAUSE_MS);
+    };
+    let mut jobs: Vec<_> = work.readers_behind().map(Job::Reader).collect();
+    match work.turn_due_ms() {
+        Some(due_ms) if due_ms <= now_ms => jobs.push(Job::Turn),
+        Some(due_ms) => state.inbox.note_log_due(tenant, due_ms),
+        None => {}
+    }
+    // A follower keeps watching while there is work: it may become the leader.
+    match jobs.is_empty() || state.inbox.leads_tenant(tenant) {
+        true => jobs,
+        false => look_again(now_ms + NOT_LEADER_PAUSE_MS),
+    }
+}
+
+/// `None`: the configuration does not have the tenant.
+fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Work> {
+    let limits = state.limits.tenant(tenant)?;
+    let readers = state.events.log_readers();
+    Some(Work {
+        log,
+        bounds: configured_bounds(&limits),
+        readers: readers.map(|all| all.readers(tenant)).unwrap_or_default(),
+    })
+}
+
+/// The same with all that was committed, if this node still leads. So it does not repeat what a former leader has done.
+async fn current_work(state: &FrontendState, tenant: TenantId) -> Result<Option<Work>, LogError> {
+    let log = state.inbox.current_log_state(tenant).await?;
+    let log = log.filter(|_| state.inbox.leads_tenant(tenant));
+    Ok(log.and_then(|log| work_of(state, tenant, log)))
+}
+
+async fn run_job(
+    state: &Arc<FrontendState>,
+    turns: &Semaphore,
+    tenant: TenantId,
+    job: Job,
+) -> (TenantId, Job) {
+    let outcome = match job {
+        Job::Turn => {
+            // Tenants get the permits in the order in which they ask.
+            let _permit = turns.acquire().await;
+            Box::pin(turn(state, tenant)).await
+        }
+        Job::Reader(reader) => Box::pin(feed(state, tenant, reader)).await,
+    };
+    if let Err(error) = outcome {
+        tracing::debug!(%tenant, %error, ?job, "work on an event log is repeated");
+        sleep(RETRY_PAUSE).await;
+    }
+    (tenant, job)
+}
+
+async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> Result<(), LogError> {
+    let Some(mut work) = current_work(state, tenant).await? else {
+        return Ok(());
+    };
+    let (inbox, now_ms) = (&state.inbox, state.environment.now_ms());
+    let is_due = |due_ms: Option<u64>| due_ms.is_some_and(|due_ms| due_ms <= now_ms);
+    if is_due(work.close_due_ms()) {
+        return Ok(inbox.close_log(tenant).await?);
+    }
+    if is_due(work.trim_due_ms()) {
+        let bounds = work.bounds.unwrap_or(work.log.bounds);
+        inbox.trim_log(tenant, bounds).await?;
+    }
+    if !work.is_read() {
+        return Ok(());
+    }
+    let (events, next) = next_batch(state, tenant, work.log.published)?;
+    // Listed after the events were read. So a reader that is older than one of them begins before it.
+    if let Some(all) = state.events.log_readers() {
+        work.readers = all.readers(tenant);
+    }
+    if let Some((reader, from, to)) = work.cursor_change() {
+        return move_cursor(state, tenant, reader, (from, to)).await;
+    }
+    if next == work.log.published {
+        return Ok(());
+    }
+    let published = event_topics::publish(state, tenant, events).await;
+    published.map_err(|error| LogError::Unavailable(error.to_string()))?;
+    Ok(inbox.note_published(tenant, next).await?)
+}
+
+/// Offers a reader its next batch until it takes it, and moves its cursor.
+async fn feed(state: &FrontendState, tenant: TenantId, reader: ObjectId) -> Result<(), LogError> {
+    let work = current_work(state, tenant).await?;
+    let cursor = work.and_then(|work| cursor_in(&work, reader));
+    let (Some(cursor), Some(readers)) = (cursor, state.events.log_readers()) else {
+        return Ok(());
+    };
+    let (events, next) = next_batch(state, tenant, cursor.position)?;
+    while !events.is_empty()
+        && let Err(pause) = readers.deliver(tenant, reader, events.clone()).await
+    {
+        if !pause_reader(state, tenant, (reader, cursor), pause).await {
+            return Ok(());
+        }
+    }
+    move_cursor(state, tenant, reader, (cursor.position, next)).await
+}
+
+/// Waits until the pause is over or the reader's configuration changes. `false`: its batch is not wanted from this node
+/// any more.
+async fn pause_reader(
+    state: &FrontendState,
+    tenant: TenantId,
+    (reader, cursor): (ObjectId, ReaderCursor),
+    pause: Duration,
+) -> bool {
+    let object = || state.config.objects(tenant).get(reader).cloned();
+    let (before, until) = (object(), Instant::now() + pause);
+    loop {
+        sleep_until(until.min(Instant::now() + WAIT_MAX)).await;
+        let log = state.inbox.log_state(tenant).ok().flatten();
+        let work = log.and_then(|log| work_of(state, tenant, log));
+        if work.and_then(|work| cursor_in(&work, reader)) != Some(cursor)
+            || !state.inbox.leads_tenant(tenant)
+        {
+            return false;
+        }
+        if Instant::now() >= until || object() != before {
+            return true;
+        }
+    }
+}
+
+/// The cursor of a reader, if the log is read and the reader is still there.
+fn cursor_in(work: &Work, reader: ObjectId) -> Option<ReaderCursor> {
+    let cursor = work.log.readers.get(&reader).copied();
+    cursor.filter(|_| work.is_read() && work.readers.contains(&reader))
+}
+
+/// The events after a cursor, and the cursor after them.
+fn next_batch(
+    state: &FrontendState,
+    tenant: TenantId,
+    after: EventCursor,
+) -> Result<(Vec<LogEvent>, EventCursor), LogError> {
+    let found = state.inbox.next_events(tenant, after, BATCH_EVENTS_MAX)?;
+    let renderer = Renderer::new(tenant, &state.environment);
+    let dropped = found.gone.map(|gone| renderer.dropped(gone));
+    let events = found
+        .events
+        .into_iter()
+        .filter_map(|event| renderer.event(event));
+    Ok((dropped.into_iter().chain(events).collect(), found.next))
+}
+
+async fn move_cursor(
+    state: &FrontendState,
+    tenant: TenantId,
+    reader: ObjectId,
+    (from, to): (EventCursor, EventCursor),
+) -> Result<(), LogError> {
+    match state
+        .inbox
+        .set_log_cursor(tenant, reader, Some(from), to)
+        .await
+    {
+        // Stale: somebody has set the cursor meanwhile, and that counts.
+        Ok(()) | Err(SessionError::Stale) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
+}

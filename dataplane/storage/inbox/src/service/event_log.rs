@@ -1,0 +1,244 @@
+//! The event log: adding to it, reading it, and the cursors of its readers.
+//!
+//! The caller makes sure that the cluster has [`ClusterLevel::EVENT_LOG`](tessera_tenancy::ClusterLevel::EVENT_LOG).
+
+use std::ops::ControlFlow;
+
+use tessera_shard::{Proposal, ReadError, Rows, StepBudget};
+use tessera_tenancy::{EventCursor, ObjectId, TenantId};
+
+use super::owner::done;
+use super::{Inbox, key_of};
+use crate::command::{Command, LogCommand};
+use crate::error::SessionError;
+use crate::event_log::query::{self, EventWalk, SeenWalk};
+use crate::event_log::{
+    ConnectionEnd, EventSearch, FoundEvents, LogBounds, LogState, LoggedConnection, LoggedEvent,
+    Note, SeenClient, SeenPage,
+};
+use crate::owners::SessionKey;
+use crate::reply::Reply;
+use crate::session::SessionRef;
+
+/// The end of a connection on its way into the log. Give it to [`Inbox::finish_disconnect`].
+#[derive(Debug)]
+#[must_use]
+pub struct PendingDisconnect {
+    key: SessionKey,
+    proposal: Proposal,
+}
+
+impl Inbox {
+    /// Logs the end of a connection. Call it before the client's next connection may go on: whichever command comes
+    /// first decides the cause.
+    pub fn submit_disconnect(
+        &self,
+        session: &SessionRef,
+        connection: LoggedConnection,
+        end: ConnectionEnd,
+    ) -> PendingDisconnect {
+        let command = LogCommand::Disconnect {
+            client: session.client.as_bytes(),
+            connection: connection.0.get(),
+            end,
+        };
+        PendingDisconnect {
+            key: key_of(session),
+            proposal: self.submit_to_log(session.tenant, command),
+        }
+    }
+
+    /// Waits for the command. Call it after [`detach`](Self::detach).
+    pub async fn finish_disconnect(&self, PendingDisconnect { key, proposal }: PendingDisconnect) {
+        // In a cluster the removal of the registration logs an end that is missing. A single node has no such command.
+        if reply_to(proposal).await != Ok(Reply::Done) && self.inner.nodes.is_none() {
+            self.note_abandoned(key, None);
+        }
+    }
+
+    /// Adds an event that is about no client. The tenant's log begins with `bounds`, if it has none.
+    pub async fn log_note(
+        &self,
+        tenant: TenantId,
+        bounds: LogBounds,
+        note: Note,
+    ) -> Result<(), SessionError> {
+        self.change_log(tenant, LogCommand::Note(bounds, note))
+            .await
+    }
+
+    /// Searches the log for the events that `pick` takes. It sees all that was committed before the call, and reads in
+    /// steps, on another thread.
+    pub async fn logged_events<T: Send + 'static>(
+        &self,
+        tenant: TenantId,
+        search: EventSearch,
+        pick: impl Fn(LoggedEvent) -> Option<T> + Send + 'static,
+    ) -> Result<FoundEvents<T>, ReadError> {
+        self.catch_up_log(tenant).await?;
+        let mut walk = EventWalk::new(tenant, search, pick);
+        let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
+        self.inner.store.walk(tenant, step).await
+    }
+
+    /// The next events after a reader's cursor, as far as this node has applied the log: at most `max`.
+    pub fn next_events(
+        &self,
+        tenant: TenantId,
+        after: EventCursor,
+        max: u32,
+    ) -> Result<FoundEvents<LoggedEvent>, ReadError> {
+        let search = EventSearch {
+            from: Some(after),
+            newest_first: false,
+            limit: usize::try_from(max).unwrap_or(usize::MAX),
+        };
+        let mut walk = EventWalk::new(tenant, search, Some);
+        self.read(tenant, |rows| {
+            loop {
+                if let ControlFlow::Break(found) = walk.step(rows, &mut StepBudget::of_rows(max))? {
+                    return Ok(found);
+                }
+            }
+        })
+    }
+
+    /// The position before the first event of a time of the stores, or of a later one. `None`: such an event may have
+    /// left the log.
+    pub async fn log_cursor_at(
+        &self,
+        tenant: TenantId,
+        at_ms: u64,
+    ) -> Result<Option<EventCursor>, ReadError> {
+        self.catch_up_log(tenant).await?;
+        self.read(tenant, |rows| query::cursor_at(rows, tenant, at_ms))
+    }
+
+    /// When a client was last seen. It sees all that was committed before the call.
+    pub async fn last_seen(
+        &self,
+        tenant: TenantId,
+        client: &[u8],
+    ) -> Result<Option<SeenClient>, ReadError> {
+        self.catch_up_log(tenant).await?;
+        self.read(tenant, |rows| query::last_seen(rows, tenant, client))
+    }
+
+    /// The same for the clients after one, or only for those that are online or not. It reads in steps, on another thread.
+    pub async fn last_seen_page(
+        &self,
+        tenant: TenantId,
+        after: Option<String>,
+        online: Option<bool>,
+        limit: usize,
+    ) -> Result<SeenPage, ReadError> {
+        self.catch_up_log(tenant).await?;
+        let mut walk = SeenWalk::new(tenant, after, online, limit);
+        let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
+        self.inner.store.walk(tenant, step).await
+    }
+
+    /// The tenant's log, as far as this node has applied the commands.
+    pub fn log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
+        self.read(tenant, |rows| query::state(rows, tenant))
+    }
+
+    /// The same with all that was committed before the call.
+    pub async fn current_log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
+        self.catch_up_log(tenant).await?;
+        self.log_state(tenant)
+    }
+
+    /// Whether the tenant's log is open, as far as this node has applied the commands.
+    pub fn has_open_log(&self, tenant: TenantId) -> bool {
+        let head = self.read(tenant, |rows| query::open_head(rows, tenant));
+        head.is_ok_and(|head| head.is_some())
+    }
+
+    /// The events up to here have reached the subscribers of their topics.
+    pub async fn note_published(
+        &self,
+        tenant: TenantId,
+        until: EventCursor,
+    ) -> Result<(), SessionError> {
+        self.change_log(tenant, LogCommand::Published(until)).await
+    }
+
+    /// Sets the cursor of a reader. [`EventCursor::START`] stands for a reader without one, so it adds and removes
+    /// readers too. [`SessionError::Stale`]: the cursor is not as `expected`, or `to` belongs to another log.
+    pub async fn set_log_cursor(
+        &self,
+        tenant: TenantId,
+        reader: ObjectId,
+        expected: Option<EventCursor>,
+        to: EventCursor,
+    ) -> Result<(), SessionError> {
+        let command = LogCommand::SetCursor {
+            reader,
+            expected,
+            to,
+        };
+        self.change_log(tenant, command).await
+    }
+
+    /// Sets the bounds of the log, and removes some rows. Call it again while [`LogState::trim_due_ms`] has come.
+    pub async fn trim_log(&self, tenant: TenantId, bounds: LogBounds) -> Result<(), SessionError> {
+        self.change_log(tenant, LogCommand::Trim(bounds)).await
+    }
+
+    /// Closes the log. [`trim_log`](Self::trim_log) then removes its rows. The command is submitted by the call, so the
+    /// future may be dropped.
+    pub fn close_log(
+        &self,
+        tenant: TenantId,
+    ) -> impl Future<Output = Result<(), SessionError>> + use<> {
+        let proposal = self.submit_to_log(tenant, LogCommand::Close);
+        async move { done(&reply_to(proposal).await?) }
+    }
+
+    /// Notes when to look at a tenant's log again. A commit that changes a log makes it due at once.
+    pub fn note_log_due(&self, tenant: TenantId, due_ms: u64) {
+        self.inner.logs_due.note(tenant, due_ms);
+    }
+
+    /// Takes the tenants whose logs are due by `now_ms`, the oldest time first.
+    pub fn take_due_logs(&self, now_ms: u64) -> Vec<TenantId> {
+        self.inner.logs_due.take(now_ms)
+    }
+
+    /// When the first log is due.
+    pub fn next_log_due(&self) -> Option<u64> {
+        self.inner.logs_due.first()
+    }
+
+    /// Waits until [`next_log_due`](Self::next_log_due) is earlier than before. For one waiter. Cancel safe.
+    pub async fn next_log_due_changed(&self) {
+        self.inner.logs_due.first_changed().await;
+    }
+
+    async fn catch_up_log(&self, tenant: TenantId) -> Result<(), ReadError> {
+        if self.inner.nodes.is_some() {
+            self.inner.store.catch_up(tenant).await?;
+        }
+        Ok(())
+    }
+
+    async fn change_log(
+        &self,
+        tenant: TenantId,
+        command: LogCommand<'_>,
+    ) -> Result<(), SessionError> {
+        done(&reply_to(self.submit_to_log(tenant, command)).await?)
+    }
+
+    fn submit_to_log(&self, tenant: TenantId, command: LogCommand<'_>) -> Proposal {
+        let command = Command::Log(Box::new(command));
+        self.inner
+            .store
+            .submit(tenant, Vec::new(), (&command).into())
+    }
+}
+
+async fn reply_to(proposal: Proposal) -> Result<Reply, SessionError> {
+    Ok(Reply::decode(&proposal.await?).unwrap_or(Reply::Malformed))
+}
