@@ -48,9 +48,11 @@ fails_with() {
     [[ $output == *"$1"* ]] || fail "expected \"$1\" from ${*:2}, got: $output"
 }
 
+# usage: start_dev [OPTION...]
+# shellcheck disable=SC2120  # most tests need no option
 start_dev() {
     # If a port is in use, dev takes the next free one.
-    "$tessera" dev --ephemeral --mqtt-port 18850 --api-port 17850 --ready-file "$folder/ready.json" >"$folder/dev.log" 2>&1 &
+    "$tessera" dev --ephemeral --mqtt-port 18850 --api-port 17850 --ready-file "$folder/ready.json" "$@" >"$folder/dev.log" 2>&1 &
     wait_until test -s "$folder/ready.json"
 }
 

@@ -41,9 +41,18 @@ func main() {
 		log.Fatal(err)
 	}
 	failure := run(ctx, client, tenant.ID)
-	if _, err = client.DeleteTenant(ctx, tenant.ID); err != nil || failure != nil {
-		log.Fatal(errors.Join(failure, err))
+	if err = errors.Join(failure, deleteTenant(ctx, client, tenant.ID)); err != nil {
+		log.Fatal(err)
 	}
+}
+
+// deleteTenant accepts a tenant that is gone, because an earlier attempt may have deleted it.
+func deleteTenant(ctx context.Context, client *tessera.Client, tenant string) error {
+	_, err := untilSuccess(func() (*tessera.WriteAccepted, error) { return client.DeleteTenant(ctx, tenant) })
+	if errors.Is(err, tessera.ErrNotFound) {
+		return nil
+	}
+	return err
 }
 
 func run(ctx context.Context, client *tessera.Client, tenant string) error {

@@ -42,7 +42,7 @@ async def main(tenant: str) -> None:
                 await send_commands(nodes)
                 presence.cancel()
 
-        await tessera.delete_tenant(tenant)
+        await patiently(partial(delete_tenant, tessera, tenant))
 
 
 async def create_login(tessera: AsyncTessera, tenant: str, username: str, *, reads: str, writes: str) -> Login:
@@ -77,6 +77,15 @@ async def send_commands(nodes: AsyncMessageClient) -> None:
         # The SDK cannot know that these commands do no harm twice, so sending them again is up to us.
         answer = await patiently(partial(ask, line.rstrip("\n")))
         print(f"{DEVICE} answered: {answer}", flush=True)
+
+
+async def delete_tenant(tessera: AsyncTessera, tenant: str) -> None:
+    """An earlier attempt may have done it, so a tenant that is gone is as good."""
+    try:
+        await tessera.delete_tenant(tenant)
+    except ApiError as error:
+        if error.code != "not_found":
+            raise
 
 
 async def patiently(action: Callable[[], Awaitable[T]]) -> T:

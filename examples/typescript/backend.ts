@@ -48,7 +48,7 @@ for await (const command of createInterface({ input: process.stdin })) {
 events.close();
 await presence;
 await device.endAsync(true);
-await tessera.deleteTenant(tenant);
+await patiently(deleteTenant);
 
 async function createLogin(username: string, topics: { subscribe: string; publish: string }): Promise<Login> {
   const statements: PolicyStatement[] = [
@@ -78,6 +78,15 @@ function simulateDevice(urls: string[], login: Login): MqttClient {
     client.publish(responseTopic, `done: ${command}`, { qos: 1, properties: { correlationData } });
   });
   return client;
+}
+
+/** An earlier attempt may have done it, so a tenant that is gone is as good. */
+async function deleteTenant(): Promise<void> {
+  try {
+    await tessera.deleteTenant(tenant);
+  } catch (error) {
+    if (!(error instanceof ApiError && error.code === "not_found")) throw error;
+  }
 }
 
 /** Tries again while the device reconnects, a node does not have the new tenant yet, or a server is away. */

@@ -1,12 +1,14 @@
 //! Which crate may use which (ARCHITECTURE.md, "Crates and dependencies").
 
+use std::process::Command;
+
 use cargo_metadata::{DependencyKind, Package};
 
 use crate::repository::{assert_none, folder_of, packages};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 9] = [
-    &["tenancy", "pem", "ports", "outage"],
+    &["tenancy", "pem", "ports", "outage", "no-schema"],
     &["egress", "http-server", "login-methods", "mqtt", "shard"],
     &[
         "session",
@@ -23,13 +25,13 @@ const ROWS: [&[&str]; 9] = [
     &["frontend", "sdk"],
     &["listeners"],
     &["node", "sim", "api"],
-    &["server", "loadtests"],
+    &["server", "loadtests", "example"],
     &["cli", "tidy"],
 ];
 
 /// For the crates in each folder, the other folders whose crates they may use, also in tests. All crates may use
 /// `libs`, and all tests may use `tests`.
-const FOLDERS: [(&str, &[&str]); 8] = [
+const FOLDERS: [(&str, &[&str]); 9] = [
     ("libs", &[]),
     ("dataplane", &[]),
     ("controlplane", &[]),
@@ -54,6 +56,7 @@ const FOLDERS: [(&str, &[&str]); 8] = [
         ],
     ),
     ("loadtests", &["dataplane", "tenant-sdk/rust"]),
+    ("examples", &["tenant-sdk/rust"]),
     ("tests", &[]),
 ];
 
@@ -136,6 +139,23 @@ fn third_party_crates_stay_in_their_homes() {
         }
     }
     assert_none(&faults);
+}
+
+#[test]
+fn users_of_the_sdk_do_not_compile_utoipa() {
+    let output = Command::new(env!("CARGO"))
+        .args([
+            "tree",
+            "--locked",
+            "--package=tessera-sdk",
+            "--edges=no-dev",
+            "--prefix=none",
+        ])
+        .output()
+        .unwrap();
+    let crates = String::from_utf8_lossy(&output.stdout);
+    assert!(crates.contains("tessera-api-types"), "{output:?}");
+    assert!(!crates.contains("utoipa"), "{crates}");
 }
 
 /// The names of a crate's dependencies, without those of its tests.

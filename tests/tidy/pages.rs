@@ -99,6 +99,16 @@ fn the_architecture_page_names_every_crate() {
     assert_none(&faults);
 }
 
+/// `.ci/sdks` runs the program.
+#[test]
+fn the_readme_of_the_rust_sdk_shows_the_quickstart() {
+    let block = format!(
+        "```rust\n{}```",
+        read("examples/rust/src/bin/quickstart.rs")
+    );
+    assert!(read("tenant-sdk/rust/README.md").contains(&block));
+}
+
 fn resolves(page: &str, link: &str) -> bool {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target = match page.rsplit_once('/') {
