@@ -26,8 +26,17 @@ HASH = f"$argon2id$v=19$m=19456,t=2,p=1${'A' * 22}${'A' * 43}"
 REAL: dict[str, dict[str, Any]] = {
     "token-issuers": {"keys": KEYS, "keys_url": None, "algorithms": ["HS256"]},
     "login-webhooks": {"url": "https://example.com/login"},
-    "event-webhooks": {"url": "https://example.com/events"},
+    # Events and tests are really sent there, so this is the API of the product under test, which refuses them.
+    "event-webhooks": {"url": "http://127.0.0.1:17840/healthz"},
 }
+
+
+@schemathesis.hook
+def before_load_schema(_context: schemathesis.HookContext, raw_schema: dict[str, Any]) -> None:
+    """Leaves out streams, whose responses do not end."""
+    for path, operations in list(raw_schema["paths"].items()):
+        if "x-stream-of" in operations.get("get", {}):
+            del raw_schema["paths"][path]
 
 
 @schemathesis.hook
@@ -39,15 +48,23 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
         return
     if "cursor" in (case.query or {}):
         del case.query["cursor"]
+    if case.operation.path.endswith("/events"):
+        (case.query or {}).pop("after", None)
     # How far apart two times may be depends on the step, which the document cannot say.
     if case.operation.path.endswith(("/usage", "/usage.csv")):
         for name in ["from", "to"]:
             (case.query or {}).pop(name, None)
+    if "/retained" in case.operation.path or case.operation.path.endswith("/receivers"):
+        make_topics_valid(case.query or {})
     headers: MutableMapping[str, Any] = case.headers or {}
     if "If-Match" in headers:
         headers["If-Match"] = "*"
     if "Idempotency-Key" in headers:
         headers["Idempotency-Key"] = str(uuid.uuid4())
+    if isinstance(case.body, dict) and case.operation.path.endswith(("/messages", "/messages/batch")):
+        for message in case.body.get("messages", [case.body]):
+            make_publishable(message, has_key="Idempotency-Key" in headers)
+        return
     if isinstance(case.body, dict):
         make_grantable(case.operation.path, case.body)
     if isinstance(case.body, dict) and case.operation.path.startswith("/v1/tenants"):
@@ -55,6 +72,14 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
         if "plan" in case.body:
             case.body["plan"] = "free"
         make_real(case.operation.path, case.body)
+
+
+def make_publishable(message: dict[str, Any], *, has_key: bool) -> None:
+    """The document cannot say which members exclude each other, or which characters MQTT allows."""
+    kept = {name: message[name] for name in ["retain", "expiry_seconds", "payload_is_utf8"] if name in message}
+    payload = message.get("payload") or ""
+    message.clear()
+    message.update(kept, topic="a/b", payload=payload[:1000], qos=2 if has_key else 1)
 
 
 def make_grantable(path: str, body: dict[str, Any]) -> None:
@@ -75,7 +100,35 @@ def make_grantable(path: str, body: dict[str, Any]) -> None:
         body["organization"] = None
 
 
+def make_topics_valid(members: MutableMapping[str, Any]) -> None:
+    """The document cannot say where wildcards may stand, which beginnings are reserved, or how many bytes a text has."""
+    for name in ["topic", "filter"]:
+        if name in members:
+            members[name] = "a/" + "".join(filter(str.isalnum, str(members[name])))[:100]
+
+
 def make_real(path: str, body: dict[str, Any]) -> None:
+    if path.endswith("/retained/purge"):
+        body.pop("cursor", None)
+        make_topics_valid(body)
+        return
+    if path.endswith("/retained/message"):
+        body.clear()
+        body["payload"] = "21.5"
+        return
+    if "/bans/" in path:
+        # One list needs a value, a reason has no invisible characters, and an end is not before 1970.
+        body.update(client_ids=["sensor-7"], usernames=body.get("usernames", [])[:5], addresses=["192.0.2.0/24"])
+        body.update(reason="floods", expires_at=None)
+        return
+    if path.endswith("/explain"):
+        # The document counts characters and the server bytes, and no topic begins like a shared subscription.
+        for name in {"topic", "client_id", "publisher_client_id"} & body.keys():
+            body[name] = body[name] and "a" + body[name][:50]
+        return
+    if path.endswith("/resend"):
+        body.pop("after", None)
+        return
     resource = path.split("/")[4] if path.count("/") > 3 else ""
     body.update(REAL.get(resource, {}))
     # Each stands in place of the other.

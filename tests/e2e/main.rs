@@ -44,3 +44,4 @@ mod standalone;
 mod tenants;
 mod tokens;
 mod usage;
+mod why;

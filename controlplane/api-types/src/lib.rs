@@ -12,12 +12,16 @@
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
 //! - [`clients`]: devices that are connected or have a stored session.
 //! - [`connect_attempts`]: devices that could not connect. [`endpoints`]: where devices connect.
+//! - [`messages`]: what is published over HTTP.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
+//! - [`events`]: what happened, when clients were last seen, and how far an event webhook has got.
 //! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
 //! - [`identity_providers`], [`sign_up`]: signing in at a provider, and getting an account without an invitation.
 //! - [`usage`]: what tenants have used.
 //! - [`prices`], [`invoices`], [`spend_limits`]: what that costs.
+//! - [`explanations`], [`policy_previews`], [`traces`]: why a message does not arrive, and what a policy would do.
+//! - [`stored`]: retained messages, queues, and the receivers of a topic.
 //! - [`audit`]: who changed what.
 //! - [`operations`]: work that goes on after its request was answered.
 //! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
@@ -61,6 +65,8 @@ pub mod connect_attempts;
 pub mod context;
 pub mod credentials;
 pub mod endpoints;
+pub mod events;
+pub mod explanations;
 pub mod headers;
 pub mod health;
 pub mod identity_providers;
@@ -68,6 +74,7 @@ pub mod invitations;
 pub mod invoices;
 pub mod logins;
 pub mod members;
+pub mod messages;
 pub mod named;
 pub mod objects;
 pub mod operations;
@@ -77,6 +84,7 @@ pub mod page;
 pub mod plans;
 pub mod platform;
 pub mod policies;
+pub mod policy_previews;
 pub mod policy_tests;
 pub mod prices;
 pub mod problem;
@@ -85,9 +93,11 @@ pub mod quotas;
 pub mod secret;
 pub mod sign_up;
 pub mod spend_limits;
+pub mod stored;
 pub mod tenant_details;
 pub mod tenants;
 pub mod tokens;
+pub mod traces;
 pub mod usage;
 pub mod users;
 pub mod whoami;
@@ -107,6 +117,12 @@ pub use credentials::{
     Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,
 };
 pub use endpoints::{Endpoint, Endpoints};
+pub use events::{
+    ClientPresence, Event, EventData, EventResend, EventWebhookStatus, WebhookAttempt,
+};
+pub use explanations::{
+    CheckResult, DeliveryCheck, DeliveryExplanation, DeliveryQuestion, DeliveryVerdict, RecentDrop,
+};
 pub use health::{Health, HealthStatus};
 pub use identity_providers::{
     Identity, IdentityProvider, IdentityProviderPut, OfferedProvider, OidcBegin, OidcFinish,
@@ -119,10 +135,14 @@ pub use logins::{
     ImportResult, ImportedCredential, ImportedCredentials, LivePassword, NewCredential, SecretForm,
 };
 pub use members::{Member, MemberPatch, MemberRole};
+pub use messages::{
+    BatchResults, MessageBatch, MessageError, NewMessage, NewRequest, PublishResult,
+    ReceivedMessage, ResponseMatch, UserProperty,
+};
 pub use objects::{
-    CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut, LoginWebhook,
-    LoginWebhookPut, ObjectInfo, PolicyPut, SharedPolicy, TokenIssuer, TokenIssuerPut,
-    VerificationCode,
+    Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut,
+    LoginWebhook, LoginWebhookPut, ObjectInfo, PolicyPut, SharedPolicy, TokenIssuer,
+    TokenIssuerPut, VerificationCode,
 };
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
 pub use organization_details::{
@@ -140,6 +160,7 @@ pub use policies::{
     DeviceAction, Policy, PolicyAction, PolicyEffect, PolicyRename, PolicyRule, PolicyRules,
     PolicyStatement,
 };
+pub use policy_previews::{AffectedConnection, PolicyPreview};
 pub use policy_tests::{PolicyDecision, PolicyTest};
 pub use prices::{NewPlanVersion, PlanPrices, Price, Prices};
 pub use problem::{ErrorCode, FieldError, Problem};
@@ -151,6 +172,10 @@ pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch
 pub use secret::Secret;
 pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};
 pub use spend_limits::{SpendAction, SpendLimit, SpendLimitPut};
+pub use stored::{
+    DroppedMessages, PurgeResult, QueuedMessage, Receiver, Receivers, RetainedMessagePut,
+    RetainedPurge, StoredMessage,
+};
 pub use tenant_details::{
     NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails,
 };
@@ -158,6 +183,7 @@ pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus}
 pub use tessera_tenancy::TenantSettings;
 pub use tessera_tenancy::registry::choices::*;
 pub use tokens::{NewToken, Token};
+pub use traces::TraceRecord;
 pub use usage::Usage;
 pub use users::{
     Link, LinkUse, Me, MePatch, Membership, PasswordResetRequest, PlatformRole, SignIn, User,

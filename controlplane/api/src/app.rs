@@ -16,20 +16,31 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::contract::Contract;
+use crate::event_feeds::EventFeeds;
 use crate::mail::Mailer;
 use crate::metrics::PropagationTimes;
 use crate::oidc::OidcClient;
 use crate::options::ControlOptions;
 use crate::password_hashing::PasswordHashing;
+use crate::payload_reads::PayloadReads;
 use crate::permits::REQUESTS_MAX;
 use crate::public_url::PublicUrl;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
+use crate::tenant_permits::TenantPermits;
 
 /// Passwords of devices that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;
 /// CSV files that are sent at once.
 pub(crate) const EXPORTS_MAX: usize = 32;
+/// Streams of events at once: of one tenant, and of all.
+const EVENT_STREAMS_MAX: (usize, usize) = (10, 200);
+/// The same for tests of webhooks. Each holds one of the requests to nodes for as long as its webhook takes.
+const WEBHOOK_TESTS_MAX: (usize, usize) = (1, 8);
+/// The same for traces. Each sends a request to the nodes every second.
+const TRACES_MAX: (usize, usize) = (2, 32);
+/// The same for previews of policies.
+const PREVIEWS_MAX: (usize, usize) = (1, 8);
 /// Streams to nodes at once.
 pub(crate) const STREAMS_MAX: usize = 1_024;
 /// Work on the database that fails for this time is logged. An outage of the whole database is noticed sooner.
@@ -52,12 +63,18 @@ pub(crate) struct App {
     pub(crate) mailer: Mailer,
     pub(crate) oidc: OidcClient,
     pub(crate) cursors: CursorKey,
+    pub(crate) payload_reads: PayloadReads,
     pub(crate) document: String,
     pub(crate) contract: Contract,
     pub(crate) requests: Arc<Semaphore>,
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) exports: Arc<Semaphore>,
+    pub(crate) event_streams: TenantPermits,
+    pub(crate) event_feeds: EventFeeds,
+    pub(crate) webhook_tests: TenantPermits,
+    pub(crate) traces: TenantPermits,
+    pub(crate) previews: TenantPermits,
     pub(crate) password_hashing: PasswordHashing,
     /// Transactions of visitors at once: a quarter of the connections to the database.
     pub(crate) visitor_connections: Semaphore,
@@ -94,6 +111,7 @@ impl App {
             hub,
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
+            payload_reads: PayloadReads::default(),
             server_key,
             push_key,
             allowed_networks: options.allowed_networks.clone(),
@@ -105,6 +123,19 @@ impl App {
             request_rates: RequestRates::new(cores, connections),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
+            event_streams: TenantPermits::new(
+                "event streams",
+                EVENT_STREAMS_MAX.0,
+                EVENT_STREAMS_MAX.1,
+            ),
+            event_feeds: EventFeeds::default(),
+            webhook_tests: TenantPermits::new(
+                "tests of webhooks",
+                WEBHOOK_TESTS_MAX.0,
+                WEBHOOK_TESTS_MAX.1,
+            ),
+            traces: TenantPermits::new("traces", TRACES_MAX.0, TRACES_MAX.1),
+            previews: TenantPermits::new("previews", PREVIEWS_MAX.0, PREVIEWS_MAX.1),
             password_hashing: PasswordHashing::new(cores),
             visitor_connections: Semaphore::new((connections / 4).max(1)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),

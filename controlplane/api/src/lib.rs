@@ -46,6 +46,7 @@
 //! - HTTP/1.1 only: a proxy in front speaks other versions.
 
 pub mod control;
+mod diagnosis_requests;
 pub mod document;
 pub mod options;
 pub mod time_limits;

@@ -13,7 +13,7 @@ use crate::error::ApiError;
 use crate::random::random_bytes;
 
 /// How long nodes have to answer. A REST request that reads may take little longer.
-const ALL_NODES_LIMIT: Duration = Duration::from_millis(1_300);
+pub(crate) const ALL_NODES_LIMIT: Duration = Duration::from_millis(1_300);
 
 /// How long a node has to do something: longer than a lost node keeps its connections.
 pub(crate) const ONE_NODE_LIMIT: Duration = Duration::from_secs(10);
@@ -40,6 +40,46 @@ impl App {
             NodeRequestKind::Client { client_id, request },
         )
         .await
+    }
+
+    /// Has one of the nodes that serve a tenant do something.
+    pub(crate) async fn request_serving_node(
+        &self,
+        tenant: TenantId,
+        kind: NodeRequestKind,
+    ) -> Result<NodeResponse, ApiError> {
+        let node = self.find_serving_node(tenant).await?;
+        self.request_node(Some(tenant), node, kind).await
+    }
+
+    /// The first node that says that it serves the tenant. A node that was just killed still counts as live, and a request
+    /// to it could not be repeated.
+    async fn find_serving_node(&self, tenant: TenantId) -> Result<NodeId, ApiError> {
+        let live = self.live_nodes();
+        if let [only] = live[..] {
+            return Ok(only);
+        }
+        let request = NodeRequest {
+            id: NodeRequestId::from_bytes(random_bytes()?),
+            tenant: Some(tenant),
+            kind: NodeRequestKind::Serves,
+        };
+        let serves = |response: &NodeResponse| *response == NodeResponse::Done;
+        let asked = self
+            .node_requests
+            .send_until(&request, &live, ALL_NODES_LIMIT, serves);
+        let mut responses = asked.await?.responses.into_iter();
+        let serving = responses.find(|(_, response)| serves(response));
+        serving.map(|(node, _)| node).ok_or_else(|| {
+            let detail = "no node that serves the tenant has answered; nothing was done";
+            ApiError::new(ErrorCode::NodesUnavailable, detail)
+        })
+    }
+
+    fn live_nodes(&self) -> Vec<NodeId> {
+        let (nodes, now) = (self.hub.nodes().into_iter(), Instant::now());
+        let live = nodes.filter(|node| node.is_live(now));
+        live.map(|node| node.node).collect()
     }
 
     /// Has one node do something, and waits until it is done.
@@ -72,18 +112,23 @@ impl App {
         kind: NodeRequestKind,
         read: impl Fn(NodeResponse) -> Option<T>,
     ) -> Result<CollectedResponses<T>, ApiError> {
+        self.request_all_nodes_within(ALL_NODES_LIMIT, tenant, kind, read)
+            .await
+    }
+
+    /// The same for a request that nodes may need longer for.
+    pub(crate) async fn request_all_nodes_within<T>(
+        &self,
+        limit: Duration,
+        tenant: Option<TenantId>,
+        kind: NodeRequestKind,
+        read: impl Fn(NodeResponse) -> Option<T>,
+    ) -> Result<CollectedResponses<T>, ApiError> {
         let id = NodeRequestId::from_bytes(random_bytes()?);
         let request = NodeRequest { id, tenant, kind };
-        let now = Instant::now();
-        let nodes = self.hub.nodes().into_iter();
-        let live: Vec<_> = nodes
-            .filter(|node| node.is_live(now))
-            .map(|node| node.node)
-            .collect();
-        let NodeResponses { responses, missing } = self
-            .node_requests
-            .send(&request, &live, ALL_NODES_LIMIT)
-            .await?;
+        let live = self.live_nodes();
+        let NodeResponses { responses, missing } =
+            self.node_requests.send(&request, &live, limit).await?;
         let count = responses.len();
         let read = |(node, response)| Some((node, read(response)?));
         let responses: Vec<_> = responses.into_iter().filter_map(read).collect();

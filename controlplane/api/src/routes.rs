@@ -15,12 +15,16 @@ pub(crate) mod credential_imports;
 pub(crate) mod credential_lists;
 pub(crate) mod credentials;
 pub(crate) mod endpoints;
+pub(crate) mod event_deliveries;
+pub(crate) mod events;
+pub(crate) mod explanations;
 pub(crate) mod identities;
 pub(crate) mod identity_providers;
 pub(crate) mod invitations;
 pub(crate) mod invoices;
 pub(crate) mod me;
 pub(crate) mod members;
+pub(crate) mod messages;
 pub(crate) mod meta;
 pub(crate) mod meter_reports;
 pub(crate) mod metrics;
@@ -33,16 +37,22 @@ pub(crate) mod organization_limits;
 pub(crate) mod organizations;
 pub(crate) mod plans;
 pub(crate) mod platform;
+pub(crate) mod policy_previews;
 pub(crate) mod policy_tests;
+pub(crate) mod presence;
 pub(crate) mod prices;
 pub(crate) mod push;
+pub(crate) mod queues;
 pub(crate) mod quotas;
+pub(crate) mod receivers;
 pub(crate) mod reports;
+pub(crate) mod retained;
 pub(crate) mod sign_in;
 pub(crate) mod sign_up;
 pub(crate) mod spend_limits;
 pub(crate) mod tenants;
 pub(crate) mod tokens;
+pub(crate) mod traces;
 pub(crate) mod unknown_tenants;
 pub(crate) mod usage;
 pub(crate) mod users;
@@ -75,9 +85,20 @@ pub(crate) fn resources() -> Vec<Resource> {
         objects::certificate_authorities::resource(),
         objects::login_webhooks::resource(),
         objects::event_webhooks::resource(),
+        event_deliveries::resource(),
+        events::resource(),
+        presence::resource(),
         connect_attempts::resource(),
         clients::resource(),
         client_subscriptions::resource(),
+        queues::resource(),
+        receivers::resource(),
+        objects::bans::resource(),
+        retained::resource(),
+        messages::resource(),
+        explanations::resource(),
+        traces::resource(),
+        policy_previews::resource(),
         api_keys::resource(),
         quotas::resource(),
         audit_log::resource(),

@@ -2,7 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use tessera_tenancy::{ClientPage, ClientState, NodeId, Presence, client_order};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, ClientPage, ClientState, NodeId, Presence, client_order};
+
+use crate::text::Violation;
+
+/// Accepts any identifier that a device can send, however odd it is.
+pub(crate) fn check_client_id(pointer: &str, text: &str) -> Result<(), Violation> {
+    if (1..=CLIENT_ID_LEN_MAX).contains(&text.len()) && !text.contains('\0') {
+        return Ok(());
+    }
+    let detail = format!("must have 1 to {CLIENT_ID_LEN_MAX} bytes, and no NUL");
+    Err(Violation::new(pointer, "invalid_value", detail))
+}
 
 /// What the nodes together know of a client.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,6 +7,7 @@
 //! - [`setting`], [`policy`], [`login`], [`object`]: what a body may say of settings, of policies, of logins, and of
 //!   token issuers and webhooks.
 //! - [`explain`]: what a policy decides, for people; [`possession`]: whom a certificate authority belongs to.
+//! - [`delivery`]: why a client would not get a message. [`trace`]: puts the nodes' records of a trace together.
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
@@ -41,6 +42,7 @@ pub mod backup_call;
 pub mod billing;
 pub mod clients;
 pub mod cursor;
+pub mod delivery;
 pub mod explain;
 pub mod idempotency;
 pub mod labels;
@@ -63,6 +65,7 @@ pub mod spreadsheet;
 pub mod text;
 pub mod text_rule;
 pub mod token;
+pub mod trace;
 pub mod usage;
 pub mod user;
 

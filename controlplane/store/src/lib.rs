@@ -128,7 +128,7 @@ pub use organizations::{
 };
 pub use plans::PlanRow;
 pub use quotas::{EndedOverrides, QuotaRows};
-pub use refused_connections::RefusedConnectionRow;
+pub use refused_connections::{REFUSALS_PER_TENANT_MAX, RefusedConnectionRow};
 pub use restores::{RestoreRow, RestoreStage};
 pub use sign_up::SignUpRow;
 pub use snapshot::SnapshotReader;

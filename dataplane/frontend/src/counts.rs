@@ -9,10 +9,12 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
 use tessera_limits::TenantLimits;
+use tessera_mqtt::ReasonCode;
 use tessera_tenancy::{Meters, TenantId};
 
 use self::tally::Tally;
 use crate::clock::Clock;
+use crate::diagnostics::{Affected, Diagnostics, Loss};
 use crate::fairness::throttle::TenantWork;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
 
@@ -32,6 +34,7 @@ pub(crate) struct TenantCounts {
     metrics: Arc<Metrics>,
     pub(crate) work: Arc<TenantWork>,
     pub(crate) events: TenantEvents,
+    pub(crate) diagnostics: Diagnostics,
     /// The front end's clock. It is here so that no outbox needs a copy.
     pub(crate) clock: Clock,
     /// Here for the same reason.
@@ -98,7 +101,22 @@ impl TenantCounts {
         self.metrics.bytes_sent.add(more);
     }
 
-    pub(crate) fn add_dropped(&self, reason: DropReason, more: u64) {
+    /// Messages did not reach one of their receivers.
+    #[inline]
+    pub(crate) fn add_dropped(&self, reason: DropReason, more: u64, affected: Affected<'_>) {
+        if more > 0 {
+            self.count_dropped(reason, more);
+            (self.diagnostics).note_loss(Loss::Dropped(reason), more, affected);
+        }
+    }
+
+    /// A message was refused for good.
+    pub(crate) fn add_refused(&self, reason: ReasonCode, affected: Affected<'_>) {
+        self.count_dropped(DropReason::Refused, 1);
+        (self.diagnostics).note_loss(Loss::Refused(reason), 1, affected);
+    }
+
+    fn count_dropped(&self, reason: DropReason, more: u64) {
         self.dropped.add(reason, more);
         self.metrics.messages_dropped.add(reason, more);
     }
@@ -170,6 +188,7 @@ impl AllCounts {
                 tally: Mutex::default(),
                 work: Arc::new(TenantWork::new(tenant)),
                 events: self.events.of_tenant(tenant),
+                diagnostics: Diagnostics::new(self.clock),
                 clock: self.clock,
                 limits: Arc::clone(limits),
                 metrics: Arc::clone(&self.metrics),

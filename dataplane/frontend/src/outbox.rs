@@ -60,6 +60,7 @@ use self::pace::Pace;
 use self::wake::Wake;
 use self::wills::RecentWills;
 use crate::counts::TenantCounts;
+use crate::diagnostics::{Affected, Loss, Trace};
 use crate::metrics::DropReason;
 use crate::outbox::keep_alive::{KeepAlive, Watched};
 
@@ -333,6 +334,8 @@ impl Outbox {
         // A loan belongs to a shared subscription, which is never filtered and gets no retained messages.
         let is_checked = state.extras.is_some() && loan.is_none();
         if is_checked && !self.passes_filter(state, &message.topic) {
+            let affected = Affected::new(self.client(), &message.topic);
+            (self.counts.diagnostics).trace_loss(Loss::Filtered, 1, affected);
             // The publisher has nothing to do about it.
             return Delivery::Known;
         }
@@ -378,13 +381,13 @@ impl Outbox {
                 }
                 state.delivered += 1;
             }
-            Delivery::DroppedTooLarge => self.counts.add_dropped(DropReason::TooLarge, 1),
+            Delivery::DroppedTooLarge => self.note_dropped_message(DropReason::TooLarge, message),
             Delivery::DroppedFull => {
-                self.counts.add_dropped(DropReason::OutboxFull, 1);
+                self.note_dropped_message(DropReason::OutboxFull, message);
                 self.note_no_room(state);
             }
             Delivery::WouldOverflow => self.note_no_room(state),
-            Delivery::Expired => self.counts.add_dropped(DropReason::Expired, 1),
+            Delivery::Expired => self.note_dropped_message(DropReason::Expired, message),
             // Counted when it leaves the queue.
             Delivery::Queued | Delivery::Known | Delivery::Closed => {}
         }
@@ -404,9 +407,46 @@ impl Outbox {
         self.counts.add_delivered(messages);
     }
 
-    /// Counts messages that it dropped.
+    /// Counts messages that were dropped, and whose topics are not known any more.
+    #[inline]
     pub(crate) fn note_dropped(&self, reason: DropReason, messages: u64) {
-        self.counts.add_dropped(reason, messages);
+        let affected = Affected::client(self.client());
+        self.counts.add_dropped(reason, messages, affected);
+    }
+
+    #[cold]
+    fn note_dropped_message(&self, reason: DropReason, message: &Message) {
+        let affected = Affected::new(self.client(), &message.topic);
+        self.counts.add_dropped(reason, 1, affected);
+    }
+
+    /// Whether the tenant has a trace.
+    #[inline]
+    pub(crate) fn is_tracing(&self) -> bool {
+        self.counts.diagnostics.is_tracing()
+    }
+
+    /// The tenant's traces that may want this client's packets.
+    #[inline]
+    pub(crate) fn traces(&self) -> Vec<Arc<Trace>> {
+        match self.is_tracing() {
+            true => self.counts.diagnostics.traces_of(self.client().as_bytes()),
+            false => Vec::new(),
+        }
+    }
+
+    /// Wakes the connection's task, because a request waits in its mailbox.
+    pub(crate) fn note_mail(&self) {
+        self.wake.has_mail.store(true, Ordering::Release);
+        self.wake.set();
+    }
+
+    pub(crate) fn has_mail(&self) -> bool {
+        self.wake.has_mail.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn clear_mail(&self) {
+        self.wake.has_mail.store(false, Ordering::Release);
     }
 
     /// Reads from [`Outbound`], and the number of bytes in the buffer.

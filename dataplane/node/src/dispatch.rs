@@ -32,6 +32,7 @@ impl RequestHandler for Dispatcher {
             | NodeRequestKind::FindClients { .. }
             | NodeRequestKind::ConnectedCredentials { .. }
             | NodeRequestKind::Client { .. }
+            | NodeRequestKind::Diagnosis { .. }
             | NodeRequestKind::Unknown => {
                 self.frontend
                     .respond(request)

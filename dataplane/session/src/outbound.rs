@@ -33,8 +33,8 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use tessera_mqtt::{
-    EncodeError, Message, ProtocolVersion, PublishHeader, Qos, ReasonCode, TopicAliasUse,
-    encode_publish, encode_publish_head, encoded_publish_len,
+    EncodeError, Message, ProtocolVersion, PublishHeader, Qos, ReasonCode, TopicAlias,
+    TopicAliasUse, encode_publish, encode_publish_head, encoded_publish_len,
 };
 
 use alias::{Aliases, Choice};
@@ -263,6 +263,16 @@ impl Outbound {
     /// The first delivery that is not acknowledged.
     pub fn acknowledged_below(&self) -> Sequence {
         self.window.acknowledged_below()
+    }
+
+    /// The topic that an alias stands for after all packets that were encoded.
+    pub fn topic_of(&self, alias: TopicAlias) -> Option<&Bytes> {
+        self.aliases.topic_of(alias)
+    }
+
+    /// Whether all aliases are in use, so that one of them may have been given another topic.
+    pub fn replaces_aliases(&self) -> bool {
+        self.aliases.are_all_used()
     }
 
     /// The client's protocol version.

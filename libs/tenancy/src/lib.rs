@@ -13,6 +13,7 @@
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
+//! - [`diagnosis`]: what it asks them to explain a missing message, to preview a policy, and for traces.
 //! - [`metering`]: what tenants have used.
 //! - [`EventCursor`]: a position in a tenant's event log.
 //! - [`CheckIn`]: how a node asks whether it belongs to the installation.
@@ -25,6 +26,7 @@
 
 pub mod backup;
 pub mod change;
+pub mod diagnosis;
 pub mod history;
 pub mod ids;
 pub mod limits;

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::backup::{BackupRequest, BackupResponse};
 use crate::cluster_request::ClusterRequest;
+use crate::diagnosis::{DiagnosisRequest, DiagnosisResponse};
 use crate::ids::{CredentialId, NodeId, NodeRequestId, TenantId};
 
 /// A node asks for requests. It does so again as soon as it has a [`RequestBatch`].
@@ -87,6 +88,11 @@ pub enum NodeRequestKind {
         /// What the node is to do.
         #[serde(rename = "act")]
         request: ClientRequest,
+    },
+    /// Something that helps to find a fault: [`NodeResponse::Diagnosis`].
+    Diagnosis {
+        /// What the node is to find out.
+        request: DiagnosisRequest,
     },
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
@@ -197,6 +203,11 @@ pub enum NodeResponse {
     },
     /// Subscriptions of a client.
     Subscriptions(SubscriptionPage),
+    /// The response to [`NodeRequestKind::Diagnosis`].
+    Diagnosis {
+        /// What the node has found out.
+        response: DiagnosisResponse,
+    },
     /// A request for the cluster was carried out.
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.

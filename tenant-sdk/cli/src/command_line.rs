@@ -9,11 +9,14 @@ use crate::backup::{BackupArgs, RestoreArgs};
 use crate::commands::api::{self, ApiCallArgs, with_operations};
 use crate::commands::api_key::ApiKeyArgs;
 use crate::commands::audit::AuditArgs;
+use crate::commands::ban::BanArgs;
 use crate::commands::client::ClientArgs;
 use crate::commands::cluster::ClusterArgs;
 use crate::commands::connect_attempts::ConnectAttemptsArgs;
 use crate::commands::credential::CredentialArgs;
 use crate::commands::doctor::DoctorArgs;
+use crate::commands::events::EventsArgs;
+use crate::commands::explain::ExplainArgs;
 use crate::commands::invoice::InvoiceArgs;
 use crate::commands::issuer::{CertificateAuthorityArgs, TokenIssuerArgs};
 use crate::commands::member::MemberArgs;
@@ -22,12 +25,15 @@ use crate::commands::organization::OrganizationArgs;
 use crate::commands::plan::PlanArgs;
 use crate::commands::platform::{PlatformArgs, WhoamiArgs};
 use crate::commands::policy::PolicyCommandArgs;
+use crate::commands::presence::PresenceArgs;
 use crate::commands::publish::PublishArgs;
 use crate::commands::quota::QuotaArgs;
+use crate::commands::retained::RetainedArgs;
 use crate::commands::sign_in::{SignInArgs, SignOutArgs};
 use crate::commands::subscribe::SubscribeArgs;
 use crate::commands::tenant::TenantArgs;
 use crate::commands::token::TokenArgs;
+use crate::commands::trace::TraceArgs;
 use crate::commands::unknown_tenant::UnknownTenantArgs;
 use crate::commands::usage::UsageArgs;
 use crate::commands::user::UserArgs;
@@ -74,8 +80,20 @@ enum Command {
     EventWebhook(Box<EventWebhookArgs>),
     /// The MQTT clients of a tenant: which devices are online.
     Client(ClientArgs),
+    /// Bans, which keep clients out by their identifier, user name or address.
+    Ban(Box<BanArgs>),
+    /// The retained messages of a tenant.
+    Retained(Box<RetainedArgs>),
+    /// The event log of a tenant: which devices have connected and disconnected.
+    Events(EventsArgs),
+    /// Which devices are online, and when the others were last seen. It needs the event log.
+    Presence(PresenceArgs),
     /// Shows why devices of a tenant could not connect in the last 24 hours.
     ConnectAttempts(ConnectAttemptsArgs),
+    /// Explains whether a device would get a message now, and if not, why. Nothing is published.
+    Explain(Box<ExplainArgs>),
+    /// Shows the packets, refusals and drops of one client or topic filter as they happen.
+    Trace(Box<TraceArgs>),
     /// Quotas of tenants.
     Quota(QuotaArgs),
     /// Shows what a tenant, an organization or the platform has used, over time or by tenant.
@@ -163,7 +181,13 @@ impl CommandLine {
             Command::LoginWebhook(args) => on_this_thread(args.run()),
             Command::EventWebhook(args) => on_this_thread(args.run()),
             Command::Client(args) => on_this_thread(args.run()),
+            Command::Ban(args) => on_this_thread(args.run()),
+            Command::Retained(args) => on_this_thread(args.run()),
+            Command::Events(args) => on_this_thread(args.run()),
+            Command::Presence(args) => on_this_thread(args.run()),
             Command::ConnectAttempts(args) => on_this_thread(args.run()),
+            Command::Explain(args) => on_this_thread(args.run()),
+            Command::Trace(args) => on_this_thread(args.run()),
             Command::Quota(args) => on_this_thread(args.run()),
             Command::Operation(args) => on_this_thread(args.run()),
             Command::UnknownTenant(args) => on_this_thread(args.run()),

@@ -12,17 +12,27 @@ use tessera_domain::audit::OPERATION_LEN_MAX;
 use tessera_domain::cursor::CURSOR_LEN_MAX;
 use tessera_domain::object::OVERLAP_SECONDS_MAX;
 use tessera_domain::precondition::IF_MATCH_LEN_MAX;
+use tessera_domain::stored::TOPIC_LEN_MAX;
 use tessera_domain::text::{LABEL_KEY_LEN_MAX, LABEL_VALUE_LEN_MAX};
 use tessera_domain::text_rule::{
     id_pattern, label_filter_pattern, prefix_pattern, username_pattern,
 };
 use tessera_tenancy::names::USERNAME_LEN_MAX;
-use tessera_tenancy::{ApiKeyId, UserId};
+use tessera_tenancy::object::LOG_EVENT_TYPES;
+use tessera_tenancy::{ApiKeyId, CLIENT_ID_LEN_MAX, UserId};
 
+use super::schemas::event_cursor_schema;
 use crate::resource::{named_schema, text_schema};
 
 /// The tags of operations that nodes do.
-const DONE_BY_NODES: [&str; 2] = ["clients", "cluster"];
+const DONE_BY_NODES: [&str; 6] = [
+    "diagnosis",
+    "retained",
+    "messages",
+    "clients",
+    "cluster",
+    "events",
+];
 
 /// The headers of answers, by name.
 pub(super) fn headers() -> Value {
@@ -82,11 +92,21 @@ fn complete_parameters(method: &str, operation: &mut Value, path_parts: &BTreeMa
         .cloned()
         .unwrap_or_default();
     if method == "post" {
+        let description = match operation["tags"][0].as_str() {
+            Some("diagnosis") => {
+                "Has no effect: the request changes nothing, so it is safe to repeat."
+            }
+            Some("messages") => {
+                "Needed for QoS 2, and allowed only then. A repeat within 60 seconds delivers nothing again."
+            }
+            Some(_) | None => {
+                "Makes the request safe to repeat for 24 hours: the same key and body get the same answer."
+            }
+        };
         parameters.push(json!({
             "name": "Idempotency-Key",
             "in": "header",
-            "description": "Makes the request safe to repeat for 24 hours: the same key and body get \
-                the same answer.",
+            "description": description,
             "required": false,
         }));
     }
@@ -129,6 +149,13 @@ fn schema_of(name: &str) -> Option<Value> {
             json!({"type": "string", "pattern": format!("^({ids}|platform|system)$"), "examples": ["platform"]})
         }
         "operation" => text_schema("[a-z_]+", OPERATION_LEN_MAX, "delete_credential"),
+        "after" | "Last-Event-ID" => event_cursor_schema(),
+        "client_id" => {
+            json!({"type": "string", "minLength": 1, "maxLength": CLIENT_ID_LEN_MAX, "examples": ["sensor-7"]})
+        }
+        "type" => json!({"type": "string", "enum": LOG_EVENT_TYPES}),
+        "order" => json!({"type": "string", "enum": ["oldest", "newest"]}),
+        "topic" => text_schema(r"[^+#\x00]+", TOPIC_LEN_MAX, "v1/sensor-7/state"),
         "purge" => json!({"type": "string", "enum": ["messages"]}),
         "secret_form" => json!({"type": "string", "enum": ["long", "short"]}),
         "wait" => json!({"type": "string", "enum": ["applied"]}),

@@ -8,16 +8,20 @@ use serde_json::{Map, Value, json};
 use tessera_api_types::headers::PAGE_LIMIT_MAX;
 use tessera_domain::api_key::organization_key_scopes;
 use tessera_domain::billing::{INCLUDED_MAX, Money, PER_MAX};
+use tessera_domain::cursor::CURSOR_LEN_MAX;
 use tessera_domain::login::IMPORT_MAX;
 use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
 use tessera_domain::organization::{LIMIT_MAX, PLANS_MAX};
 use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
-use tessera_domain::text::LABELS_MAX;
+use tessera_domain::stored::TOPIC_LEN_MAX;
+use tessera_domain::text::{LABELS_MAX, REASON_LEN_MAX};
 use tessera_domain::token::{LIFETIME_SECONDS_MAX, LIFETIME_SECONDS_MIN};
 use tessera_domain::{Role, Scopes, TextRule, text_rules};
 use tessera_login_methods::certificate::PEM_BYTES_MAX;
-use tessera_tenancy::object::{CertificateField, EVENT_TYPES, TokenAlgorithm};
-use tessera_tenancy::{CredentialRecord, LIMITS, SETTINGS, SettingRow, Statements};
+use tessera_tenancy::object::{Ban, CertificateField, EVENT_TYPES, TokenAlgorithm};
+use tessera_tenancy::{
+    CLIENT_ID_LEN_MAX, CredentialRecord, LIMITS, SETTINGS, SettingRow, Statements,
+};
 
 use crate::resource::named_schema;
 
@@ -88,7 +92,9 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         schemas.insert(row.type_name.to_owned(), schema);
     }
     add_bounds(schemas);
+    add_bounds_of_bans(schemas);
     add_bounds_of_money(schemas);
+    add_bounds_of_questions(schemas);
     name_items_of_pages(schemas);
     owners_of_keys(schemas);
 }
@@ -159,6 +165,8 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     // Only requests are held to the list: answers may have types of earlier and later versions.
     let events = json!({"maxItems": EVENTS_MAX, "items": {"type": "string", "enum": EVENT_TYPES}});
     bound(schemas, "EventWebhookPut", "events", &events);
+    bound(schemas, "EventResend", "after", &event_cursor_schema());
+    schemas["EventResend"]["maxProperties"] = 1.into();
     let cache_seconds = json!({"maximum": CACHE_SECONDS_MAX});
     bound(schemas, "LoginWebhookPut", "cache_seconds", &cache_seconds);
     for limit in ["tenants", "members"] {
@@ -178,6 +186,41 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     let pem = json!({"maxLength": PEM_BYTES_MAX, "pattern": PEM});
     for certificate in ["certificate", "verification"] {
         bound(schemas, "CertificateAuthorityPut", certificate, &pem);
+    }
+}
+
+fn add_bounds_of_bans(schemas: &mut Map<String, Value>) {
+    for list in ["client_ids", "usernames", "addresses"] {
+        bound(
+            schemas,
+            "BanPut",
+            list,
+            &json!({"maxItems": Ban::VALUES_MAX}),
+        );
+    }
+    let client_id = json!({"type": "string", "minLength": 1, "maxLength": CLIENT_ID_LEN_MAX});
+    bound(
+        schemas,
+        "BanPut",
+        "client_ids",
+        &json!({"items": client_id}),
+    );
+    bound(
+        schemas,
+        "BanPut",
+        "reason",
+        &json!({"maxLength": REASON_LEN_MAX}),
+    );
+}
+
+fn add_bounds_of_questions(schemas: &mut Map<String, Value>) {
+    for (member, pattern, len_max) in [
+        ("topic", r"^[^+#\u0000]+$", TOPIC_LEN_MAX),
+        ("client_id", r"^[^\u0000]+$", CLIENT_ID_LEN_MAX),
+        ("publisher_client_id", r"^[^\u0000]+$", CLIENT_ID_LEN_MAX),
+    ] {
+        let text = json!({"minLength": 1, "maxLength": len_max, "pattern": pattern});
+        bound(schemas, "DeliveryQuestion", member, &text);
     }
 }
 
@@ -217,6 +260,11 @@ pub(super) fn versioned(schemas: &Value) -> BTreeSet<String> {
     let schemas = schemas.as_object().into_iter().flatten();
     let versioned = schemas.filter(|(_, schema)| is_versioned(schema));
     versioned.map(|(name, _)| name.clone()).collect()
+}
+
+/// It leaves room for the longer cursors of later versions.
+pub(super) fn event_cursor_schema() -> Value {
+    json!({"type": "string", "pattern": "^[0-9a-z]+$", "maxLength": CURSOR_LEN_MAX})
 }
 
 fn words<T: Serialize>(description: &str, words: &[T]) -> Value {

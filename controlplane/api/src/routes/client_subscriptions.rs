@@ -109,6 +109,7 @@ async fn subscriptions(
         | NodeResponse::Cluster { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Unavailable
+        | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => None,
     };
     let collected = app.request_all_nodes(Some(tenant), kind, read).await?;
@@ -162,6 +163,7 @@ async fn change(
         | NodeResponse::Cluster { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Unavailable
+        | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => Ok(StatusCode::NO_CONTENT),
     }
 }

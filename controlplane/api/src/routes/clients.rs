@@ -224,6 +224,7 @@ async fn request_clients(
         | NodeResponse::Cluster { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Unavailable
+        | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => None,
     };
     let CollectedResponses {

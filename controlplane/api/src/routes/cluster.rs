@@ -167,6 +167,7 @@ async fn request_member(
         | NodeResponse::Done
         | NodeResponse::Backup { .. }
         | NodeResponse::Unavailable
+        | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => Err(alone()),
     }
 }

@@ -180,7 +180,9 @@ pub(crate) fn answer_from(
             } => return NodeResponse::Absent,
             NodeRequestKind::Client { .. } => return NodeResponse::Done,
             NodeRequestKind::Cluster { .. } => return NodeResponse::Absent,
-            NodeRequestKind::Backup { .. } | NodeRequestKind::Unknown => {
+            NodeRequestKind::Backup { .. }
+            | NodeRequestKind::Diagnosis { .. }
+            | NodeRequestKind::Unknown => {
                 return NodeResponse::Unavailable;
             }
         };

@@ -21,6 +21,7 @@ mod control_planes;
 mod credentials;
 mod database_tls;
 mod deletions;
+mod diagnosis;
 mod document;
 mod dumps;
 mod endpoints;

@@ -153,6 +153,12 @@ impl ConnectionIndex {
         })
     }
 
+    /// How many clients of a tenant are connected.
+    pub(crate) fn clients(&self, tenant: TenantId) -> usize {
+        let connections = self.find(tenant);
+        connections.map_or(0, |connections| connections.lock().by_client.len())
+    }
+
     /// The latest connection of a client.
     pub(crate) fn client(&self, tenant: TenantId, client: &ListedClient) -> Option<Arc<Outbox>> {
         let connections = self.find(tenant)?;

@@ -2,13 +2,15 @@
 //! leaves a request in the connection's mailbox, wakes the task, and waits for the reply.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_mqtt::{FilterSpec, ReasonCode, SubscribeFilter};
 use tessera_session::SubscribeOutcome;
+use tessera_tenancy::Policy;
+use tessera_tenancy::diagnosis::PreviewExample;
 use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout_at};
 
 use crate::outbox::{ConnectionId, Outbox};
 
@@ -20,6 +22,8 @@ const REPLY_WAIT_MAX: Duration = Duration::from_secs(5);
 pub(crate) enum MailboxRequest {
     /// Return the filters of all subscriptions.
     Filters(oneshot::Sender<Vec<FilterSpec>>),
+    /// Say what this policy would do to the connection.
+    Preview(Policy, oneshot::Sender<Option<PreviewExample>>),
     /// Subscribe, as if the client had sent SUBSCRIBE.
     Subscribe(SubscribeFilter, oneshot::Sender<SubscribeOutcome>),
     /// Unsubscribe, as if the client had sent UNSUBSCRIBE.
@@ -30,18 +34,26 @@ impl MailboxRequest {
     fn is_abandoned(&self) -> bool {
         match self {
             Self::Filters(reply) => reply.is_closed(),
+            Self::Preview(_, reply) => reply.is_closed(),
             Self::Subscribe(_, reply) => reply.is_closed(),
             Self::Unsubscribe(_, reply) => reply.is_closed(),
         }
     }
 }
 
-/// The waiting requests of all connections. It allocates nothing for connections that have none.
+/// The waiting requests of all connections. It allocates nothing for connections that have none. A flag in each outbox says
+/// whether it has any, so that other connections never take this lock.
 #[derive(Debug, Default)]
 pub(crate) struct Mailboxes {
-    /// The number of waiting requests. While it is 0, a connection checks its mailbox without a lock.
-    count: AtomicUsize,
     waiting: Mutex<HashMap<ConnectionId, Vec<MailboxRequest>>>,
+}
+
+/// The reply to a request. If it is dropped, the request is withdrawn.
+#[derive(Debug)]
+pub(crate) struct PendingReply<'a, T> {
+    mailboxes: &'a Mailboxes,
+    connection: ConnectionId,
+    reply: oneshot::Receiver<T>,
 }
 
 impl Mailboxes {
@@ -52,12 +64,32 @@ impl Mailboxes {
         outbox: &Outbox,
         request: impl FnOnce(oneshot::Sender<T>) -> MailboxRequest,
     ) -> Option<T> {
-        let (sender, result) = oneshot::channel();
-        self.add(outbox.id(), request(sender));
-        outbox.credential_changed();
-        let result = tokio::time::timeout(REPLY_WAIT_MAX, result).await;
-        self.remove_abandoned(outbox.id());
-        result.ok()?.ok()
+        let reply = self.post(outbox, request);
+        reply.until(Instant::now() + REPLY_WAIT_MAX).await
+    }
+
+    /// Sends a request to a connection's task without waiting.
+    pub(crate) fn post<T>(
+        &self,
+        outbox: &Outbox,
+        request: impl FnOnce(oneshot::Sender<T>) -> MailboxRequest,
+    ) -> PendingReply<'_, T> {
+        let (connection, (sender, reply)) = (outbox.id(), oneshot::channel());
+        let request = request(sender);
+        (self.waiting.lock().entry(connection).or_default()).push(request);
+        outbox.note_mail();
+        PendingReply {
+            mailboxes: self,
+            connection,
+            reply,
+        }
+    }
+
+    /// Takes the requests for a connection.
+    pub(crate) fn take(&self, outbox: &Outbox) -> Vec<MailboxRequest> {
+        // First, so that a request which comes meanwhile sets the flag again.
+        outbox.clear_mail();
+        self.waiting.lock().remove(&outbox.id()).unwrap_or_default()
     }
 
     /// Removes the requests of a connection whose callers have stopped waiting.
@@ -66,33 +98,23 @@ impl Mailboxes {
         let Some(requests) = waiting.get_mut(&connection) else {
             return;
         };
-        let before = requests.len();
         requests.retain(|request| !request.is_abandoned());
-        self.count
-            .fetch_sub(before - requests.len(), Ordering::AcqRel);
         if requests.is_empty() {
             waiting.remove(&connection);
         }
     }
+}
 
-    /// Whether a request waits for a connection.
-    pub(crate) fn has_any(&self, connection: ConnectionId) -> bool {
-        self.count.load(Ordering::Acquire) > 0 && self.waiting.lock().contains_key(&connection)
+impl<T> PendingReply<'_, T> {
+    /// `None`: the task has ended, or has not replied by the deadline.
+    pub(crate) async fn until(mut self, deadline: Instant) -> Option<T> {
+        timeout_at(deadline, &mut self.reply).await.ok()?.ok()
     }
+}
 
-    /// Takes the requests for a connection.
-    pub(crate) fn take(&self, connection: ConnectionId) -> Vec<MailboxRequest> {
-        let requests = self.waiting.lock().remove(&connection).unwrap_or_default();
-        self.count.fetch_sub(requests.len(), Ordering::AcqRel);
-        requests
-    }
-
-    fn add(&self, connection: ConnectionId, request: MailboxRequest) {
-        self.waiting
-            .lock()
-            .entry(connection)
-            .or_default()
-            .push(request);
-        self.count.fetch_add(1, Ordering::AcqRel);
+impl<T> Drop for PendingReply<'_, T> {
+    fn drop(&mut self) {
+        self.reply.close();
+        self.mailboxes.remove_abandoned(self.connection);
     }
 }

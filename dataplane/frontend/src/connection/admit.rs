@@ -67,7 +67,7 @@ impl Connection {
         let checked = self.inbound.set_limits(limits, request.client_id.as_ref());
         let refused_will = checked.map_err(|violation| Refusal::from(&violation))?;
         if let Some(reason) = refused_will.or(request.refused_will) {
-            self.note_refused(reason);
+            self.note_refused(reason, None);
         }
         Ok(())
     }

@@ -185,6 +185,7 @@ impl Connection {
         if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
             return Ok(Served::Elsewhere(device.identity.tenant));
         }
+        self.trace_connect(&device.identity, &request);
         let date_ms = self.state.environment.date_ms();
         self.state.credential_uses.note(&device.identity, date_ms);
         let (identity, client_id) = (Arc::clone(&device.identity), request.client_id.clone());
@@ -337,7 +338,7 @@ impl Connection {
             return Err(Refusal::new(reason, text));
         }
         self.inbound.take_will();
-        self.note_refused(reason);
+        self.note_refused(reason, None);
         Ok(())
     }
 

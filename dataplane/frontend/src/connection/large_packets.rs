@@ -47,7 +47,7 @@ impl Connection {
         // The next packets must not keep this one in memory.
         self.unread = BytesMut::from(&self.unread[..]);
         self.now = self.state.clock.now();
-        let mut event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
+        let mut event = self.handle_packet(packet, &self.traces())?;
         if let Event::Publish(publish) = &mut event {
             let message = &mut publish.message;
             if message.body_bytes() - message.payload.len() > SMALL_PAYLOAD_BYTES_MAX {

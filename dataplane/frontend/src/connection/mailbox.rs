@@ -9,7 +9,7 @@ use crate::connected::mailboxes::MailboxRequest;
 impl Connection {
     pub(super) fn has_mailbox_requests(&self) -> bool {
         let session = self.session.as_ref();
-        session.is_some_and(|session| self.state.mailboxes.has_any(session.outbox.id()))
+        session.is_some_and(|session| session.outbox.has_mail())
     }
 
     /// Carries out all waiting requests. A reply that cannot be sent is no error: its caller has stopped waiting.
@@ -17,10 +17,15 @@ impl Connection {
         let Some(session) = &self.session else {
             return Ok(());
         };
-        for request in self.state.mailboxes.take(session.outbox.id()) {
+        for request in self.state.mailboxes.take(&session.outbox) {
             match request {
                 MailboxRequest::Filters(reply) => {
                     let _gone = reply.send(self.transient_filters());
+                }
+                MailboxRequest::Preview(policy, reply) => {
+                    let session = self.session.as_mut().ok_or(End::Lost)?;
+                    self.turn.note_rows(session.subscriptions.len());
+                    let _gone = reply.send(session.preview(policy));
                 }
                 MailboxRequest::Subscribe(filter, reply) => {
                     let _gone = reply.send(self.subscribe_for_client(filter).await?);

@@ -16,6 +16,7 @@ use super::rate::RateDecision;
 use super::session::Session;
 use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
 use super::{Connection, End};
+use crate::diagnostics::{Affected, Loss};
 use crate::publish::route::{
     DeliveryError, FanOut, Publication, Refused, Routed, StoreFuture, Transient,
 };
@@ -81,8 +82,7 @@ impl Connection {
             }
             RateDecision::Refuse(refusal) => {
                 self.turn.note_useless();
-                self.state.metrics.publishes_refused.add(1);
-                self.report_limit(&refusal);
+                self.note_rate_limited(&refusal, &publish.message.topic);
                 if let Some(ticket) = publish.ticket {
                     self.complete_publish(ticket, PublishOutcome::at_limit(&refusal))?;
                 }
@@ -103,7 +103,7 @@ impl Connection {
                 (None, _) => {}
             }
             self.turn.note_useless();
-            self.note_refused(reason);
+            self.note_refused(reason, Some(&publish.message.topic));
             return Ok(None);
         }
         if publish.message.qos == Qos::ExactlyOnce && session.inbox.is_persistent() {
@@ -271,6 +271,10 @@ impl Connection {
         let Some(session) = &mut self.session else {
             return Ok(());
         };
+        if receivers == 0 && !publication.message.retain {
+            let affected = Affected::new(session.outbox.client(), &publication.message.topic);
+            (session.tenant.counts.diagnostics).trace_loss(Loss::NoReceivers, 1, affected);
+        }
         let bytes = publication.message.body_bytes();
         session
             .charges

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use tessera_mqtt::{Packet, ReasonCode, SMALL_PAYLOAD_BYTES_MAX};
+use tessera_limits::Refusal;
+use tessera_mqtt::{Packet, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, TopicName};
 use tessera_session::{ClientAck, Event, Ticket};
 
 use super::completions::{Completion, PublishOutcome};
@@ -10,13 +11,14 @@ use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
-use crate::metrics::DropReason;
+use crate::diagnostics::{Affected, Loss};
 use crate::publish::route::submit_batches;
 
 impl Connection {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.
     pub(super) fn handle_packets(&mut self) -> Result<Option<Box<Step>>, End> {
         self.now = self.state.clock.now();
+        let traces = self.traces();
         while self.wants_packets() {
             if self.turn.is_over() && !self.unread.is_empty() {
                 return Ok(Some(Box::new(Step::Yield)));
@@ -31,7 +33,7 @@ impl Connection {
             if matches!(packet, Packet::PingReq) {
                 self.turn.note_useless();
             }
-            let event = self.inbound.handle_packet(packet, &mut self.unwritten)?;
+            let event = self.handle_packet(packet, &traces)?;
             if let Some(step) = self.handle_event(event)? {
                 return Ok(Some(step));
             }
@@ -91,7 +93,7 @@ impl Connection {
             Event::Disconnect(disconnect) => Err(End::Client(disconnect)),
             Event::Refused(reason) => {
                 self.turn.note_useless();
-                self.note_refused(reason);
+                self.note_refused(reason, None);
                 Ok(None)
             }
             Event::Reauthenticated => {
@@ -106,12 +108,25 @@ impl Connection {
     }
 
     /// Counts a message or will that was refused.
-    pub(super) fn note_refused(&self, reason: ReasonCode) {
+    pub(super) fn note_refused(&self, reason: ReasonCode, topic: Option<&TopicName>) {
         self.state.metrics.publishes_refused.add(1);
         if let Some(session) = &self.session {
             tracing::debug!(tenant = %session.tenant.id, %reason, "message refused");
-            session.tenant.counts.add_dropped(DropReason::Refused, 1);
+            let client = Some(session.outbox.client());
+            let affected = Affected { client, topic };
+            session.tenant.counts.add_refused(reason, affected);
             self.report_refused_publish(session, reason);
+        }
+    }
+
+    /// Counts a message that was refused at a rate.
+    pub(super) fn note_rate_limited(&self, refusal: &Refusal, topic: &TopicName) {
+        self.state.metrics.publishes_refused.add(1);
+        self.report_limit(refusal);
+        if let Some(session) = &self.session {
+            let loss = Loss::RateLimited(refusal.limit, refusal.value);
+            let affected = Affected::new(session.outbox.client(), topic);
+            (session.tenant.counts.diagnostics).note_loss(loss, 1, affected);
         }
     }
 

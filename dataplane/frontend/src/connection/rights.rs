@@ -43,7 +43,11 @@ impl Session {
     pub(super) fn update_policy(&mut self, login: &Login) -> Result<(), EndReason> {
         let policy = login.current_policy(&self.device.identity);
         self.device.policy = policy.map_err(|cause| end_reason(&cause))?;
-        self.publish_decision = None;
+        // The last topic stays, because a preview of the next change judges it.
+        if let Some(mut decision) = self.publish_decision.take() {
+            decision.is_allowed = self.may(decision.action, &decision.topic);
+            self.publish_decision = Some(decision);
+        }
         Ok(())
     }
 
@@ -58,7 +62,7 @@ impl Session {
         }
     }
 
-    fn may(&self, action: Action, topics: &[u8]) -> bool {
+    pub(super) fn may(&self, action: Action, topics: &[u8]) -> bool {
         let client_id = self.outbox.client().as_bytes();
         self.device.may(action, client_id, topics)
     }

@@ -9,7 +9,7 @@ use tessera_tenancy::TenantId;
 use tokio::io::{AsyncWriteExt as _, Interest};
 
 use super::session::Session;
-use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition};
+use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition, traced};
 use crate::outbox::buffers;
 use crate::outbox::{EndReason, Outbox};
 use crate::state::FrontendState;
@@ -134,6 +134,27 @@ impl Writer<'_> {
     /// Writes and flushes as much as the network takes now, but only one part of a large packet. Returns the bytes of that
     /// part. Writes nothing while this node has no lease.
     pub(super) fn write(&mut self) -> Result<usize, End> {
+        match self.permit {
+            Some(WritePermit { outbox, .. }) if outbox.is_tracing() => self.write_traced(outbox),
+            Some(_) | None => self.write_untraced(),
+        }
+    }
+
+    #[cold]
+    fn write_traced(&mut self, outbox: &Outbox) -> Result<usize, End> {
+        if !self.holds_lease() || outbox.fenced().is_some() {
+            return self.write_untraced();
+        }
+        let traces = outbox.traces();
+        traced::record_unwritten(&traces, outbox, (&self.unwritten[..], *self.position));
+        let written = self.write_untraced();
+        for trace in &traces {
+            trace.note_examined(outbox.id().0, self.unwritten.len());
+        }
+        written
+    }
+
+    fn write_untraced(&mut self) -> Result<usize, End> {
         let (was_blocked, before) = (self.stream.has_buffered_output(), self.unwritten.len());
         while !self.unwritten.is_empty()
             && *self.position != WritePosition::WithinLargePacket
@@ -202,6 +223,9 @@ impl Writer<'_> {
             Some(Ok(0)) => return Err(End::Lost),
             Some(written) => written?,
         };
+        if !has_begun {
+            traced::record_large_packet(outbox);
+        }
         *self.position = match outbox.note_part_sent(written) {
             true => WritePosition::BetweenPackets,
             false => WritePosition::WithinLargePacket,

@@ -17,7 +17,8 @@ impl Frontend {
         let Some(tenant) = request.tenant else {
             return Ok(NodeResponse::Unavailable);
         };
-        if !self.state.has_replicas(tenant) {
+        let needs_data = !matches!(request.kind, NodeRequestKind::Diagnosis { .. });
+        if needs_data && !self.state.has_replicas(tenant) {
             return Ok(without_data(&request.kind));
         }
         match request.kind {
@@ -39,14 +40,30 @@ impl Frontend {
                 let credentials = self.connected_credentials(tenant, credentials);
                 Ok(NodeResponse::ConnectedCredentials { credentials })
             }
+            NodeRequestKind::Serves if self.serves(tenant) => Ok(NodeResponse::Done),
+            NodeRequestKind::Serves => Ok(NodeResponse::Absent),
+            NodeRequestKind::Stored { request } => {
+                let response = self.handle_stored_request(tenant, request).await?;
+                Ok(NodeResponse::Stored { response })
+            }
+            NodeRequestKind::Diagnosis { request } => self.diagnose(tenant, request).await,
             NodeRequestKind::Client { client_id, request } => {
                 let client = ClientId::try_from(client_id.as_str())?;
                 self.handle_client_request(tenant, client, request).await
             }
             NodeRequestKind::Cluster { .. }
+            | NodeRequestKind::Events { .. }
             | NodeRequestKind::Backup { .. }
+            | NodeRequestKind::Publish(_)
             | NodeRequestKind::Unknown => Ok(NodeResponse::Unavailable),
         }
+    }
+
+    /// Whether this node would take a new connection of a tenant whose replicas it has.
+    fn serves(&self, tenant: TenantId) -> bool {
+        let forwarder = self.state.forwarder.get();
+        forwarder.is_none_or(|forwarder| forwarder.is_served_here(tenant))
+            && self.state.dist.holds_lease(tenant)
     }
 
     async fn handle_client_request(
@@ -95,10 +112,15 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
         NodeRequestKind::Client {
             request: ClientRequest::Subscriptions { .. },
             ..
-        } => NodeResponse::Absent,
+        }
+        | NodeRequestKind::Stored { .. }
+        | NodeRequestKind::Serves => NodeResponse::Absent,
         NodeRequestKind::Client { .. }
         | NodeRequestKind::Cluster { .. }
+        | NodeRequestKind::Events { .. }
         | NodeRequestKind::Backup { .. }
+        | NodeRequestKind::Publish(_)
+        | NodeRequestKind::Diagnosis { .. }
         | NodeRequestKind::Unknown => NodeResponse::Unavailable,
     }
 }

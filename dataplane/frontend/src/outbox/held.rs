@@ -150,7 +150,7 @@ impl Outbox {
         if let Some(position) = self.enqueue_held(&mut state, copy, overflow) {
             state.held.get_mut().publishers.push_back((position, told));
         } else {
-            self.counts.add_dropped(DropReason::QueueFull, 1);
+            self.note_dropped_message(DropReason::QueueFull, copy.message);
             let refused = overflow == OverflowPolicy::RefusePublisher;
             let outcome = if refused {
                 HeldOutcome::Refused(self.full(&state))
@@ -189,7 +189,7 @@ impl Outbox {
             if position.is_some() || !drops_first || !state.outbound.drop_first() {
                 return position;
             }
-            self.counts.add_dropped(DropReason::QueueFull, 1);
+            self.note_dropped(DropReason::QueueFull, 1);
         }
     }
 
@@ -216,7 +216,7 @@ impl Outbox {
         progress.update(self.counts.clock.now());
         if progress.has_stalled && state.outbound.is_holding() {
             let dropped = self.drop_messages(state, overflow);
-            self.counts.add_dropped(DropReason::QueueFull, dropped);
+            self.note_dropped(DropReason::QueueFull, dropped);
             self.count_memory(state);
         }
         state.held.settle(&state.outbound);

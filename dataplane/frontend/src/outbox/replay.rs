@@ -77,7 +77,7 @@ impl Outbox {
             Superseded::Yes => true,
             Superseded::Possibly => {
                 // The client may have no other value for the topic, so this can be a loss.
-                self.counts.add_dropped(DropReason::OutboxFull, 1);
+                self.note_dropped_message(DropReason::OutboxFull, retained);
                 true
             }
         }

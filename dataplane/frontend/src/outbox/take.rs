@@ -55,9 +55,8 @@ impl Outbox {
             state.held.note_taken();
         }
         self.counts.add_delivered(left.written);
-        self.counts.add_dropped(DropReason::Expired, left.expired);
-        self.counts
-            .add_dropped(DropReason::TooLarge, left.too_large);
+        self.note_dropped(DropReason::Expired, left.expired);
+        self.note_dropped(DropReason::TooLarge, left.too_large);
     }
 
     /// The buffer has room again: queued messages are encoded into it.

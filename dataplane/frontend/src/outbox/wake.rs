@@ -16,6 +16,8 @@ pub(super) struct Wake {
     is_ending: AtomicBool,
     /// The task has a large packet to write. Only the task uses this. It is here to keep the outbox small.
     pub(super) is_large_packet_due: AtomicBool,
+    /// A request waits in the connection's mailbox. It is here for the same reason.
+    pub(super) has_mail: AtomicBool,
     /// When the oldest waiting message came, in microseconds. It is here, and has 32 bits, to keep the outbox small.
     cause_at_us: AtomicU32,
 }

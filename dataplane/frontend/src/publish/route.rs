@@ -25,6 +25,7 @@ use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
 use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
+use crate::diagnostics::{Affected, Loss};
 use crate::outbox::{HeldMessage, HeldOutcome, Outbox};
 use crate::peers::WireMessage;
 use crate::publish::targets::{Group, InboxTarget, LocalTarget, Targets};
@@ -322,9 +323,15 @@ impl Walk<'_> {
         let retain = delivered_retain(message.retain, false, terms.retain_as_published);
         let qos = delivered_qos(message.qos, terms.qos);
         if qos == Qos::AtMostOnce {
-            return self.direct(target, retain, share.as_ref());
+            let is_sent = self.direct(target, retain, share.as_ref());
+            if !is_sent && share.is_none() {
+                self.trace_not_sent(target);
+            }
+            return is_sent;
         }
         if share.is_none() && self.is_filtered_out(target) {
+            let affected = Affected::new(&target.client, &message.topic);
+            (self.tenant.counts.diagnostics).trace_loss(Loss::Filtered, 1, affected);
             return true;
         }
         self.fan_out.inboxes.push(Target {

@@ -439,7 +439,8 @@ pub(crate) fn password(tenant: u8, name: &str) -> String {
     secret(tenant, name).expose().to_owned()
 }
 
-fn credential(tenant: u8, name: &str, policy: Policy) -> (TenantId, ChangeBody) {
+/// The change that gives a credential this policy.
+pub(crate) fn credential(tenant: u8, name: &str, policy: Policy) -> (TenantId, ChangeBody) {
     let secret = secret(tenant, name);
     let digest = server_key().digest(secret.expose().as_bytes());
     let mut record = CredentialRecord::new(name.parse().unwrap(), policy);

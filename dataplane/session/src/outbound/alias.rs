@@ -63,6 +63,16 @@ impl Aliases {
         }
     }
 
+    pub(super) fn topic_of(&self, alias: TopicAlias) -> Option<&Bytes> {
+        let entries = &self.known.as_ref()?.entries;
+        Some(&entries.get(usize::from(alias.get()) - 1)?.topic)
+    }
+
+    pub(super) fn are_all_used(&self) -> bool {
+        let known = self.known.as_ref();
+        known.is_some_and(|known| known.entries.len() >= usize::from(self.max))
+    }
+
     /// Records an alias after the packet that defines it was written. Copies the topic, because
     /// otherwise it would keep the publisher's read buffer in memory.
     pub(super) fn define(&mut self, alias: TopicAlias, topic: &TopicName) {

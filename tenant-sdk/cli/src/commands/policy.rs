@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{
-    DeviceAction, ObjectInfo, PolicyPut, PolicyRename, PolicyTest, SharedPolicy,
+    DeviceAction, ObjectInfo, PolicyPreview, PolicyPut, PolicyRename, PolicyTest, SharedPolicy,
 };
 use tessera_sdk::rest::Client;
 
@@ -10,7 +10,7 @@ use super::WaitArgs;
 use super::objects::{ObjectAction, Printed, SetArgs, show_written};
 use super::policy_args::{RuleArgs, statements_text};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, print};
+use crate::output::{Format, Table, json_text, print, print_text};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct PolicyCommandArgs {
@@ -31,6 +31,8 @@ enum Action {
         #[command(flatten)]
         rules: RuleArgs,
     },
+    /// Tells what `set` with these rules would do to the devices that are connected now. Nothing is changed.
+    Preview(PreviewArgs),
     /// Gives a shared policy another name. The logins that use it go on using it.
     Rename {
         /// The tenant's id or slug.
@@ -44,6 +46,16 @@ enum Action {
     },
     /// Tells whether a device may do something, and by which statement. Nothing is changed.
     Test(TestArgs),
+}
+
+#[derive(Debug, clap::Args)]
+struct PreviewArgs {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// The name of the shared policy.
+    name: String,
+    #[command(flatten)]
+    rules: RuleArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -93,10 +105,10 @@ impl PolicyCommandArgs {
         match self.action {
             Action::Object(action) => action.run::<SharedPolicy>(&client, format).await,
             Action::Set { set, rules } => {
-                let mut put = PolicyPut::default();
-                put.statements = rules.policy().unwrap_or_default().statements;
-                set.put::<SharedPolicy>(&client, format, &put).await
+                set.put::<SharedPolicy>(&client, format, &put_of(&rules))
+                    .await
             }
+            Action::Preview(preview) => preview.run(&client, format).await,
             Action::Rename {
                 tenant,
                 name,
@@ -116,6 +128,49 @@ impl PolicyCommandArgs {
             Action::Test(test) => test.run(&client, format).await,
         }
     }
+}
+
+fn put_of(rules: &RuleArgs) -> PolicyPut {
+    let mut put = PolicyPut::default();
+    put.statements = rules.policy().unwrap_or_default().statements;
+    put
+}
+
+impl PreviewArgs {
+    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let (name, put) = (&self.name, put_of(&self.rules));
+        let preview = client.api().preview_policy(&self.tenant, name, &put).await;
+        let preview = preview.with_context(|| format!("previewing policy {name}"))?;
+        print_text(&match format {
+            Format::Table => preview_text(&preview),
+            Format::Json => json_text(&preview)? + "\n",
+        })
+    }
+}
+
+/// The counts, what they leave out, and the examples.
+fn preview_text(preview: &PolicyPreview) -> String {
+    let mut text = format!(
+        "examined: {}, disconnected: {}, refused: {}, filtered: {}\n",
+        preview.examined, preview.disconnected, preview.refused, preview.filtered
+    );
+    if preview.not_examined > 0 || preview.nodes_missing > 0 {
+        text += &format!(
+            "incomplete: connections not examined: {}, nodes without an answer: {}\n",
+            preview.not_examined, preview.nodes_missing
+        );
+    }
+    if preview.examples.is_empty() {
+        return text;
+    }
+    let mut table = Table::new(&["client", "username", "effect", "not allowed"]);
+    for example in preview.examples.iter().cloned() {
+        let action = example.action.as_str();
+        let denied =
+            (example.topic).map_or_else(|| action.to_owned(), |topic| format!("{action}={topic}"));
+        table.row([example.client_id, example.username, example.effect, denied]);
+    }
+    format!("{text}\n{}", table.text())
 }
 
 impl TestArgs {

@@ -16,7 +16,9 @@ use crate::oidc::{CLIENT_SECRET, Setup};
 use crate::people_rig::PASSWORD;
 
 /// The operations that are no GET and write no entry, each with the reason.
-const EXEMPT: [(&str, &str); 5] = [
+const EXEMPT: [(&str, &str); 7] = [
+    ("explain_delivery", "changes nothing"),
+    ("preview_policy", "changes nothing"),
     ("test_policy", "changes nothing"),
     ("create_verification_code", "changes nothing"),
     (

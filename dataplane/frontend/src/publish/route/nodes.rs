@@ -7,6 +7,7 @@ use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 
 use super::Walk;
+use crate::diagnostics::{Affected, Loss};
 use crate::metrics::DropReason;
 use crate::peers::{Item, PeerStreamError};
 use crate::publish::targets::InboxTarget;
@@ -71,6 +72,19 @@ impl Walk<'_> {
         }
     }
 
+    /// Tells traces why a persistent session has not got a message of QoS 0.
+    pub(super) fn trace_not_sent(&self, target: &InboxTarget) {
+        let diagnostics = &self.tenant.counts.diagnostics;
+        if diagnostics.is_tracing() {
+            let loss = match self.elsewhere(&target.client) {
+                Some(_) => Loss::Dropped(DropReason::OutboxFull),
+                None => Loss::Offline,
+            };
+            let affected = Affected::new(&target.client, &self.publication.message.topic);
+            diagnostics.trace_loss(loss, 1, affected);
+        }
+    }
+
     /// The publish is complete only when the other node has delivered it.
     fn wait_for(&mut self, delivered: oneshot::Receiver<()>) {
         let ended = |_: RecvError| PeerStreamError::Ended;
@@ -81,7 +95,8 @@ impl Walk<'_> {
 
     fn note_not_sent(&mut self, error: PeerStreamError) {
         if self.publication.message.qos == Qos::AtMostOnce {
-            self.tenant.counts.add_dropped(DropReason::OutboxFull, 1);
+            let affected = Affected::topic(&self.publication.message.topic);
+            (self.tenant.counts).add_dropped(DropReason::OutboxFull, 1, affected);
         } else if error == PeerStreamError::Full && self.fan_out.can_wait {
             self.fan_out.is_blocked = true;
         } else {

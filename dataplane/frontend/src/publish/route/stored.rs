@@ -12,6 +12,7 @@ use tokio::sync::oneshot;
 use super::Walk;
 use super::share::give_to_group;
 use crate::clock::waited;
+use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
 use crate::outbox::bounds::{Full, queue_bounds, retain_bounds};
 use crate::state::FrontendState;
@@ -237,16 +238,23 @@ fn check_outcomes(
     let (counts, mut ended) = (&tenant.counts, Vec::new());
     let mut outcome_of_all = Ok(());
     for (target, outcome) in request.targets.iter().zip(outcomes) {
+        let affected = || Affected {
+            client: is_own_queue(target).then_some(&target.client),
+            topic: Some(&request.message.topic),
+        };
         match outcome {
-            InsertOutcome::Overflowed { dropped, .. } => {
-                counts.add_dropped(DropReason::QueueFull, u64::from(*dropped));
+            InsertOutcome::Overflowed { dropped, stored } => {
+                // If this message is stored, older ones have given way.
+                let mut affected = affected();
+                affected.topic.take_if(|_| *stored);
+                counts.add_dropped(DropReason::QueueFull, u64::from(*dropped), affected);
             }
             InsertOutcome::NoSubscription | InsertOutcome::StoredForShare => {
                 ended.extend(ended_receiver(target));
             }
-            InsertOutcome::Expired => counts.add_dropped(DropReason::Expired, 1),
+            InsertOutcome::Expired => counts.add_dropped(DropReason::Expired, 1, affected()),
             InsertOutcome::Refused { full } => {
-                counts.add_dropped(DropReason::QueueFull, 1);
+                counts.add_dropped(DropReason::QueueFull, 1, affected());
                 let full = Full::stored(&tenant.limits, *full);
                 outcome_of_all = Err(Refused::QueueFull(full).into());
             }
@@ -266,11 +274,15 @@ fn check_outcomes(
     outcome_of_all
 }
 
+/// Whether the message is for the session's own queue, and not for that of a shared subscription.
+fn is_own_queue(target: &Target) -> bool {
+    target.share.as_ref().is_none_or(|turn| turn.has_room)
+}
+
 /// The receiver, if the inbox's answer means that its session has ended. That is not so for a message that any
 /// member of a shared subscription may take: then the inbox did not look for this session.
 fn ended_receiver(target: &Target) -> Option<Receiver> {
-    let was_looked_for = target.share.as_ref().is_none_or(|turn| turn.has_room);
-    was_looked_for.then(|| Receiver::Persistent {
+    is_own_queue(target).then(|| Receiver::Persistent {
         client: target.client.clone(),
         incarnation: target.incarnation,
     })

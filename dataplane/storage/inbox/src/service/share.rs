@@ -63,6 +63,13 @@ impl Inbox {
         Ok(row.map_or(0, |row| row.queue_messages()))
     }
 
+    /// The bytes of those messages, as the limit `queue_bytes` counts them.
+    pub fn queued_bytes(&self, tenant: TenantId, client: &ClientId) -> Result<u64, ReadError> {
+        let client = client.as_bytes();
+        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        Ok(row.map_or(0, |row| row.queue_bytes))
+    }
+
     /// From now on the member is notified when the shared queue has messages. Then it may
     /// [take](Self::take_shared) some.
     pub fn join_shared(

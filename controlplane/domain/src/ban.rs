@@ -1,0 +1,84 @@
+//! What a request may say of a ban.
+
+use tessera_tenancy::ObjectName;
+use tessera_tenancy::object::{AddressRange, AddressRangeError, Ban};
+use time::OffsetDateTime;
+
+use crate::clients::check_client_id;
+use crate::text::{REASON_LEN_MAX, Violation, check_display, check_username};
+
+/// The last second of the year 9999. A later time could not be shown in UTC.
+const EXPIRES_AT_SECONDS_MAX: u64 = 253_402_300_799;
+
+/// The members of a request, as they were sent.
+#[derive(Debug, Clone, Default)]
+pub struct NewBan {
+    /// Whole client identifiers.
+    pub client_ids: Vec<String>,
+    /// Whole user names.
+    pub usernames: Vec<String>,
+    /// Addresses and networks.
+    pub addresses: Vec<String>,
+    /// Why; it may be empty.
+    pub reason: String,
+    /// When it ends.
+    pub expires_at: Option<OffsetDateTime>,
+}
+
+impl NewBan {
+    /// The ban, if all its members are right.
+    pub fn check(self, name: ObjectName) -> Result<Ban, Violation> {
+        if self.client_ids.is_empty() && self.usernames.is_empty() && self.addresses.is_empty() {
+            let detail = "must have a value in `client_ids`, `usernames` or `addresses`";
+            return Err(Violation::new("", "empty", detail));
+        }
+        check_values("/client_ids", &self.client_ids, check_client_id)?;
+        check_values("/usernames", &self.usernames, check_username)?;
+        if !self.reason.is_empty() {
+            check_display("/reason", &self.reason, REASON_LEN_MAX)?;
+        }
+        Ok(Ban {
+            name,
+            addresses: check_values("/addresses", &self.addresses, check_range)?,
+            client_ids: self.client_ids,
+            usernames: self.usernames,
+            reason: self.reason,
+            expires_at_seconds: self.expires_at.map(check_end).transpose()?,
+        })
+    }
+}
+
+fn check_values<T>(
+    pointer: &str,
+    values: &[String],
+    check: fn(&str, &str) -> Result<T, Violation>,
+) -> Result<Vec<T>, Violation> {
+    if values.len() > Ban::VALUES_MAX {
+        let detail = format!(
+            "must have at most {} values, has {}",
+            Ban::VALUES_MAX,
+            values.len()
+        );
+        return Err(Violation::new(pointer, "too_many_values", detail));
+    }
+    let values = values.iter().enumerate();
+    values
+        .map(|(at, value)| check(&format!("{pointer}/{at}"), value))
+        .collect()
+}
+
+fn check_range(pointer: &str, text: &str) -> Result<AddressRange, Violation> {
+    let invalid =
+        |error: AddressRangeError| Violation::new(pointer, "invalid_value", error.to_string());
+    text.parse().map_err(invalid)
+}
+
+fn check_end(time: OffsetDateTime) -> Result<u64, Violation> {
+    let seconds = u64::try_from(time.unix_timestamp()).ok();
+    seconds
+        .filter(|seconds| *seconds <= EXPIRES_AT_SECONDS_MAX)
+        .ok_or_else(|| {
+            let detail = "must be in the years 1970 to 9999";
+            Violation::new("/expires_at", "invalid_value", detail)
+        })
+}

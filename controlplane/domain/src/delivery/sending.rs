@@ -1,0 +1,176 @@
+//! The checks that decide whether a message is accepted at all.
+
+use tessera_tenancy::object::BanSubject;
+use tessera_tenancy::{Action, LimitCode, MaximumQos, RetainAvailable};
+
+use super::facts::{Case, Publisher, Standing};
+use super::words::{action_name, counted, denial, quoted};
+use super::{Finding, Weight};
+
+/// The limits that can keep a message from a client, or the client from connecting and subscribing.
+const LIMITS: [LimitCode; 11] = [
+    LimitCode::PublishesPerSecond,
+    LimitCode::InboundBytesPerSecond,
+    LimitCode::DeliveriesPerSecond,
+    LimitCode::OutboundBytesPerSecond,
+    LimitCode::StoredBytesPerSecond,
+    LimitCode::SessionBytes,
+    LimitCode::RetainedMessages,
+    LimitCode::RetainedBytes,
+    LimitCode::Connections,
+    LimitCode::Sessions,
+    LimitCode::Subscriptions,
+];
+
+/// A client identifier for which no statement allows `{client_id}`, and every statement denies it.
+const NO_CLIENT_ID: &str = "\0";
+
+pub(super) fn tenant(case: &Case<'_>) -> Finding {
+    let slug = case.slug();
+    match case.facts.tenant.standing {
+        Standing::Active => Weight::Passes.because("The tenant is active."),
+        Standing::Suspended => Weight::Blocks
+            .because("The tenant is suspended, so no device can connect.")
+            .advising(format!(
+                "An operator resumes it with `tessera tenant resume {slug}`."
+            )),
+        Standing::Stopped => Weight::Blocks
+            .because("A spend limit has stopped the tenant, so no device can connect.")
+            .advising("Raise or remove the spend limit of the tenant or its organization."),
+    }
+}
+
+pub(super) fn message(case: &Case<'_>) -> Finding {
+    if let Some(fault) = topic_fault(case) {
+        let detail = format!("Nobody can publish to {}: {fault}.", case.topic_name());
+        return Weight::Blocks
+            .because(detail)
+            .advising("Use another topic.");
+    }
+    let (question, settings) = (case.question, &case.facts.tenant.settings);
+    let qos_max = match settings.maximum_qos {
+        MaximumQos::AtMostOnce => 0,
+        MaximumQos::AtLeastOnce => 1,
+        MaximumQos::ExactlyOnce => 2,
+    };
+    if question.qos > qos_max {
+        let detail =
+            format!("The tenant's setting `maximum_qos` refuses messages above QoS {qos_max}.");
+        let advice = format!("Publish at QoS {qos_max}, or change the setting.");
+        return Weight::Blocks.because(detail).advising(advice);
+    }
+    if question.retain && settings.retain_available == RetainAvailable::No {
+        return Weight::Blocks
+            .because("The tenant's setting `retain_available` refuses retained messages.")
+            .advising("Publish without the retain flag, or change the setting.");
+    }
+    let bytes_max = case.facts.tenant.limits.at_most(LimitCode::PacketBytesMax);
+    Weight::Passes.because(format!(
+        "The tenant accepts this topic and QoS, in packets of up to {bytes_max} bytes."
+    ))
+}
+
+fn topic_fault(case: &Case<'_>) -> Option<String> {
+    let topic = case.question.topic.as_str();
+    let first_level = topic.split('/').next().unwrap_or_default();
+    if first_level == "$queue" {
+        return Some("only shared subscriptions begin with `$queue`".to_owned());
+    }
+    // The server publishes there itself, and no limit binds it.
+    if first_level == "$SYS" {
+        let publisher = case.facts.publisher.as_ref();
+        return publisher.map(|_| "`$SYS` is reserved for the server".to_owned());
+    }
+    if topic.contains(char::is_control) {
+        return Some("it has a control character".to_owned());
+    }
+    let sizes = [
+        (LimitCode::TopicBytesMax, topic.len()),
+        (LimitCode::TopicLevelsMax, topic.split('/').count()),
+    ];
+    sizes.into_iter().find_map(|(limit, size)| {
+        let (max, unit) = (case.facts.tenant.limits.at_most(limit), limit.row().unit);
+        (size as u64 > max)
+            .then(|| format!("it has {size} {unit}, and the limit `{limit}` is {max}"))
+    })
+}
+
+pub(super) fn publisher(case: &Case<'_>) -> Finding {
+    let Some(publisher) = &case.facts.publisher else {
+        return Weight::Skipped
+            .because("The question names no publisher, so no policy was checked.")
+            .advising("Name the publisher's credential as `publisher`. With MQTT 3, a publisher is never told of a refusal.");
+    };
+    let Publisher { username, policy } = publisher;
+    let (name, topic) = (quoted(username.as_str()), case.topic_name());
+    let client_id = case.question.publisher_client_id.as_deref();
+    let subject = BanSubject {
+        client_id,
+        username: Some(username.as_str()),
+        address: None,
+    };
+    if let Some(ban) = case.ban_of(&subject) {
+        let detail = format!(
+            "The publisher {name} cannot connect: {}.",
+            case.describe_ban(ban)
+        );
+        return Weight::Blocks
+            .because(detail)
+            .advising(case.ban_advice(ban));
+    }
+    if !policy.allows_connect() {
+        let detail = format!("The publisher {name} cannot connect: its policy denies `connect`.");
+        return Weight::Blocks
+            .because(detail)
+            .advising("Remove that statement.");
+    }
+    let action = match case.question.retain {
+        true => Action::PublishRetained,
+        false => Action::Publish,
+    };
+    let device = (username, client_id.unwrap_or(NO_CLIENT_ID));
+    let Some(reason) = denial(policy, device, action, &case.question.topic) else {
+        return Weight::Passes.because(format!(
+            "The policy of {name} allows it to publish to {topic}."
+        ));
+    };
+    if client_id.is_none()
+        && policy.allows_publisher(action, Some(username), case.question.topic.as_bytes())
+    {
+        let detail =
+            format!("Whether {name} may publish to {topic} depends on its client identifier.");
+        return Weight::Doubts
+            .because(detail)
+            .advising("Name it as `publisher_client_id`.");
+    }
+    let action = action_name(action);
+    Weight::Blocks
+        .because(format!("The policy of {name} does not allow it to publish to {topic}: {reason}."))
+        .advising(format!("Allow `{action}` for this topic in the publisher's policy, or use a topic that it allows."))
+}
+
+pub(super) fn limits(case: &Case<'_>) -> Finding {
+    let tenant = &case.facts.tenant;
+    let usage = |limit: LimitCode| tenant.usage.get(&limit).copied().unwrap_or_default();
+    let reached = LIMITS.into_iter().filter_map(|limit| {
+        let (used, max) = (usage(limit).used, tenant.limits.get(limit)?);
+        (used >= max).then(|| format!("`{limit}` ({used} of {max})"))
+    });
+    let reached = reached.collect::<Vec<_>>().join(", ");
+    if !reached.is_empty() {
+        let slug = case.slug();
+        return Weight::Warns
+            .because(format!("The tenant has reached {reached}, as the nodes last reported. What goes beyond that waits or is refused."))
+            .advising(format!("Use less, or have the limit raised. `tessera quota get {slug}` shows all limits."));
+    }
+    let exceeded = LIMITS
+        .into_iter()
+        .filter(|limit| usage(*limit).exceeded > 0);
+    let exceeded =
+        exceeded.map(|limit| format!("`{limit}` ({})", counted(usage(limit).exceeded, "time")));
+    let mut detail = "The tenant is within its limits, as the nodes last reported.".to_owned();
+    if let exceeded @ [_, ..] = &exceeded.collect::<Vec<_>>()[..] {
+        detail += &format!(" At some earlier time it exceeded {}.", exceeded.join(", "));
+    }
+    Weight::Passes.because(detail)
+}

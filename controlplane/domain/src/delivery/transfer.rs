@@ -1,0 +1,197 @@
+//! The checks about the way from a matching subscription to the client.
+
+use tessera_tenancy::diagnosis::{InspectedClient, RecentDrop, Sharing};
+use tessera_tenancy::{LimitCode, QueueOverflow, SharedSubscriptionStrategy};
+
+use super::facts::Case;
+use super::words::{counted, quoted, span};
+use super::{Finding, Weight};
+
+/// An older drop says too little about the present.
+const DROP_COUNTS_FOR_MS: u64 = 60 * 60 * 1_000;
+/// The size of the message is not known. So a queue with less than this part of its bytes left may be full.
+const NEARLY_FULL_DIVISOR: u64 = 10;
+
+fn without_subscription() -> Finding {
+    Weight::Skipped.because("It depends on a subscription that matches.")
+}
+
+pub(super) fn group(case: &Case<'_>) -> Finding {
+    let Some(subscription) = case.subscription() else {
+        return without_subscription();
+    };
+    let (name, filter) = (case.client_name(), quoted(&subscription.filter));
+    let members = match subscription.sharing {
+        Sharing::Own => return Weight::Passes.because("The subscription is not shared."),
+        Sharing::Members(..=1) => {
+            return Weight::Passes.because(format!("{name} is the only member of {filter}."));
+        }
+        Sharing::Members(count) => format!("one of its {count} members"),
+        Sharing::Uncounted => "one of its members".to_owned(),
+    };
+    let strategy = match subscription.filter.starts_with("$oshare/") {
+        true => SharedSubscriptionStrategy::Sticky,
+        false => case.facts.tenant.settings.shared_subscription_strategy,
+    };
+    let choice = match strategy {
+        _ if case.is_offline() => "Connected members come first, and this one is offline.",
+        SharedSubscriptionStrategy::RoundRobin => "They take turns.",
+        SharedSubscriptionStrategy::Random => "It is chosen at random.",
+        SharedSubscriptionStrategy::Sticky => {
+            "All messages of one publisher go to the same member."
+        }
+    };
+    Weight::Shares
+        .because(format!("{name} shares the subscription {filter}, and each message goes to only {members}. {choice}"))
+        .advising("If it needs every message, let it subscribe without a group, or with a group of its own.")
+}
+
+pub(super) fn qos(case: &Case<'_>) -> Finding {
+    let Some(qos) = case.qos() else {
+        return without_subscription();
+    };
+    if qos > 0 {
+        return Weight::Passes.because(format!(
+            "It would go at QoS {qos}, so the client has to acknowledge it."
+        ));
+    }
+    let because = match case.question.qos {
+        0 => "it is published at QoS 0",
+        _ => "the subscription has QoS 0",
+    };
+    if !case.is_offline() {
+        return Weight::Passes.because(format!(
+            "It would go at QoS 0, because {because}. So it is sent at most once."
+        ));
+    }
+    let name = case.client_name();
+    Weight::Blocks
+        .because(format!(
+            "{name} is offline, and the message is not queued for it, because {because}."
+        ))
+        .advising("Publish and subscribe at QoS 1.")
+}
+
+pub(super) fn queue(case: &Case<'_>) -> Finding {
+    let Some((client, qos)) = case.client.zip(case.qos()) else {
+        return without_subscription();
+    };
+    let name = case.client_name();
+    if qos == 0 && client.is_outbox_full {
+        return Weight::Blocks
+            .because(format!(
+                "{name} has not read what was sent to it, so further messages of QoS 0 are dropped."
+            ))
+            .advising("Let it read faster or subscribe to less, or use QoS 1.");
+    }
+    if qos == 0 {
+        return Weight::Passes.because("A message of QoS 0 needs no room in a queue.");
+    }
+    if let Some(full) = full_queue(case, client) {
+        return full;
+    }
+    let waiting = counted(client.state.queued_messages, "message");
+    if client.is_window_full || client.is_outbox_full {
+        return Weight::Delays
+            .because(format!("{name} is connected, but has to read and acknowledge earlier messages first. Its queue has {waiting}."))
+            .advising("If that lasts, make sure that the device acknowledges each message, and that its handler does not block.");
+    }
+    Weight::Passes.because(format!("Its queue has {waiting}, and room for more."))
+}
+
+/// The finding if the stored queue of a persistent session is full or nearly so.
+fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
+    if client.state.session_expiry_seconds == 0 {
+        return None;
+    }
+    let (name, tenant) = (case.client_name(), &case.facts.tenant);
+    let (has_room, consequence) = match tenant.settings.queue_overflow {
+        QueueOverflow::DropOldest => (true, "its oldest messages are dropped to make room"),
+        QueueOverflow::DropNewest => (false, "new messages are dropped"),
+        QueueOverflow::RefusePublisher => (false, "publishers are refused"),
+    };
+    let consequence = format!("By the setting `queue_overflow`, {consequence}.");
+    let advice = "Let the client take its messages, or have the limit raised.";
+    let messages_max = tenant.limits.at_most(LimitCode::QueueMessages);
+    if client.state.queued_messages >= messages_max {
+        let detail = format!(
+            "The queue of {name} is full: the limit `queue_messages` is {messages_max}. {consequence}"
+        );
+        let weight = if has_room {
+            Weight::Delays
+        } else {
+            Weight::Blocks
+        };
+        return Some(weight.because(detail).advising(advice));
+    }
+    let bytes_max = tenant.limits.at_most(LimitCode::QueueBytes);
+    let left = bytes_max.saturating_sub(client.queued_bytes);
+    (left < bytes_max / NEARLY_FULL_DIVISOR).then(|| {
+        let detail = format!(
+            "The queue of {name} has only {left} bytes left of the limit `queue_bytes`, so the message may not fit. {consequence}"
+        );
+        let weight = if has_room { Weight::Delays } else { Weight::Doubts };
+        weight.because(detail).advising(advice)
+    })
+}
+
+pub(super) fn retained(case: &Case<'_>) -> Finding {
+    if !case.is_served() {
+        return Weight::Skipped
+            .because("No node with the tenant's retained messages has responded.");
+    }
+    let is_retained = case.facts.inspections.iter().any(|of| of.is_retained);
+    let finding = Weight::Passes.because(match (case.question.retain, is_retained) {
+        (true, _) => "The message would be retained, so a client that subscribes later gets it then.",
+        (false, true) => "The topic has a retained message, which a client gets when it subscribes. This one would not replace it.",
+        (false, false) => "The topic has no retained message, so a client that subscribes after a publish gets nothing.",
+    });
+    match (case.subscription(), case.question.retain || is_retained) {
+        (None, false) => {
+            finding.advising("If the message is a state, publish it as a retained message.")
+        }
+        (Some(_), _) | (None, true) => finding,
+    }
+}
+
+pub(super) fn drops(case: &Case<'_>) -> Finding {
+    let now_ms = case.facts.now_ms;
+    let is_recent = |drop: &RecentDrop| now_ms.saturating_sub(drop.at_ms) <= DROP_COUNTS_FOR_MS;
+    let relevant = case
+        .drops()
+        .filter(|drop| is_recent(drop) && may_concern(case, drop));
+    let Some(last) = relevant.max_by_key(|drop| drop.at_ms) else {
+        return Weight::Passes.because(
+            "The nodes' sample of drops has none of the last hour for this client and topic. It does not have every drop.",
+        );
+    };
+    let topic =
+        (last.topic.as_deref()).map_or_else(String::new, |topic| format!(" on {}", quoted(topic)));
+    let client = (last.client_id.as_deref()).map_or_else(|| "a client".to_owned(), quoted);
+    let what = match last.is_refusal {
+        true => format!("A message{topic} from {client} was refused"),
+        false => format!("A message{topic} for {client} was dropped"),
+    };
+    Weight::Warns
+        .because(format!(
+            "{what} {} ago: {}.",
+            span(last.at_ms, now_ms),
+            last.detail
+        ))
+        .advising(format!("Watch for more with {}.", case.trace_command()))
+}
+
+/// Whether a drop may have been of this topic and for this client. At least one of the two must be known.
+fn may_concern(case: &Case<'_>, drop: &RecentDrop) -> bool {
+    let is_of_topic = drop
+        .topic
+        .as_ref()
+        .map(|topic| *topic == case.question.topic);
+    // A refusal names the publisher, and concerns all receivers.
+    let receiver = drop.client_id.as_ref().filter(|_| !drop.is_refusal);
+    let is_of_client = receiver.map(|client| *client == case.question.client_id);
+    matches!(
+        (is_of_topic, is_of_client),
+        (Some(true), None | Some(true)) | (None, Some(true))
+    )
+}

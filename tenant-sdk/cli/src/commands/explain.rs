@@ -1,0 +1,68 @@
+//! `tessera explain`: why a client does not get the messages of a topic.
+
+use anyhow::Context as _;
+use tessera_api_types::{DeliveryExplanation, DeliveryQuestion};
+
+use super::units::time_text;
+use crate::access::ApiArgs;
+use crate::output::{Format, Table, escape, json_text, print_text, word};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct ExplainArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    /// The tenant's id or slug.
+    tenant: String,
+    /// The client identifier of the device that should get the message.
+    #[arg(long, value_name = "ID")]
+    client_id: String,
+    /// The topic to which the message is published.
+    #[arg(long)]
+    topic: String,
+    /// The quality of service (QoS) at which it is published. Default: 1.
+    #[arg(long, value_parser = clap::value_parser!(u8).range(0..=2))]
+    qos: Option<u8>,
+    /// It is published as a retained message.
+    #[arg(long)]
+    retain: bool,
+    /// The id or user name of the credential that publishes it. Without it, no publisher's policy is checked.
+    #[arg(long, value_name = "CREDENTIAL")]
+    publisher: Option<String>,
+    /// The client identifier of the publisher.
+    #[arg(long, value_name = "ID")]
+    publisher_client_id: Option<String>,
+}
+
+impl ExplainArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let mut question = DeliveryQuestion::new(self.topic, self.client_id);
+        question.qos = self.qos;
+        question.retain = self.retain.then_some(true);
+        question.publisher = self.publisher;
+        question.publisher_client_id = self.publisher_client_id;
+        let (client, tenant) = (self.api.client()?, self.tenant);
+        let explained = client.api().explain_delivery(&tenant, &question).await;
+        let explained = explained.with_context(|| format!("explaining a message of {tenant}"))?;
+        print_text(&match self.api.output {
+            Format::Table => text(&explained),
+            Format::Json => json_text(&explained)? + "\n",
+        })
+    }
+}
+
+/// The verdict first, then the checks.
+fn text(explained: &DeliveryExplanation) -> String {
+    let mut checks = Table::new(&["check", "result", "detail"]);
+    for check in &explained.checks {
+        checks.row([check.name.clone(), word(check.result), check.detail.clone()]);
+        let advice = check.advice.iter().filter(|own| **own != explained.advice);
+        checks.details(&advice.cloned().collect::<Vec<_>>());
+    }
+    format!(
+        "{}\nWhat to do: {}\n\n{}\nThis is the state of {} UTC. Nothing was published.\n",
+        escape(&explained.summary),
+        escape(&explained.advice),
+        checks.text(),
+        time_text(explained.as_of)
+    )
+}
