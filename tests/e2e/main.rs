@@ -41,6 +41,7 @@ mod refusals;
 mod released;
 mod sign_in;
 mod standalone;
+mod stored;
 mod tenants;
 mod tokens;
 mod usage;

@@ -1,4 +1,4 @@
-//! What a tenant has besides its credentials: shared policies, token issuers, certificate authorities, webhooks.
+//! What a tenant has besides its credentials: shared policies, token issuers, certificate authorities, webhooks, bans.
 //!
 //! Each has a name, which stands in its path. `PUT` creates it or replaces it whole. What a request may say is
 //! `…Put`; the answer has the same members.
@@ -259,6 +259,31 @@ object! {
         #[serde(default, skip_serializing_if = "Option::is_none", with = "time::serde::rfc3339::option")]
         #[schema(nullable = false)]
         former_secret_expires_at: Option<OffsetDateTime>,
+    }
+}
+
+object! {
+    /// `PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value.
+    #[schema(examples(json!({"client_ids": ["sensor-7"], "reason": "publishes in a loop"})))]
+    BanPut =>
+    /// Keeps out the clients that match any one of its values, although their login is right.
+    Ban {
+        /// Whole client identifiers; at most 50.
+        #[serde(default)]
+        client_ids: Vec<String>,
+        /// Whole user names, without the tenant; at most 50.
+        #[serde(default)]
+        #[schema(value_type = Vec<named::Username>)]
+        usernames: Vec<String>,
+        /// IP addresses, or networks such as `192.0.2.0/24`; at most 50.
+        #[serde(default)]
+        addresses: Vec<String>,
+        /// Why, for people; at most 256 characters. Devices are not told.
+        #[serde(default)]
+        reason: String,
+        /// When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted.
+        #[serde(default, with = "time::serde::rfc3339::option")]
+        expires_at: Option<OffsetDateTime>,
     }
 }
 

@@ -7,22 +7,25 @@
 //! - `edge`: what happens to every request: its id, its bounds, and how a refusal is written.
 //! - `request_log`: the log line and the span of each request. `metrics`: the pages for Prometheus.
 //! - `permits`, `request_rates`: how many requests are handled at once, and how many a customer may make.
+//!   `tenant_permits`: how many streams and other long requests a tenant may have at once.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do. `visible`: the tenant or organization that its path names.
 //! - `user_session`: the user of a cookie. `visitor`: a request without a caller, such as a sign-in. `public_url`: the origin
 //!   and the cookies of both. `client_address`: where a request comes from.
 //! - `passwords`, `password_hashing`, `links`, `members`: what the routes of people share.
 //! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
+//! - `event_requests`: reads a tenant's event log on its nodes, and `read_events` is one page of it. `event_streams` follows
+//!   the log, through the tenant's entry in `event_feeds`.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
-//! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file.
+//! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file. `sse`: sends a stream.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
 //!   such a file hands over.
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
 //! - `sharing`: what several control planes learn from each other through the database.
 //! - `jobs`: ending overrides, pruning, purging deleted tenants; each step in one control plane only.
-//! - `spend_job`: the job that enforces spend limits, and its notices.
+//! - `spend_job`: the job that enforces spend limits, and its notices. `spend_events` takes them to the nodes.
 //! - `oidc`: talks to identity providers. `sign_up`: what signing up by mail and through a provider share.
 //! - `mail`: queues mail in the transaction of a change. `mail_delivery` sends it.
 //! - `database_watch`: which nodes are gone, and whether the database answers.
@@ -60,6 +63,9 @@ mod csv;
 mod database_watch;
 mod edge;
 mod error;
+mod event_feeds;
+mod event_requests;
+mod event_streams;
 mod extract;
 mod filters;
 mod forwarding;
@@ -77,15 +83,18 @@ mod oidc;
 mod outcome;
 mod password_hashing;
 mod passwords;
+mod payload_reads;
 mod permits;
 mod ports;
 mod precondition;
 mod public_url;
+mod publish;
 mod push_source;
 mod query_routes;
 mod quote;
 mod random;
 mod read;
+mod read_events;
 mod request_log;
 mod request_rates;
 mod resource;
@@ -93,7 +102,11 @@ mod routes;
 mod shape;
 mod sharing;
 mod sign_up;
+mod spend_events;
 mod spend_job;
+mod sse;
+mod stored;
+mod tenant_permits;
 mod upgrade;
 mod user_session;
 mod visible;

@@ -61,6 +61,22 @@ impl<'a> Paging<'a> {
         self.limit
     }
 
+    /// The key in the cursor; `None` on the first page.
+    pub(crate) fn start(&self) -> Option<String> {
+        Some(self.after.clone()).filter(|key| !key.is_empty())
+    }
+
+    /// The cursor of this list that holds a key.
+    pub(crate) fn cursor_of(&self, key: &str) -> String {
+        self.app.cursors.seal(&self.list, key, unix_now())
+    }
+
+    /// A page whose source has chosen its end, and has named the key at which the next page starts.
+    pub(crate) fn page_with_next<T>(&self, data: Vec<T>, next: Option<String>) -> Page<T> {
+        let next_cursor = next.map(|key| self.cursor_of(&key));
+        Page { data, next_cursor }
+    }
+
     /// How many rows to read: one more than the page holds, to know whether there is a next.
     pub(crate) const fn rows(&self) -> u32 {
         self.limit + 1
@@ -102,7 +118,7 @@ impl<'a> Paging<'a> {
             rows.truncate(limit);
             end = rows.last().map(key_of);
         }
-        let next_cursor = end.map(|end| self.app.cursors.seal(&self.list, &end, unix_now()));
+        let next_cursor = end.map(|end| self.cursor_of(&end));
         Page {
             data: rows.into_iter().map(shape).collect(),
             next_cursor,

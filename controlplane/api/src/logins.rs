@@ -79,7 +79,8 @@ impl SharedPolicies {
             TenantObject::TokenIssuer(_)
             | TenantObject::CertificateAuthority(_)
             | TenantObject::LoginWebhook(_)
-            | TenantObject::EventWebhook(_) => None,
+            | TenantObject::EventWebhook(_)
+            | TenantObject::Ban(_) => None,
         });
         Ok(Self(policies.collect()))
     }

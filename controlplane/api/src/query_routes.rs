@@ -51,7 +51,7 @@ const USER: Name = Name {
     in_path: "credential",
 };
 
-static ALIASES: [Alias; 6] = [
+static ALIASES: [Alias; 8] = [
     Alias {
         path: "client",
         target: "clients/{client_id}",
@@ -65,6 +65,12 @@ static ALIASES: [Alias; 6] = [
         names: &[CLIENT],
     },
     Alias {
+        path: "client/presence",
+        target: "presence/{client_id}",
+        methods: MethodFilter::GET,
+        names: &[CLIENT],
+    },
+    Alias {
         path: "client/subscriptions",
         target: "clients/{client_id}/subscriptions",
         methods: MethodFilter::GET,
@@ -75,6 +81,12 @@ static ALIASES: [Alias; 6] = [
         target: "clients/{client_id}/subscriptions/{filter}",
         methods: MethodFilter::PUT.or(MethodFilter::DELETE),
         names: &[CLIENT, FILTER],
+    },
+    Alias {
+        path: "client/queue",
+        target: "clients/{client_id}/queue",
+        methods: MethodFilter::GET.or(MethodFilter::DELETE),
+        names: &[CLIENT],
     },
     Alias {
         path: "credential",

@@ -1,6 +1,7 @@
 //! One request that reads.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -10,6 +11,7 @@ use serde::Serialize;
 use tessera_api_types::headers::etag;
 use tessera_domain::{Reach, Scope};
 use tessera_store::{OrganizationRow, TenantRow, Tx, View};
+use tessera_tenancy::TenantId;
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
@@ -80,6 +82,21 @@ impl Read {
         tenant: &str,
     ) -> Result<(Tx, TenantRow), ApiError> {
         open_tenant(&self.app, &self.caller, scope.into(), tenant).await
+    }
+
+    /// Finds a tenant whose payloads the caller may read, and notes in its audit log that the caller does so.
+    pub(crate) async fn begin_reading_payloads(&self, tenant: &str) -> Result<TenantId, ApiError> {
+        let (mut tx, tenant) = self.begin_tenant(Scope::MessagesRead, tenant).await?;
+        let (reader, now) = ((self.caller.actor, tenant.id), Instant::now());
+        if self.app.payload_reads.needs_entry(reader, now) {
+            let audit = Audit::named("payloads").in_tenant(&tenant);
+            Auditor::of(&self.caller).record(&mut tx, audit).await?;
+            tx.commit().await?;
+            self.app.payload_reads.note_entry(reader, now);
+        } else {
+            tx.commit().await?;
+        }
+        Ok(tenant.id)
     }
 
     /// Writes the entry of an order to nodes. Call it before the order is sent: nodes cannot take part in a transaction, and

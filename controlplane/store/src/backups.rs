@@ -20,12 +20,13 @@ use crate::objects::{CreateObjectError, ObjectRow};
 use crate::store::{Store, Tx, View};
 use crate::tenants::{TenantRef, TenantRow, TenantUpdate};
 
-const OBJECT_TYPES: [ObjectType; 5] = [
+const OBJECT_TYPES: [ObjectType; 6] = [
     ObjectType::Policy,
     ObjectType::TokenIssuer,
     ObjectType::CertificateAuthority,
     ObjectType::LoginWebhook,
     ObjectType::EventWebhook,
+    ObjectType::Ban,
 ];
 
 impl Store {

@@ -271,7 +271,8 @@ fn shared_policy_of(body: serde_json::Value) -> Result<SharedPolicy, StoreError>
         TenantObject::TokenIssuer(_)
         | TenantObject::CertificateAuthority(_)
         | TenantObject::LoginWebhook(_)
-        | TenantObject::EventWebhook(_) => Err(StoreError::Corrupt("shared policy")),
+        | TenantObject::EventWebhook(_)
+        | TenantObject::Ban(_) => Err(StoreError::Corrupt("shared policy")),
     }
 }
 

@@ -43,7 +43,7 @@ impl PolicyUsers {
 pub enum CreateObjectError {
     /// The tenant has the largest number that is allowed, of all types together.
     #[error(
-        "the tenant has {} policies, token issuers, certificate authorities and webhooks already",
+        "the tenant has {} policies, token issuers, certificate authorities, webhooks and bans already",
         TenantObject::COUNT_MAX
     )]
     TooMany,

@@ -48,7 +48,8 @@ impl LoginHint {
             }
             TenantObject::Policy(_)
             | TenantObject::LoginWebhook(_)
-            | TenantObject::EventWebhook(_) => None,
+            | TenantObject::EventWebhook(_)
+            | TenantObject::Ban(_) => None,
         }
     }
 

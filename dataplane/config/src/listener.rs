@@ -41,7 +41,7 @@ pub enum ConfigChange<'a> {
         /// Which one.
         id: CredentialId,
     },
-    /// The tenant's shared policies, token issuers, certificate authorities or webhooks have changed.
+    /// The tenant's shared policies, token issuers, certificate authorities, webhooks or bans have changed.
     ObjectsChanged {
         /// Whose they are.
         tenant: TenantId,

@@ -31,7 +31,7 @@ impl Config {
         let Some(by_id) = self.answered(read) else {
             return Arc::default();
         };
-        let objects = Arc::new(TenantObjects { by_id });
+        let objects = Arc::new(TenantObjects::new(by_id));
         let entry = (epoch, Arc::clone(&objects));
         self.objects_cache().insert(tenant, entry);
         objects

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use moka::sync::Cache;
+use tessera_tenancy::object::BanIndex;
 use tessera_tenancy::{ObjectId, Statements, TenantId, TenantObject};
 
 use crate::rows;
@@ -12,9 +13,28 @@ use crate::rows;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct TenantObjects {
     pub(crate) by_id: BTreeMap<ObjectId, TenantObject>,
+    bans: BanIndex,
 }
 
 impl TenantObjects {
+    pub(crate) fn new(by_id: BTreeMap<ObjectId, TenantObject>) -> Self {
+        let bans = by_id.values().filter_map(|object| {
+            let TenantObject::Ban(ban) = object else {
+                return None;
+            };
+            Some(ban)
+        });
+        Self {
+            bans: BanIndex::new(bans),
+            by_id,
+        }
+    }
+
+    /// Its bans.
+    pub const fn bans(&self) -> &BanIndex {
+        &self.bans
+    }
+
     /// One of them.
     pub fn get(&self, id: ObjectId) -> Option<&TenantObject> {
         self.by_id.get(&id)
@@ -32,7 +52,8 @@ impl TenantObjects {
             TenantObject::TokenIssuer(_)
             | TenantObject::CertificateAuthority(_)
             | TenantObject::LoginWebhook(_)
-            | TenantObject::EventWebhook(_) => None,
+            | TenantObject::EventWebhook(_)
+            | TenantObject::Ban(_) => None,
         }
     }
 }

@@ -172,6 +172,7 @@ const fn as_webhook(object: &TenantObject) -> Option<&EventWebhook> {
         TenantObject::Policy(_)
         | TenantObject::TokenIssuer(_)
         | TenantObject::CertificateAuthority(_)
-        | TenantObject::LoginWebhook(_) => None,
+        | TenantObject::LoginWebhook(_)
+        | TenantObject::Ban(_) => None,
     }
 }

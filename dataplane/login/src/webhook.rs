@@ -285,6 +285,7 @@ const fn as_webhook((id, object): (ObjectId, &TenantObject)) -> Option<(ObjectId
         TenantObject::Policy(_)
         | TenantObject::TokenIssuer(_)
         | TenantObject::CertificateAuthority(_)
-        | TenantObject::EventWebhook(_) => None,
+        | TenantObject::EventWebhook(_)
+        | TenantObject::Ban(_) => None,
     }
 }

@@ -2,19 +2,26 @@
 
 use std::sync::Arc;
 
+use tessera_events::Webhooks;
 use tessera_frontend::Frontend;
-use tessera_tenancy::{ClusterRequest, NodeId, NodeRequest, NodeRequestKind, NodeResponse};
+use tessera_http::Publisher;
+use tessera_tenancy::{
+    ClusterRequest, NodeId, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
+};
 use tracing::debug;
 
 use crate::backup::Backups;
 use crate::cluster::OperatorRequests;
 use crate::control_plane::RequestHandler;
+use crate::event_requests::EventRequests;
 
-/// The parts of a node that carry out requests: about devices, about the cluster, and for backups. Cheap to clone.
+/// The parts of a node that carry out requests: about devices and events, about the cluster, and for backups. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Dispatcher {
     pub(crate) node: NodeId,
     pub(crate) frontend: Frontend,
+    pub(crate) publisher: Arc<Publisher>,
+    pub(crate) webhooks: Webhooks,
     /// `None`: the node is alone.
     pub(crate) operator_requests: Option<Arc<OperatorRequests>>,
     pub(crate) backups: Arc<Backups>,
@@ -24,14 +31,26 @@ impl RequestHandler for Dispatcher {
     async fn handle(&self, request: NodeRequest) -> NodeResponse {
         match request.kind {
             NodeRequestKind::Cluster { request } => self.handle_cluster_request(request).await,
+            NodeRequestKind::Publish(messages) => match request.tenant {
+                Some(tenant) => NodeResponse::Published {
+                    results: self.publisher.publish_for_api(tenant, messages).await,
+                },
+                None => NodeResponse::Unavailable,
+            },
             NodeRequestKind::Backup { request: step } => match request.tenant {
                 Some(tenant) => Arc::clone(&self.backups).respond(tenant, step).await,
+                None => NodeResponse::Unavailable,
+            },
+            NodeRequestKind::Events { request: about } => match request.tenant {
+                Some(tenant) => self.events_of(tenant).respond(about).await,
                 None => NodeResponse::Unavailable,
             },
             NodeRequestKind::Clients { .. }
             | NodeRequestKind::FindClients { .. }
             | NodeRequestKind::ConnectedCredentials { .. }
             | NodeRequestKind::Client { .. }
+            | NodeRequestKind::Stored { .. }
+            | NodeRequestKind::Serves
             | NodeRequestKind::Diagnosis { .. }
             | NodeRequestKind::Unknown => {
                 self.frontend
@@ -47,6 +66,14 @@ impl RequestHandler for Dispatcher {
 }
 
 impl Dispatcher {
+    const fn events_of(&self, tenant: TenantId) -> EventRequests<'_> {
+        EventRequests {
+            tenant,
+            frontend: &self.frontend,
+            webhooks: &self.webhooks,
+        }
+    }
+
     async fn handle_cluster_request(&self, request: ClusterRequest) -> NodeResponse {
         let Some(operator_requests) = &self.operator_requests else {
             return NodeResponse::Absent;

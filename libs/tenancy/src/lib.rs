@@ -8,12 +8,15 @@
 //! - [`registry`]: every limit and setting, a row each.
 //! - [`limits`], [`settings`]: their values by name, as they are stored and pushed.
 //! - [`policy`]: what the devices of a credential may do with topics.
-//! - [`object`]: what else a tenant has: shared policies, token issuers, certificate authorities, webhooks.
+//! - [`object`]: what else a tenant has: shared policies, token issuers, certificate authorities, webhooks, bans.
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //! - [`diagnosis`]: what it asks them to explain a missing message, to preview a policy, and for traces.
+//! - [`event_request`]: its requests about events, presence and event webhooks.
+//! - [`message`]: messages that are published over HTTP.
+//! - [`stored`]: its requests about retained messages, queues and the receivers of a topic.
 //! - [`metering`]: what tenants have used.
 //! - [`EventCursor`]: a position in a tenant's event log.
 //! - [`CheckIn`]: how a node asks whether it belongs to the installation.
@@ -27,10 +30,12 @@
 pub mod backup;
 pub mod change;
 pub mod diagnosis;
+pub mod event_request;
 pub mod history;
 pub mod ids;
 pub mod limits;
 pub mod login;
+pub mod message;
 pub mod metering;
 pub mod names;
 pub mod node_request;
@@ -40,6 +45,7 @@ pub mod registry;
 pub mod report;
 pub mod secret;
 pub mod settings;
+pub mod stored;
 
 mod base32;
 mod check_in;
@@ -67,6 +73,10 @@ pub use ids::{
 pub use key_file::{KeyFileError, KeyFingerprint};
 pub use limits::LimitValues;
 pub use login::{CertificateFingerprint, PasswordHash, PasswordHashError, ScramKeys};
+pub use message::{
+    MessageError, MessageErrorCode, NewMessage, PublishOutcome, PublishRequest, PublishResult,
+    is_http_client,
+};
 pub use metering::{MeterReport, MeteredTenant, Meters};
 pub use names::{DeviceUsername, NameError, ObjectName, PlanSlug, TenantSlug};
 pub use node_request::{

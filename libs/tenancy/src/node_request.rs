@@ -11,7 +11,10 @@ use serde::{Deserialize, Serialize};
 use crate::backup::{BackupRequest, BackupResponse};
 use crate::cluster_request::ClusterRequest;
 use crate::diagnosis::{DiagnosisRequest, DiagnosisResponse};
+use crate::event_request::{EventRequest, EventResponse};
 use crate::ids::{CredentialId, NodeId, NodeRequestId, TenantId};
+use crate::message::{MessageError, PublishRequest, PublishResult};
+use crate::stored::{StoredRequest, StoredResponse};
 
 /// A node asks for requests. It does so again as soon as it has a [`RequestBatch`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,11 +97,25 @@ pub enum NodeRequestKind {
         /// What the node is to find out.
         request: DiagnosisRequest,
     },
+    /// Whether the node serves the tenant now: [`NodeResponse::Done`] or [`NodeResponse::Absent`].
+    Serves,
+    /// Publish messages with all rights in the tenant: [`NodeResponse::Published`].
+    Publish(PublishRequest),
+    /// Something about retained messages, a queue or the receivers of a topic: [`NodeResponse::Stored`].
+    Stored {
+        /// What the node is to do.
+        request: StoredRequest,
+    },
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
         /// What the node is to do.
         #[serde(rename = "order")]
         request: ClusterRequest,
+    },
+    /// Something about events: [`NodeResponse::Events`], or [`NodeResponse::Absent`] if the node does not have the tenant.
+    Events {
+        /// What the node is to do.
+        request: EventRequest,
     },
     /// A step of a backup or a restore: [`NodeResponse::Backup`]. It may be large, so it is alone in its batch.
     Backup {
@@ -114,6 +131,11 @@ pub enum NodeRequestKind {
 impl NodeRequestKind {
     /// Credentials that one request asks about. A whole batch of such requests still fits [`RequestBatch::BYTES_MAX`].
     pub const CREDENTIALS_MAX: usize = 400;
+
+    /// Whether it may fill much of a batch. Such a request is alone in its batch.
+    pub const fn is_large(&self) -> bool {
+        matches!(self, Self::Backup { .. } | Self::Publish(_))
+    }
 }
 
 /// Which clients are wanted. A client must match every part. The default matches all.
@@ -208,10 +230,25 @@ pub enum NodeResponse {
         /// What the node has found out.
         response: DiagnosisResponse,
     },
+    /// The response to [`NodeRequestKind::Publish`].
+    Published {
+        /// One for each message. An error: none of them was sent.
+        results: Result<Vec<PublishResult>, MessageError>,
+    },
+    /// A request about stored messages was carried out.
+    Stored {
+        /// Its result.
+        response: StoredResponse,
+    },
     /// A request for the cluster was carried out.
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.
         status: serde_json::Value,
+    },
+    /// A request about events was handled.
+    Events {
+        /// Its result.
+        response: EventResponse,
     },
     /// A step of a backup or a restore was carried out.
     Backup {
@@ -276,12 +313,12 @@ impl ClientPage {
 }
 
 /// Bytes of everything but the names, for one item of a page.
-const REST_BYTES_MAX: usize = 512;
+pub(crate) const REST_BYTES_MAX: usize = 512;
 /// Bytes of one byte of a name at most: `\u0001`.
-const ESCAPED_BYTES_MAX: usize = 6;
+pub(crate) const ESCAPED_BYTES_MAX: usize = 6;
 
 /// How many of the first items fit a response.
-fn count_fitting(bytes: impl Iterator<Item = usize>) -> usize {
+pub(crate) fn count_fitting(bytes: impl Iterator<Item = usize>) -> usize {
     let mut sum = 0;
     let fits = |bytes: &usize| {
         sum += bytes;

@@ -1,9 +1,10 @@
-//! What a tenant has besides its credentials: policies that credentials share, who else may say who a device is, and
-//! where events go.
+//! What a tenant has besides its credentials: policies that credentials share, who else may say who a device is,
+//! where events go, and who is banned.
 //!
 //! To add a type of object: a variant of [`TenantObject`] with a golden test, and what uses it. Storing, pushing and
 //! removing it follow from that. A node that does not know the type refuses the push, so upgrade nodes first.
 
+mod ban;
 mod webhook;
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,8 @@ use crate::login::CertificateFingerprint;
 use crate::names::ObjectName;
 use crate::policy::{Policy, Statements};
 
-pub use self::webhook::{EVENT_TYPES, WebhookSecret};
+pub use self::ban::{AddressRange, AddressRangeError, Ban, BanIndex, BanSubject};
+pub use self::webhook::{DROPPED_EVENT_TYPE, EVENT_TYPES, LOG_EVENT_TYPES, WebhookSecret};
 
 /// Something that a tenant has besides its credentials.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +30,8 @@ pub enum TenantObject {
     LoginWebhook(LoginWebhook),
     /// A web service that gets the tenant's events.
     EventWebhook(EventWebhook),
+    /// Clients that may not connect.
+    Ban(Ban),
 }
 
 /// A policy with a name. Credentials that use it follow its changes.
@@ -171,6 +175,8 @@ pub enum ObjectType {
     LoginWebhook,
     /// [`TenantObject::EventWebhook`]
     EventWebhook,
+    /// [`TenantObject::Ban`]
+    Ban,
 }
 
 impl TenantObject {
@@ -187,6 +193,7 @@ impl TenantObject {
             Self::CertificateAuthority(_) => ObjectType::CertificateAuthority,
             Self::LoginWebhook(_) => ObjectType::LoginWebhook,
             Self::EventWebhook(_) => ObjectType::EventWebhook,
+            Self::Ban(_) => ObjectType::Ban,
         }
     }
 
@@ -198,13 +205,17 @@ impl TenantObject {
             Self::CertificateAuthority(object) => &object.name,
             Self::LoginWebhook(object) => &object.name,
             Self::EventWebhook(object) => &object.name,
+            Self::Ban(object) => &object.name,
         }
     }
 
     /// What signs the requests to it, if it is a webhook.
     pub const fn webhook_secret_mut(&mut self) -> Option<&mut WebhookSecret> {
         match self {
-            Self::Policy(_) | Self::TokenIssuer(_) | Self::CertificateAuthority(_) => None,
+            Self::Policy(_)
+            | Self::TokenIssuer(_)
+            | Self::CertificateAuthority(_)
+            | Self::Ban(_) => None,
             Self::LoginWebhook(object) => Some(&mut object.secret),
             Self::EventWebhook(object) => Some(&mut object.secret),
         }
@@ -214,6 +225,7 @@ impl TenantObject {
     pub fn needs_upgraded_nodes(&self) -> bool {
         match self {
             Self::Policy(_) | Self::CertificateAuthority(_) => false,
+            Self::Ban(_) => true,
             Self::TokenIssuer(object) => object.any_audience.is_some(),
             Self::LoginWebhook(LoginWebhook { secret, .. })
             | Self::EventWebhook(EventWebhook { secret, .. }) => *secret != secret.without_former(),
@@ -223,7 +235,7 @@ impl TenantObject {
     /// What its devices may do, if devices log in with it.
     pub const fn policy_of_devices(&self) -> Option<&Policy> {
         match self {
-            Self::Policy(_) | Self::EventWebhook(_) => None,
+            Self::Policy(_) | Self::EventWebhook(_) | Self::Ban(_) => None,
             Self::TokenIssuer(object) => Some(&object.policy),
             Self::CertificateAuthority(object) => Some(&object.policy),
             Self::LoginWebhook(object) => Some(&object.policy),
@@ -250,6 +262,7 @@ impl ObjectType {
             Self::CertificateAuthority => "certificate_authority",
             Self::LoginWebhook => "login_webhook",
             Self::EventWebhook => "event_webhook",
+            Self::Ban => "ban",
         }
     }
 }

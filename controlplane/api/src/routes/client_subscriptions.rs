@@ -107,7 +107,10 @@ async fn subscriptions(
         | NodeResponse::Done
         | NodeResponse::Refused { .. }
         | NodeResponse::Cluster { .. }
+        | NodeResponse::Events { .. }
+        | NodeResponse::Stored { .. }
         | NodeResponse::Backup { .. }
+        | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
         | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => None,
@@ -161,7 +164,10 @@ async fn change(
         | NodeResponse::ConnectedCredentials { .. }
         | NodeResponse::Subscriptions(_)
         | NodeResponse::Cluster { .. }
+        | NodeResponse::Events { .. }
+        | NodeResponse::Stored { .. }
         | NodeResponse::Backup { .. }
+        | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
         | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => Ok(StatusCode::NO_CONTENT),

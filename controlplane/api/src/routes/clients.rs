@@ -222,7 +222,10 @@ async fn request_clients(
         | NodeResponse::Refused { .. }
         | NodeResponse::Absent
         | NodeResponse::Cluster { .. }
+        | NodeResponse::Events { .. }
+        | NodeResponse::Stored { .. }
         | NodeResponse::Backup { .. }
+        | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
         | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => None,

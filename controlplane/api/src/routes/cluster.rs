@@ -165,7 +165,10 @@ async fn request_member(
         | NodeResponse::ConnectedCredentials { .. }
         | NodeResponse::Subscriptions(_)
         | NodeResponse::Done
+        | NodeResponse::Events { .. }
+        | NodeResponse::Stored { .. }
         | NodeResponse::Backup { .. }
+        | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
         | NodeResponse::Diagnosis { .. }
         | NodeResponse::Unknown => Err(alone()),

@@ -1,6 +1,7 @@
 //! What a tenant has besides its credentials. Each type of object has a file that says what is special about it; this one
 //! has the four operations that are the same for all.
 
+pub(crate) mod bans;
 pub(crate) mod certificate_authorities;
 pub(crate) mod event_webhooks;
 pub(crate) mod login_webhooks;
@@ -344,6 +345,7 @@ const fn path_of(object_type: ObjectType) -> &'static str {
         ObjectType::CertificateAuthority => "certificate-authorities",
         ObjectType::LoginWebhook => "login-webhooks",
         ObjectType::EventWebhook => "event-webhooks",
+        ObjectType::Ban => "bans",
     }
 }
 

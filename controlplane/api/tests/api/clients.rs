@@ -47,6 +47,19 @@ impl AnsweringNode {
         }))
     }
 
+    /// The same node, which also reports every second. Otherwise it counts as live for ten seconds only.
+    pub(crate) fn staying_live(self, rig: &Rig, node: u64) -> Self {
+        let (client, url) = (rig.client.clone(), rig.url.clone());
+        Self(tokio::spawn(async move {
+            let _answering = self;
+            let mut seconds = tokio::time::interval(std::time::Duration::from_secs(1));
+            loop {
+                seconds.tick().await;
+                report_level(&client, &url, node, Some(ClusterLevel::LATEST)).await;
+            }
+        }))
+    }
+
     /// One that has no clients.
     pub(crate) async fn without_clients(rig: &Rig) -> Self {
         Self::start(rig, 1, answer_from(Vec::new())).await
@@ -55,6 +68,10 @@ impl AnsweringNode {
 
 /// The control plane hears of a node.
 pub(crate) async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel>) {
+    report_level(&rig.client, &rig.url, node, level_max).await;
+}
+
+async fn report_level(client: &Client, url: &str, node: u64, level_max: Option<ClusterLevel>) {
     let report = ConfigReport {
         node: NodeId(node),
         incarnation: Incarnation(1),
@@ -65,9 +82,9 @@ pub(crate) async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel
         problem: None,
         level_max,
     };
-    let url = format!("{}/internal/v1/push/applied", rig.url);
+    let url = format!("{url}/internal/v1/push/applied");
     let body = serde_json::to_string(&report).unwrap();
-    assert_eq!(signed(&rig.client, &url, body).await.status().as_u16(), 204);
+    assert_eq!(signed(client, &url, body).await.status().as_u16(), 204);
 }
 
 /// Polls once, and responds to the requests that come.
@@ -178,9 +195,12 @@ pub(crate) fn answer_from(
                 request: ClientRequest::Subscriptions { .. },
                 ..
             } => return NodeResponse::Absent,
-            NodeRequestKind::Client { .. } => return NodeResponse::Done,
+            NodeRequestKind::Client { .. } | NodeRequestKind::Serves => return NodeResponse::Done,
             NodeRequestKind::Cluster { .. } => return NodeResponse::Absent,
-            NodeRequestKind::Backup { .. }
+            NodeRequestKind::Events { .. }
+            | NodeRequestKind::Stored { .. }
+            | NodeRequestKind::Backup { .. }
+            | NodeRequestKind::Publish(_)
             | NodeRequestKind::Diagnosis { .. }
             | NodeRequestKind::Unknown => {
                 return NodeResponse::Unavailable;

@@ -190,6 +190,20 @@ impl ConnectionIndex {
         self.for_each(tenant, ALL, |outbox| outbox.end(reason));
     }
 
+    /// Ends the connections of a tenant that meet a condition.
+    pub(crate) fn end_if(
+        &self,
+        tenant: TenantId,
+        reason: EndReason,
+        is_meant: impl Fn(&Outbox) -> bool,
+    ) {
+        self.for_each(tenant, ALL, |outbox| {
+            if is_meant(outbox) {
+                outbox.end(reason);
+            }
+        });
+    }
+
     /// Ends the connections of a deleted credential.
     pub(crate) fn end_credential(&self, tenant: TenantId, credential: CredentialId) {
         self.for_each(tenant, span_of(credential.into()), |outbox| {
@@ -230,11 +244,7 @@ impl ConnectionIndex {
 
     /// Ends one of `parts` equal parts of a tenant's connections.
     pub(crate) fn end_part(&self, tenant: TenantId, part: u64, parts: u64, reason: EndReason) {
-        self.for_each(tenant, ALL, |outbox| {
-            if outbox.id().0 % parts == part {
-                outbox.end(reason);
-            }
-        });
+        self.end_if(tenant, reason, |outbox| outbox.id().0 % parts == part);
     }
 
     /// The tenants with connections.

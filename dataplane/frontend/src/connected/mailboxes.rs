@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tessera_inbox::{Dropped, SessionError};
 use tessera_mqtt::{FilterSpec, ReasonCode, SubscribeFilter};
 use tessera_session::SubscribeOutcome;
 use tessera_tenancy::Policy;
@@ -28,6 +29,11 @@ pub(crate) enum MailboxRequest {
     Subscribe(SubscribeFilter, oneshot::Sender<SubscribeOutcome>),
     /// Unsubscribe, as if the client had sent UNSUBSCRIBE.
     Unsubscribe(FilterSpec, oneshot::Sender<ReasonCode>),
+    /// Drop queued messages up to a sequence number, and send none meanwhile.
+    DropQueued(
+        Option<u64>,
+        oneshot::Sender<Result<Option<Dropped>, SessionError>>,
+    ),
 }
 
 impl MailboxRequest {
@@ -37,6 +43,7 @@ impl MailboxRequest {
             Self::Preview(_, reply) => reply.is_closed(),
             Self::Subscribe(_, reply) => reply.is_closed(),
             Self::Unsubscribe(_, reply) => reply.is_closed(),
+            Self::DropQueued(_, reply) => reply.is_closed(),
         }
     }
 }

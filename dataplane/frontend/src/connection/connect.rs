@@ -40,7 +40,8 @@ use crate::publish::targets::TargetCache;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
-/// A client above a rate of connections is told so after this time. So one that tries again at once costs little.
+/// A client that is banned, or above a rate of connections, is told so after this time. So one that tries again at once
+/// costs little.
 const NOT_ADMITTED_DELAY: Duration = Duration::from_millis(20);
 
 impl Connection {
@@ -220,7 +221,12 @@ impl Connection {
         {
             return Err(unavailable(&Transient::NoLease));
         }
-        if let Err(refusal) = self.admit(&limits, identity.principal, request) {
+        let (client, address) = (request.client_id.as_ref(), self.peer.address.ip());
+        // Bans come first, so that a banned client does not use up the tenant's rate of connections.
+        let allowed = self.state.check_bans(identity, client, address);
+        if let Err(refusal) =
+            allowed.and_then(|()| self.admit(&limits, identity.principal, request))
+        {
             tokio::time::sleep(NOT_ADMITTED_DELAY).await;
             return Err(refusal);
         }
@@ -423,6 +429,7 @@ impl Connection {
         if self.state.shutdown.is_cancelled() {
             session.outbox.end(EndReason::ShuttingDown);
         }
+        self.state.end_if_banned(session.tenant.id, &session.outbox);
         match self.state.login.current_policy(identity) {
             Err(cause) => session.outbox.end(end_reason(&cause)),
             Ok(now) if now != *policy => session.outbox.credential_changed(),

@@ -1,5 +1,6 @@
 //! Carries out the requests that other tasks have left for this connection in [`crate::connected::mailboxes`].
 
+use tessera_inbox::{Dropped, SessionError};
 use tessera_mqtt::{FilterSpec, ReasonCode, SubscribeFilter};
 use tessera_session::SubscribeOutcome;
 
@@ -31,12 +32,32 @@ impl Connection {
                     let _gone = reply.send(self.subscribe_for_client(filter).await?);
                     self.send_first_retained().await?;
                 }
+                MailboxRequest::DropQueued(through, reply) => {
+                    let _gone = reply.send(self.drop_queued(through).await?);
+                }
                 MailboxRequest::Unsubscribe(filter, reply) => {
                     let _gone = reply.send(self.unsubscribe_for_client(filter).await?);
                 }
             }
         }
         Ok(())
+    }
+
+    /// Only this task fetches from the queue, so the inbox knows exactly which of the dropped messages were sent.
+    async fn drop_queued(
+        &mut self,
+        through: Option<u64>,
+    ) -> Result<Result<Option<Dropped>, SessionError>, End> {
+        let Some(session) = &self.session else {
+            return Ok(Ok(None));
+        };
+        let (inbox, owner) = (self.state.inbox.clone(), session.inbox.session.clone());
+        let dropping = inbox.drop_queued(owner.tenant, &owner.client, through, Some(&owner));
+        match self.write_during(dropping).await {
+            // The command may still be applied, and would not know of messages that are sent until then.
+            Err(error @ SessionError::Propose(_)) => Err(End::unknown_outcome(&error)),
+            outcome => Ok(outcome),
+        }
     }
 
     /// Filters of subscriptions that are only in the memory of this node.

@@ -1,7 +1,9 @@
 //! Why a request of the control plane was not carried out.
 
+use tessera_dist::LoadError;
 use tessera_inbox::{AttachError, SessionError};
-use tessera_mqtt::ClientIdError;
+use tessera_mqtt::{ClientIdError, FilterError, TopicError};
+use tessera_retain::PutError;
 use tessera_shard::ReadError;
 
 /// Why a request of the control plane failed.
@@ -10,6 +12,21 @@ pub enum RequestError {
     /// No client has this identifier.
     #[error("the client identifier {0}")]
     ClientId(#[from] ClientIdError),
+    /// No message has this topic.
+    #[error("the topic {0}")]
+    Topic(#[from] TopicError),
+    /// No subscription has this filter.
+    #[error("the topic filter {0}")]
+    Filter(#[from] FilterError),
+    /// The tenant's routes were not read.
+    #[error(transparent)]
+    Routes(#[from] LoadError),
+    /// A retained message was not cleared.
+    #[error(transparent)]
+    Put(#[from] PutError),
+    /// The client's connection has ended, or is busy.
+    #[error("the task of the client's connection did not reply")]
+    NoReply,
     /// A store was not read.
     #[error(transparent)]
     Read(#[from] ReadError),

@@ -22,6 +22,8 @@ pub(crate) enum EndReason {
     TenantClosed,
     /// Somebody asked for it over the REST API.
     EndedByOperator,
+    /// A new ban applies to the client. MQTT 5 allows the reason code for bans only in CONNACK.
+    Banned,
     /// The node is shutting down.
     ShuttingDown,
     /// The node has lost its lease: other nodes may have taken its sessions over.
@@ -39,6 +41,7 @@ impl EndReason {
             | Self::ConnectDenied
             | Self::TenantClosed
             | Self::EndedByOperator
+            | Self::Banned
             | Self::SubscriptionDenied
             | Self::ShuttingDown => false,
         }
@@ -53,7 +56,9 @@ impl EndReason {
                 ReasonCode::NotAuthorized
             }
             Self::TokenExpired => ReasonCode::MaximumConnectTime,
-            Self::TenantClosed | Self::EndedByOperator => ReasonCode::AdministrativeAction,
+            Self::TenantClosed | Self::EndedByOperator | Self::Banned => {
+                ReasonCode::AdministrativeAction
+            }
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
             Self::LeaseLost => ReasonCode::ServerBusy,
         }
@@ -86,6 +91,7 @@ impl EndReason {
             Self::SubscriptionDenied => "the credential's policy denies a subscription now",
             Self::TenantClosed => "the tenant is suspended or deleted",
             Self::EndedByOperator => "an operator ended the connection",
+            Self::Banned => "the client is banned",
             Self::ShuttingDown => "the server is shutting down",
             Self::LeaseLost => "this node was cut off from the others",
         }

@@ -8,4 +8,5 @@ mod nodes;
 mod presence;
 mod refusals;
 mod routing;
+mod stored;
 mod takeover;

@@ -10,6 +10,7 @@
     reason = "a test names what it expects; anything else fails it"
 )]
 
+mod bans;
 mod client;
 mod harness;
 mod held_disk;
@@ -44,6 +45,7 @@ mod sessions;
 mod settings;
 mod settled;
 mod shared;
+mod stored;
 mod subscriptions;
 mod turns;
 mod usage;

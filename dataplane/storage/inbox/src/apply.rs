@@ -286,6 +286,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
             true => Reply::More,
             false => Reply::Done,
         }),
+        Command::DropQueued(request) => overflow::drop_queued(change, request),
         Command::TakeShared(take) => share::take(change, take),
         Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
         Command::Mark {

@@ -49,6 +49,8 @@ pub(crate) enum Reply {
     Number { number: u64, floor: u64 },
     /// The outcome for each target.
     Inserted(Vec<InsertOutcome>),
+    /// So many messages were dropped, and the queue now holds `cursor..next`.
+    Dropped { count: u32, cursor: u64, next: u64 },
     /// What one step removed of a tenant.
     Erased(Erased),
 }
@@ -162,6 +164,16 @@ impl Reply {
                     .iter()
                     .for_each(|outcome| write_outcome(*outcome, &mut out));
             }
+            Self::Dropped {
+                count,
+                cursor,
+                next,
+            } => {
+                out.u8(40)
+                    .varint(u64::from(*count))
+                    .varint(*cursor)
+                    .varint(*next);
+            }
             Self::Erased(erased) => {
                 out.u8(32).varint(erased.rows).flag(erased.more);
             }
@@ -212,6 +224,11 @@ impl Reply {
                 let outcomes = (0..count).map(|_| read_outcome(&mut reader));
                 Self::Inserted(outcomes.collect::<Option<_>>()?)
             }
+            40 => Self::Dropped {
+                count: reader.varint_u32()?,
+                cursor: reader.varint()?,
+                next: reader.varint()?,
+            },
             32 => Self::Erased(Erased {
                 rows: reader.varint()?,
                 more: reader.flag()?,

@@ -2,8 +2,8 @@
 //!
 //! # Where to find what
 //! - [`Retain`]: the service. [`Retain::submit_put`] sets or clears the message of a topic.
-//!   [`Retain::matching`] reads the messages that a filter matches. [`Retain::expire`] is a step of
-//!   background work.
+//!   [`Retain::matching`] reads the messages that a filter matches. [`Retain::browse`] reads them for
+//!   the REST API. [`Retain::expire`] is a step of background work.
 //! - `keys`, `path`: keys of rows, and how a topic becomes one, with tables. `body`: a stored
 //!   message. `publisher`: which QoS 2 publishes were applied.
 //! - `command`: what the log carries. `apply`: what each command does.
@@ -55,5 +55,7 @@ pub use message::{
     Expired, MatchCursor, Matches, PUTS_MAX, PutOutcome, PutRequest, RetainBounds, RetainedMessage,
     TenantFigures,
 };
-pub use service::{Retain, RetainedPage, RetainedPages, with_times_shifted};
+pub use service::{
+    BrowseRequest, BrowsedPage, Retain, RetainedPage, RetainedPages, with_times_shifted,
+};
 pub use tessera_store_base::{PublishOrigin, SessionIncarnation};

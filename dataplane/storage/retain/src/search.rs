@@ -38,6 +38,8 @@ struct Page {
     now_ms: u64,
     bytes: usize,
     looks: usize,
+    /// Whether the page also ends after [`PAGE_ROWS_MAX`] rows if it has no message.
+    may_be_empty: bool,
     found: Matches,
 }
 
@@ -72,9 +74,15 @@ impl Search {
                 now_ms,
                 bytes: 0,
                 looks: 0,
+                may_be_empty: false,
                 found: Matches::default(),
             },
         }
+    }
+
+    /// Bounds the rows of the page also if none of them matches.
+    pub(crate) const fn allow_empty_page(&mut self) {
+        self.page.may_be_empty = true;
     }
 
     /// Reads the next rows. Breaks with the page when it is complete.
@@ -165,6 +173,6 @@ impl Page {
         found >= self.limit
             || self.found.unloaded.is_some()
             || self.bytes >= PAGE_BYTES_MAX
-            || (found > 0 && self.looks > PAGE_ROWS_MAX)
+            || ((found > 0 || self.may_be_empty) && self.looks > PAGE_ROWS_MAX)
     }
 }

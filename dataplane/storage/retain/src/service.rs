@@ -1,6 +1,7 @@
 //! The service that a node calls.
 
 mod backup;
+mod browse;
 mod erase;
 mod expire;
 
@@ -28,6 +29,7 @@ use crate::query;
 use crate::search::Search;
 
 pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
+pub use browse::{BrowseRequest, BrowsedPage};
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;

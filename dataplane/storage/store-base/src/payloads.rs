@@ -12,10 +12,12 @@
 //! payload. So nothing is left behind if a node dies between the parts and the message.
 //!
 //! - [`Payloads`]: submits the parts, and reads them for a receiver. [`PayloadRows`]: what `apply` does with them.
+//! - [`Excerpt`]: a range of a payload, read without the rest.
 //! - [`PayloadsCheck`]: whether the rows in a backup fit together. `form`: keys, values and commands.
 
 mod apply;
 mod check;
+mod excerpt;
 mod form;
 mod service;
 #[cfg(test)]
@@ -24,5 +26,6 @@ mod tests;
 
 pub use apply::{PayloadRows, first_payload_due};
 pub use check::PayloadsCheck;
+pub use excerpt::Excerpt;
 pub use form::{Part, PayloadRef, is_payload_key};
 pub use service::{PayloadReader, Payloads, Upload};

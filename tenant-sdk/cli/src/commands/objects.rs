@@ -1,4 +1,4 @@
-//! What the commands for shared policies, token issuers, certificate authorities and webhooks have in common.
+//! What the commands for shared policies, token issuers, certificate authorities, webhooks and bans have in common.
 
 use anyhow::Context as _;
 use serde::Serialize;

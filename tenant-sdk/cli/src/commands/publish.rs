@@ -136,7 +136,8 @@ impl Outcome {
     }
 }
 
-fn payload(message: Option<&str>) -> anyhow::Result<Vec<u8>> {
+/// The bytes of an argument, or of standard input if it is absent or `-`.
+pub(super) fn payload(message: Option<&str>) -> anyhow::Result<Vec<u8>> {
     match message {
         Some(text) if text != "-" => Ok(text.as_bytes().to_vec()),
         Some(_) | None => {

@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_api_types::{
-    CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut, LoginWebhook,
-    LoginWebhookPut, PolicyPut, PolicyRename, SharedPolicy, TokenIssuer, TokenIssuerPut,
-    VerificationCode, WriteAccepted,
+    Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut,
+    LoginWebhook, LoginWebhookPut, PolicyPut, PolicyRename, SharedPolicy, TokenIssuer,
+    TokenIssuerPut, VerificationCode, WriteAccepted,
 };
 
 use super::client::Request;
@@ -53,6 +53,11 @@ impl TenantObject for EventWebhook {
     type Put = EventWebhookPut;
     const PATH: &'static str = "event-webhooks";
     const HAS_SECRET: bool = true;
+}
+
+impl TenantObject for Ban {
+    type Put = BanPut;
+    const PATH: &'static str = "bans";
 }
 
 /// The objects of one type that a tenant has, each by its name.

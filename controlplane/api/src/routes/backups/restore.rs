@@ -170,7 +170,7 @@ fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiErr
         .values()
         .any(TenantObject::needs_upgraded_nodes)
     {
-        app.require_upgraded_nodes("a token issuer or webhook of this backup")?;
+        app.require_upgraded_nodes("a token issuer, webhook or ban of this backup")?;
     }
     Ok(())
 }

@@ -99,7 +99,7 @@ async fn rename_policy(
                     if let TenantObject::Policy(policy) = &mut renamed {
                         policy.name = new_name;
                     }
-                    store::<SharedPolicy>(tx, tenant.id, Some(row), renamed).await
+                    store::<SharedPolicy>(tx, &tenant, Some(row), renamed).await
                 })
             },
         )

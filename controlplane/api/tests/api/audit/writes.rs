@@ -52,6 +52,7 @@ async fn every_write_has_its_entries_and_none_has_a_secret() {
     sign_in_at_a_provider(&mut trial, &setup).await;
     let _node = AnsweringNode::start(&setup.rig, 1, member_of_a_cluster()).await;
     orders_to_nodes(&mut trial).await;
+    stored_messages_and_bans(&mut trial).await;
     backups_and_restores(&mut trial).await;
     unknown_tenants_and_deletions(&mut trial).await;
     trial.assert_complete(&EXEMPT.map(|(id, _reason)| id));
@@ -233,6 +234,18 @@ async fn orders_to_nodes(t: &mut Trial<'_>) {
     t.write("replace_cluster_key", &format!("{P}/cluster/key"), NONE, &["P =cluster/key"]).await;
 }
 
+#[rustfmt::skip]
+async fn stored_messages_and_bans(t: &mut Trial<'_>) {
+    let message = format!("{T}/retained/message?topic=a/b");
+    t.write("put_retained_message", &message, json!({"payload": "tsk_payload"}), &["TO =retained/a/b"]).await;
+    t.write("delete_retained_message", &message, NONE, &["TO =retained/a/b"]).await;
+    t.write("purge_retained_messages", &format!("{T}/retained/purge"), json!({"filter": "a/#", "dry_run": true}), &[]).await;
+    t.write("purge_retained_messages", &format!("{T}/retained/purge"), json!({"filter": "a/#"}), &["TO =retained/a/#"]).await;
+    t.write("drop_queued_messages", &format!("{T}/clients/pump-1/queue"), NONE, &["TO =clients/pump-1/queue"]).await;
+    t.write("put_ban", &format!("{T}/bans/floods"), json!({"usernames": ["eve"]}), &["TO +bans/floods"]).await;
+    t.write("delete_ban", &format!("{T}/bans/floods"), NONE, &["TO -bans/floods"]).await;
+}
+
 /// Their route is not in the API document. A step that is repeated writes no second entry.
 #[rustfmt::skip]
 async fn backups_and_restores(t: &mut Trial<'_>) {
@@ -272,6 +285,10 @@ fn member_of_a_cluster() -> impl Fn(&NodeRequest) -> NodeResponse + Send + Sync 
     let about_clients = answer_from(vec![connected("pump-1")]);
     move |request| match request.kind {
         NodeRequestKind::Cluster { .. } => NodeResponse::Cluster { status: NONE },
+        NodeRequestKind::Stored { ref request } => crate::stored::respond(request),
+        NodeRequestKind::Publish(_) => NodeResponse::Published {
+            results: Ok(vec![Ok(tessera_tenancy::PublishOutcome::Accepted)]),
+        },
         NodeRequestKind::Backup { .. } => NodeResponse::Backup {
             response: BackupResponse::Done,
         },

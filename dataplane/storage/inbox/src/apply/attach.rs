@@ -277,7 +277,7 @@ fn due(now_ms: u64, expiry_seconds: u32) -> Option<u64> {
 
 /// It is not known what the owner has sent. So every message that fits into a receive window counts
 /// as sent.
-fn assume_sent(row: &mut SessionRow) {
+pub(super) fn assume_sent(row: &mut SessionRow) {
     row.sent_below = row
         .sent_below
         .max(row.next.min(row.cursor.saturating_add(SPAN_MAX)));

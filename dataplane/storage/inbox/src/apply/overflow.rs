@@ -1,15 +1,18 @@
-//! Makes room in a full queue: its oldest messages are dropped.
+//! Drops the oldest messages of a queue: to make room when it is full, or on request.
 
 use tessera_mqtt::Qos;
 use tessera_shard::RowError;
 
+use super::attach::assume_sent;
 use super::change::{Change, decoded};
 use crate::batch::Batch;
-use crate::bounds::REMOVED_BYTES_MAX;
+use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
+use crate::command::DropQueued;
 use crate::keys::{Row, SessionPrefix, queue_from};
 use crate::query::read_batch;
 use crate::queue::{QueueBound, QueueBounds};
-use crate::rows::{Mark, SessionRow};
+use crate::reply::Reply;
+use crate::rows::{Mark, Presence, SessionRow};
 
 /// The room that one more message needs in a queue.
 #[derive(Clone, Copy)]
@@ -31,7 +34,17 @@ impl Room {
         }
     }
 
-    /// The same for one queue, with the tenant's limit: the queue may keep what it has, and take what is free.
+    /// The room that a queue has when it holds no more than so many messages.
+    const fn at_most(messages: u64) -> Self {
+        Self {
+            tenant_bytes_max: u64::MAX,
+            messages_max: messages.saturating_add(1),
+            bytes_max: u64::MAX,
+            len: 0,
+        }
+    }
+
+    /// The same room in one queue, with the tenant's limit: the queue may keep what it has, and take what is free.
     /// `elsewhere`: copies of the message that other queues will get first.
     pub(super) fn of_queue(self, change: &Change<'_>, row: &SessionRow, elsewhere: u64) -> Self {
         let Some(max) = change.bounds.queue_bytes else {
@@ -70,6 +83,39 @@ impl Room {
             None
         }
     }
+}
+
+/// Drops some of the messages below a sequence number. Repeating this drops no others.
+pub(super) fn drop_queued(
+    change: &mut Change<'_>,
+    request: &DropQueued<'_>,
+) -> Result<Reply, RowError> {
+    let row = change.session(request.client)?;
+    let is_meant = |row: &SessionRow| {
+        row.incarnation == request.incarnation && row.presence != Presence::Ended
+    };
+    let Some(mut row) = row.filter(is_meant) else {
+        return Ok(Reply::Stale);
+    };
+    let sent_below = row.sent_below;
+    if row.presence == Presence::Online {
+        match request.owner.filter(|owner| owner.epoch == row.epoch) {
+            Some(owner) => row.sent_below = sent_below.max(owner.sent_below),
+            None => assume_sent(&mut row),
+        }
+    }
+    let room = Room::at_most(row.next.saturating_sub(request.below));
+    let mut rows_left = REMOVED_ROWS_MAX;
+    let count = make_room(change, request.client, &mut row, &room, &mut rows_left)?;
+    row.sent_below = sent_below;
+    if count > 0 {
+        change.put_session(request.client, &row);
+    }
+    Ok(Reply::Dropped {
+        count,
+        cursor: row.cursor,
+        next: row.next,
+    })
 }
 
 /// Drops the oldest messages until there is room, or until `rows_left` rows were changed. Returns

@@ -31,9 +31,7 @@ impl Inbox {
     /// through any node, have smaller ones.
     pub async fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
-        if self.inner.nodes.is_some() {
-            self.inner.store.catch_up(tenant).await?;
-        }
+        self.catch_up_tenant(tenant).await?;
         let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
         let row = row.filter(|row| row.incarnation == session.incarnation.0);
         Ok(row.map_or(0, |row| row.next))

@@ -43,7 +43,7 @@ fn refused(who: &str, reason: ReasonCode, text: Option<String>) -> Problem {
         ReasonCode::BadAuthenticationMethod,
     ]) {
         (
-            "a credential that exists, with its current secret, of a tenant that is not suspended",
+            "a credential that exists, with its current secret, of a tenant that is not suspended and has not banned it",
             "check user name (TENANT.USER) and password; `tessera credential list TENANT` lists the credentials, \
              and `tessera credential rotate TENANT USER` makes a new secret",
         )

@@ -1,0 +1,63 @@
+//! `/v1/tenants/{tenant}/bans`
+
+use tessera_api_types::{Ban, BanPut, ObjectInfo};
+use tessera_domain::ban::NewBan;
+use tessera_tenancy::{ObjectName, ObjectType, TenantObject};
+use time::OffsetDateTime;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
+use crate::error::ApiError;
+use crate::resource::Resource;
+
+pub(crate) fn resource() -> Resource {
+    let operations = OpenApiRouter::new()
+        .routes(routes!(list_bans))
+        .routes(routes!(get_ban, put_ban, delete_ban));
+    Resource::new(operations).with_path_part("ban", name_schema())
+}
+
+object_operations! {
+    Ban, BanPut, "bans", "bans",
+    list_bans at "/v1/tenants/{tenant}/bans",
+    get_ban, put_ban, delete_ban at "/v1/tenants/{tenant}/bans/{ban}", "ban"
+}
+
+impl ObjectResource for Ban {
+    type Put = BanPut;
+    const TYPE: ObjectType = ObjectType::Ban;
+    const WORD: &'static str = "ban";
+
+    fn object(
+        put: Self::Put,
+        name: ObjectName,
+        at: &WriteContext<'_>,
+    ) -> Result<TenantObject, ApiError> {
+        let new = NewBan {
+            client_ids: put.client_ids,
+            usernames: put.usernames,
+            addresses: put.addresses,
+            reason: put.reason,
+            expires_at: put.expires_at,
+        };
+        let ban = new.check(name)?;
+        at.app.require_upgraded_nodes("a ban")?;
+        Ok(TenantObject::Ban(ban))
+    }
+
+    fn shown(info: ObjectInfo, object: TenantObject, _: &ShowContext<'_>) -> Option<Self> {
+        let TenantObject::Ban(ban) = object else {
+            return None;
+        };
+        let time =
+            |seconds: u64| OffsetDateTime::from_unix_timestamp(seconds.try_into().ok()?).ok();
+        let mut put = BanPut::default();
+        put.client_ids = ban.client_ids;
+        put.usernames = ban.usernames;
+        put.addresses = ban.addresses.into_iter().map(String::from).collect();
+        put.reason = ban.reason;
+        put.expires_at = ban.expires_at_seconds.and_then(time);
+        Some(Self::new(info, put))
+    }
+}

@@ -1,0 +1,78 @@
+//! Lists and drops the queued messages of a client, on behalf of the REST API.
+
+use tessera_mqtt::ClientId;
+use tessera_tenancy::stored::{MessageExcerpt, PAGE_BYTES_MAX, StoredResponse, count_within};
+use tessera_tenancy::{ClusterLevel, TenantId};
+
+use super::error::RequestError;
+use super::excerpt::ReadTime;
+use crate::connected::mailboxes::MailboxRequest;
+use crate::frontend::Frontend;
+use crate::outbox::ListedClient;
+
+impl Frontend {
+    pub(super) async fn list_queue(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        from: u64,
+        limit: usize,
+    ) -> Result<StoredResponse, RequestError> {
+        let time = ReadTime::now(&self.state.environment);
+        let page = self
+            .state
+            .inbox
+            .browse_queue(tenant, client, (from, limit), time.now_ms);
+        let Some(page) = page.await? else {
+            return Ok(StoredResponse::NoSession);
+        };
+        let shown = page.messages.iter().map(|(queued, payload)| {
+            let shown = time.show(&queued.message, payload, queued.stored_at_ms, queued.left);
+            let qos = queued.qos.as_u8();
+            (queued.sequence, MessageExcerpt { qos, ..shown })
+        });
+        let mut messages: Vec<_> = shown.collect();
+        let left_out = messages.split_off(count_within(&messages, PAGE_BYTES_MAX));
+        let next = left_out
+            .first()
+            .map(|(sequence, _)| *sequence)
+            .or(page.next);
+        Ok(StoredResponse::Queue { messages, next })
+    }
+
+    /// If the client is connected to this node, its own task does it: that knows which messages are in flight.
+    pub(super) async fn drop_queued(
+        &self,
+        tenant: TenantId,
+        client: ClientId,
+        through: Option<u64>,
+    ) -> Result<StoredResponse, RequestError> {
+        let state = &self.state;
+        if !state.level.allows(ClusterLevel::DROP_QUEUED) {
+            return Ok(StoredResponse::UpgradeNeeded);
+        }
+        let dropped = match state
+            .connections
+            .client(tenant, &ListedClient::from(client.clone()))
+        {
+            Some(outbox) => {
+                let request = |reply| MailboxRequest::DropQueued(through, reply);
+                let reply = state.mailboxes.request(&outbox, request).await;
+                reply.ok_or(RequestError::NoReply)??
+            }
+            None => {
+                state
+                    .inbox
+                    .drop_queued(tenant, &client, through, None)
+                    .await?
+            }
+        };
+        Ok(dropped.map_or(StoredResponse::NoSession, |dropped| {
+            StoredResponse::Dropped {
+                dropped: dropped.count,
+                remaining: dropped.remaining,
+                more: dropped.more,
+            }
+        }))
+    }
+}

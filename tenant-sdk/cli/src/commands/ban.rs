@@ -1,0 +1,107 @@
+//! `tessera ban`: clients that may not connect.
+
+use tessera_api_types::{Ban, BanPut, ObjectInfo};
+use time::OffsetDateTime;
+
+use super::objects::{ObjectAction, Printed, SetArgs};
+use super::units::{future_time, time_text};
+use crate::access::ApiArgs;
+use crate::output::Table;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct BanArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    #[command(flatten)]
+    Object(ObjectAction),
+    /// Creates a ban, or replaces one whole. Clients that match any of its values lose their connections.
+    Set {
+        #[command(flatten)]
+        set: SetArgs,
+        #[command(flatten)]
+        values: Values,
+        /// Why, for people. Devices are not told.
+        #[arg(long)]
+        reason: Option<String>,
+        /// The end: a time such as 2027-01-01T12:00:00Z, a date, or a duration from now such as 7d. Default: never.
+        #[arg(long, value_name = "TIME", value_parser = future_time)]
+        until: Option<OffsetDateTime>,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+#[group(required = true, multiple = true)]
+struct Values {
+    /// A client identifier. May be given several times.
+    #[arg(long = "client-id", value_name = "ID")]
+    client_ids: Vec<String>,
+    /// A user name, without the tenant. May be given several times.
+    #[arg(long = "username", value_name = "NAME")]
+    usernames: Vec<String>,
+    /// An IP address, or a network such as 192.0.2.0/24. May be given several times.
+    #[arg(long = "address", value_name = "RANGE")]
+    addresses: Vec<String>,
+}
+
+impl BanArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let (client, format) = (self.api.client()?, self.api.output);
+        match self.action {
+            Action::Object(action) => action.run::<Ban>(&client, format).await,
+            Action::Set {
+                set,
+                values,
+                reason,
+                until,
+            } => {
+                let mut put = BanPut::default();
+                put.client_ids = values.client_ids;
+                put.usernames = values.usernames;
+                put.addresses = values.addresses;
+                put.reason = reason.unwrap_or_default();
+                put.expires_at = until;
+                set.put::<Ban>(&client, format, &put).await
+            }
+        }
+    }
+}
+
+impl Printed for Ban {
+    const WORD: &'static str = "ban";
+
+    fn table(bans: &[Self]) -> Table {
+        let mut table = Table::new(&["name", "until (utc)", "reason"]);
+        for ban in bans {
+            let until = match ban.expires_at {
+                None => "for ever".to_owned(),
+                Some(end) if end <= OffsetDateTime::now_utc() => {
+                    format!("{} (ended)", time_text(end))
+                }
+                Some(end) => time_text(end),
+            };
+            table.row([ban.info.name.to_string(), until, ban.reason.clone()]);
+            for (kind, values) in [
+                ("client", &ban.client_ids),
+                ("user", &ban.usernames),
+                ("address", &ban.addresses),
+            ] {
+                let lines: Vec<_> = values
+                    .iter()
+                    .map(|value| format!("{kind} {value}"))
+                    .collect();
+                table.details(&lines);
+            }
+        }
+        table
+    }
+
+    fn info(&self) -> &ObjectInfo {
+        &self.info
+    }
+}

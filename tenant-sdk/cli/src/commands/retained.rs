@@ -1,0 +1,320 @@
+//! `tessera retained`: the retained messages of a tenant, through the REST API.
+
+use std::io::{self, IsTerminal as _, Write as _};
+
+use anyhow::{Context as _, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::json;
+use tessera_api_types::headers::PAGE_LIMIT_MAX;
+use tessera_api_types::{RetainedMessagePut, RetainedPurge, StoredMessage};
+use tessera_sdk::rest::Client;
+use tessera_tenancy::stored::ShownBytes;
+
+use super::publish::payload;
+use super::units::{count_text, seconds, time_text};
+use crate::access::ApiArgs;
+use crate::exit::WrongArgument;
+use crate::output::{Format, Table, escape_bytes, note, print, print_text};
+
+/// The bytes of a payload that a table shows.
+const PREVIEW_BYTES_MAX: usize = 40;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct RetainedArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// Lists messages by topic, each with the beginning of its payload.
+    List {
+        /// The tenant's id or slug.
+        tenant: String,
+        /// A topic filter. '#' leaves out topics that begin with $.
+        #[arg(default_value = "#")]
+        filter: String,
+        /// The most messages that are shown.
+        #[arg(long, value_name = "COUNT", default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+        limit: u32,
+    },
+    /// Prints the whole payload of a message. A terminal gets invisible characters spelled out, and a pipe gets the bytes.
+    Get(Place),
+    /// Sets the message of a topic. Subscribers get it.
+    Set(SetArgs),
+    /// Removes the message of a topic. Subscribers get an empty message.
+    Delete(Place),
+    /// Removes all messages that a filter matches, and tells no subscriber. Without --yes, it only counts them.
+    Purge {
+        /// The tenant's id or slug.
+        tenant: String,
+        /// A topic filter, for example sensors/7/#.
+        filter: String,
+        /// Really removes them.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct Place {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// The topic.
+    topic: String,
+}
+
+#[derive(Debug, clap::Args)]
+struct SetArgs {
+    #[command(flatten)]
+    place: Place,
+    /// The payload. If it is absent or -, it is read from standard input.
+    #[arg(allow_negative_numbers = true)]
+    payload: Option<String>,
+    /// Its QoS.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=2))]
+    qos: u8,
+    /// It is removed after this time, such as 90s or 7d.
+    #[arg(long, value_name = "DURATION", value_parser = seconds)]
+    expires_in: Option<u64>,
+    /// Its Content Type, such as application/json.
+    #[arg(long, value_name = "TYPE")]
+    content_type: Option<String>,
+}
+
+impl RetainedArgs {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
+        let (client, format) = (self.api.client()?, self.api.output);
+        match self.action {
+            Action::List {
+                tenant,
+                filter,
+                limit,
+            } => {
+                let listing = client.api().list_retained_messages(&tenant).filter(&filter);
+                let listing = listing.page_limit(PAGE_LIMIT_MAX.min(limit + 1));
+                let found = listing.collect(limit as usize + 1).await;
+                print_list(
+                    format,
+                    found.context("listing retained messages")?,
+                    limit as usize,
+                )
+            }
+            Action::Get(place) => {
+                let read = place.read(&client).await;
+                let (message, payload) =
+                    read.with_context(|| format!("reading {}", place.topic))?;
+                print_message(format, message, &payload)
+            }
+            Action::Set(set) => set.run(&client).await,
+            Action::Delete(Place { tenant, topic }) => {
+                let deleted = client.api().delete_retained_message(&tenant, &topic).await;
+                deleted.with_context(|| format!("removing {topic}"))?;
+                note("removed");
+                Ok(())
+            }
+            Action::Purge {
+                tenant,
+                filter,
+                yes,
+            } => {
+                let count = purge(&client, &tenant, filter, !yes).await?;
+                print_purged(format, count, !yes)
+            }
+        }
+    }
+}
+
+impl Place {
+    /// The first part of the message, and its whole payload.
+    async fn read(&self, client: &Client) -> anyhow::Result<(StoredMessage, Vec<u8>)> {
+        let request = || client.api().get_retained_message(&self.tenant, &self.topic);
+        let first = request().await?;
+        let (mut payload, mut next_offset) = (bytes_of(&first)?, first.next_offset);
+        while let Some(offset) = next_offset {
+            let part = request().offset(offset).await?;
+            let is_same = (&part.version, part.size) == (&first.version, first.size);
+            ensure!(is_same, "the message was replaced meanwhile: try again");
+            payload.extend(bytes_of(&part)?);
+            next_offset = part.next_offset;
+        }
+        Ok((first, payload))
+    }
+}
+
+impl SetArgs {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let too_long = |_| WrongArgument("--expires-in is at most 49710d".to_owned());
+        let mut put = RetainedMessagePut::default();
+        put.expiry_seconds = self
+            .expires_in
+            .map(u32::try_from)
+            .transpose()
+            .map_err(too_long)?;
+        (put.payload, put.payload_base64) = text_or_base64(&payload(self.payload.as_deref())?);
+        put.qos = Some(self.qos);
+        put.content_type = self.content_type;
+        let Place { tenant, topic } = self.place;
+        let set = client
+            .api()
+            .put_retained_message(&tenant, &topic, &put)
+            .await;
+        set.with_context(|| format!("setting {topic}"))?;
+        note("retained");
+        Ok(())
+    }
+}
+
+/// Makes all calls of a purge, and returns the sum of their counts.
+async fn purge(
+    client: &Client,
+    tenant: &str,
+    filter: String,
+    dry_run: bool,
+) -> anyhow::Result<u64> {
+    let (mut request, mut count) = (RetainedPurge::new(filter), 0);
+    request.dry_run = dry_run;
+    loop {
+        let step = client.api().purge_retained_messages(tenant, &request).await;
+        let step =
+            step.with_context(|| format!("purging {}, after {count} messages", request.filter))?;
+        count += u64::from(step.count);
+        request.cursor = step.next_cursor;
+        if request.cursor.is_none() {
+            return Ok(count);
+        }
+    }
+}
+
+fn print_purged(format: Format, count: u64, dry_run: bool) -> anyhow::Result<()> {
+    print(format, &json!({"count": count, "dry_run": dry_run}), || {
+        let mut table = Table::new(if dry_run { &["matching"] } else { &["removed"] });
+        table.row([count_text(count)]);
+        table
+    })?;
+    if dry_run {
+        note("Nothing was removed: add --yes to do so.");
+    }
+    Ok(())
+}
+
+fn print_list(
+    format: Format,
+    mut messages: Vec<StoredMessage>,
+    limit: usize,
+) -> anyhow::Result<()> {
+    let has_more = messages.len() > limit;
+    messages.truncate(limit);
+    print(format, &messages, || table(&messages))?;
+    if has_more {
+        note("there are more messages: raise --limit, or give a narrower filter");
+    }
+    Ok(())
+}
+
+fn table(messages: &[StoredMessage]) -> Table {
+    let mut table = Table::new(&["topic", "qos", "bytes", "stored (utc)", "payload"]);
+    for message in messages {
+        table.row([
+            message.topic.clone(),
+            message.qos.to_string(),
+            count_text(message.size),
+            time_text(message.stored_at),
+            preview(message),
+        ]);
+    }
+    table
+}
+
+fn preview(message: &StoredMessage) -> String {
+    let bytes = bytes_of(message).unwrap_or_default();
+    let mut len = bytes.len().min(PREVIEW_BYTES_MAX);
+    while message
+        .payload
+        .as_ref()
+        .is_some_and(|text| !text.is_char_boundary(len))
+    {
+        len -= 1;
+    }
+    let rest = if message.size > len as u64 { "…" } else { "" };
+    escape_bytes(&bytes[..len]) + rest
+}
+
+fn print_message(format: Format, mut message: StoredMessage, payload: &[u8]) -> anyhow::Result<()> {
+    match format {
+        Format::Json => {
+            (message.payload, message.payload_base64) = text_or_base64(payload);
+            message.next_offset = None;
+            print(format, &message, || table(&[]))
+        }
+        Format::Table if io::stdout().is_terminal() => print_text(&for_terminal(payload)),
+        Format::Table => Ok(io::stdout().lock().write_all(payload)?),
+    }
+}
+
+/// Keeps the lines of a payload, and ends the last one.
+fn for_terminal(payload: &[u8]) -> String {
+    let lines = payload
+        .strip_suffix(b"\n")
+        .unwrap_or(payload)
+        .split(|byte| *byte == b'\n');
+    lines.map(|line| escape_bytes(line) + "\n").collect()
+}
+
+fn bytes_of(message: &StoredMessage) -> anyhow::Result<Vec<u8>> {
+    match &message.payload_base64 {
+        Some(text) => STANDARD.decode(text).context("decoding the payload"),
+        None => Ok(message.payload.clone().unwrap_or_default().into_bytes()),
+    }
+}
+
+/// The members `payload` and `payload_base64`.
+fn text_or_base64(bytes: &[u8]) -> (Option<String>, Option<String>) {
+    match ShownBytes::of(bytes) {
+        ShownBytes::Text(text) => (Some(text), None),
+        ShownBytes::Base64(text) => (None, Some(text)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use time::OffsetDateTime;
+
+    use super::*;
+
+    fn message(topic: &str, payload: &[u8]) -> StoredMessage {
+        let mut message = StoredMessage::new(topic.to_owned(), OffsetDateTime::UNIX_EPOCH);
+        (message.payload, message.payload_base64) = text_or_base64(payload);
+        message.size = payload.len() as u64;
+        message
+    }
+
+    #[test]
+    fn neither_a_topic_nor_a_payload_can_steer_the_terminal() {
+        let text = table(&[message("a\u{202e}", b"\x1b[2J\n\xff")]).text();
+        let row: Vec<_> = text.lines().nth(1).unwrap().split_whitespace().collect();
+        assert_eq!(
+            row,
+            [
+                r"a\u{202e}",
+                "0",
+                "6",
+                "1970-01-01",
+                "00:00:00",
+                r"\u{1b}[2J\n\xff"
+            ]
+        );
+        assert_eq!(for_terminal(b"a\r\n\x9b\x07\n"), "a\\r\n\\x9b\\u{7}\n");
+    }
+
+    #[test]
+    fn a_long_preview_ends_after_a_whole_character() {
+        assert_eq!(
+            preview(&message("t", "水".repeat(14).as_bytes())),
+            "水".repeat(13) + "…"
+        );
+    }
+}
