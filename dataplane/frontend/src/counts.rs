@@ -106,14 +106,16 @@ impl TenantCounts {
     pub(crate) fn add_dropped(&self, reason: DropReason, more: u64, affected: Affected<'_>) {
         if more > 0 {
             self.count_dropped(reason, more);
-            (self.diagnostics).note_loss(Loss::Dropped(reason), more, affected);
+            self.diagnostics
+                .note_loss(Loss::Dropped(reason), more, affected);
         }
     }
 
     /// A message was refused for good.
     pub(crate) fn add_refused(&self, reason: ReasonCode, affected: Affected<'_>) {
         self.count_dropped(DropReason::Refused, 1);
-        (self.diagnostics).note_loss(Loss::Refused(reason), 1, affected);
+        self.diagnostics
+            .note_loss(Loss::Refused(reason), 1, affected);
     }
 
     fn count_dropped(&self, reason: DropReason, more: u64) {

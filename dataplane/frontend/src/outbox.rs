@@ -335,7 +335,9 @@ impl Outbox {
         let is_checked = state.extras.is_some() && loan.is_none();
         if is_checked && !self.passes_filter(state, &message.topic) {
             let affected = Affected::new(self.client(), &message.topic);
-            (self.counts.diagnostics).trace_loss(Loss::Filtered, 1, affected);
+            self.counts
+                .diagnostics
+                .trace_loss(Loss::Filtered, 1, affected);
             // The publisher has nothing to do about it.
             return Delivery::Known;
         }

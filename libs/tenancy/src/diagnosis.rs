@@ -7,9 +7,9 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::client_state::ClientState;
 use crate::ids::{NodeRequestId, ObjectId};
 use crate::names::DeviceUsername;
-use crate::node_request::ClientState;
 use crate::policy::{Action, Policy, Statements};
 
 /// What a node is to find out. Every node responds, also one that does not serve the tenant: logins are refused on any node.

@@ -49,11 +49,13 @@ pub mod stored;
 
 mod base32;
 mod check_in;
+mod client_state;
 mod cluster_level;
 mod cluster_request;
 mod event_cursor;
 mod hex;
 mod key_file;
+mod response_size;
 
 pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,

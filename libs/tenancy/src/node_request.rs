@@ -4,8 +4,6 @@
 //! the control plane answers when it has requests. The node sends each [`ResponseEnvelope`] in an HTTP request of its own.
 //! The JSON keeps the member names of the first release.
 
-use std::net::IpAddr;
-
 use serde::{Deserialize, Serialize};
 
 use crate::backup::{BackupRequest, BackupResponse};
@@ -14,7 +12,10 @@ use crate::diagnosis::{DiagnosisRequest, DiagnosisResponse};
 use crate::event_request::{EventRequest, EventResponse};
 use crate::ids::{CredentialId, NodeId, NodeRequestId, TenantId};
 use crate::message::{MessageError, PublishRequest, PublishResult};
+use crate::response_size::{ESCAPED_BYTES_MAX, RESPONSE_BYTES_MAX, REST_BYTES_MAX, count_fitting};
 use crate::stored::{StoredRequest, StoredResponse};
+
+pub use crate::client_state::{CLIENT_ID_LEN_MAX, ClientState, Presence, client_order};
 
 /// A node asks for requests. It does so again as soon as it has a [`RequestBatch`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,9 +42,6 @@ impl RequestBatch {
     /// Bytes of one batch as JSON.
     pub const BYTES_MAX: usize = 1 << 20;
 }
-
-/// Longest client identifier that can be asked about, in bytes. Nodes accept no longer ones.
-pub const CLIENT_ID_LEN_MAX: usize = 256;
 
 /// A request about one tenant, or about the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -209,7 +207,7 @@ pub struct ResponseEnvelope {
 
 impl ResponseEnvelope {
     /// Bytes of one response as JSON. A page of clients that would be longer ends earlier.
-    pub const BYTES_MAX: usize = 1 << 20;
+    pub const BYTES_MAX: usize = RESPONSE_BYTES_MAX;
 }
 
 /// The result of a [`NodeRequest`] on one node.
@@ -312,21 +310,6 @@ impl ClientPage {
     }
 }
 
-/// Bytes of everything but the names, for one item of a page.
-pub(crate) const REST_BYTES_MAX: usize = 512;
-/// Bytes of one byte of a name at most: `\u0001`.
-pub(crate) const ESCAPED_BYTES_MAX: usize = 6;
-
-/// How many of the first items fit a response.
-pub(crate) fn count_fitting(bytes: impl Iterator<Item = usize>) -> usize {
-    let mut sum = 0;
-    let fits = |bytes: &usize| {
-        sum += bytes;
-        sum <= ResponseEnvelope::BYTES_MAX - REST_BYTES_MAX
-    };
-    bytes.take_while(fits).count()
-}
-
 /// Some subscriptions of a client.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SubscriptionPage {
@@ -362,62 +345,6 @@ pub struct ListedSubscription {
     pub filter: String,
     /// The maximum QoS.
     pub qos: u8,
-}
-
-/// The order of clients in lists: shorter identifiers first. Their stored sessions are in this order, too.
-pub const fn client_order(client_id: &str) -> (usize, &str) {
-    (client_id.len(), client_id)
-}
-
-/// What a node knows of a client.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ClientState {
-    /// Its identifier.
-    pub client_id: String,
-    /// The user name of its credential or token. `None`: the credential was deleted.
-    pub username: Option<String>,
-    /// Whether it is connected.
-    pub presence: Presence,
-    /// How long its session lasts without a connection, as in CONNECT: 0 ends with it, `u32::MAX` never ends.
-    pub session_expiry_seconds: u32,
-    /// Its subscriptions.
-    pub subscriptions: u32,
-    /// Messages that wait for it.
-    pub queued_messages: u64,
-}
-
-impl ClientState {
-    fn json_bytes_max(&self) -> usize {
-        let username = self.username.as_ref().map_or(0, String::len);
-        (self.client_id.len() + username) * ESCAPED_BYTES_MAX + REST_BYTES_MAX
-    }
-}
-
-/// Whether a client is connected, as one node knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "is", rename_all = "snake_case")]
-pub enum Presence {
-    /// It is connected to the node that answers.
-    Here {
-        /// Since when, in Unix milliseconds.
-        since_ms: u64,
-        /// The version of MQTT: `3.1`, `3.1.1` or `5`.
-        protocol: String,
-        /// Where it is.
-        address: IpAddr,
-    },
-    /// It is connected to another node, which can tell more.
-    Elsewhere {
-        /// Which one.
-        node: NodeId,
-    },
-    /// It is not connected, and has a stored session.
-    Offline {
-        /// Since when, in Unix milliseconds. `None`: not known.
-        since_ms: Option<u64>,
-        /// When the session ends. `None`: never.
-        expires_ms: Option<u64>,
-    },
 }
 
 #[cfg(test)]

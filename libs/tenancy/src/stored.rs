@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 
-use crate::node_request::client_order;
+use crate::client_state::client_order;
 
 /// Bytes of each payload in a list.
 pub const LISTED_PAYLOAD_BYTES_MAX: usize = 1_024;

@@ -57,7 +57,10 @@ fn refusal_since_last_connection<'a>(case: &Case<'a>) -> Option<&'a RefusedLogin
         Presence::Here { .. } | Presence::Elsewhere { .. } => None,
     });
     let ended_ms = offline_since.max(case.last_connection().map(|last| last.ended_ms));
-    (case.facts.refused.as_ref()).filter(|refused| Some(refused.at_ms) >= ended_ms)
+    case.facts
+        .refused
+        .as_ref()
+        .filter(|refused| Some(refused.at_ms) >= ended_ms)
 }
 
 fn refusal(case: &Case<'_>, refused: &RefusedLogin, weight: Weight) -> Finding {

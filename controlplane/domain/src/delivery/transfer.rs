@@ -165,9 +165,14 @@ pub(super) fn drops(case: &Case<'_>) -> Finding {
             "The nodes' sample of drops has none of the last hour for this client and topic. It does not have every drop.",
         );
     };
-    let topic =
-        (last.topic.as_deref()).map_or_else(String::new, |topic| format!(" on {}", quoted(topic)));
-    let client = (last.client_id.as_deref()).map_or_else(|| "a client".to_owned(), quoted);
+    let topic = last
+        .topic
+        .as_deref()
+        .map_or_else(String::new, |topic| format!(" on {}", quoted(topic)));
+    let client = last
+        .client_id
+        .as_deref()
+        .map_or_else(|| "a client".to_owned(), quoted);
     let what = match last.is_refusal {
         true => format!("A message{topic} from {client} was refused"),
         false => format!("A message{topic} for {client} was dropped"),

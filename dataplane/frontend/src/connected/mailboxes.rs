@@ -83,7 +83,11 @@ impl Mailboxes {
     ) -> PendingReply<'_, T> {
         let (connection, (sender, reply)) = (outbox.id(), oneshot::channel());
         let request = request(sender);
-        (self.waiting.lock().entry(connection).or_default()).push(request);
+        self.waiting
+            .lock()
+            .entry(connection)
+            .or_default()
+            .push(request);
         outbox.note_mail();
         PendingReply {
             mailboxes: self,

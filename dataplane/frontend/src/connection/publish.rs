@@ -273,7 +273,11 @@ impl Connection {
         };
         if receivers == 0 && !publication.message.retain {
             let affected = Affected::new(session.outbox.client(), &publication.message.topic);
-            (session.tenant.counts.diagnostics).trace_loss(Loss::NoReceivers, 1, affected);
+            session
+                .tenant
+                .counts
+                .diagnostics
+                .trace_loss(Loss::NoReceivers, 1, affected);
         }
         let bytes = publication.message.body_bytes();
         session

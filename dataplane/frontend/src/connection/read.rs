@@ -126,7 +126,11 @@ impl Connection {
         if let Some(session) = &self.session {
             let loss = Loss::RateLimited(refusal.limit, refusal.value);
             let affected = Affected::new(session.outbox.client(), topic);
-            (session.tenant.counts.diagnostics).note_loss(loss, 1, affected);
+            session
+                .tenant
+                .counts
+                .diagnostics
+                .note_loss(loss, 1, affected);
         }
     }
 

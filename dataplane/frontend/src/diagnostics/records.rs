@@ -194,8 +194,13 @@ fn connack_text(connack: &ConnAck) -> String {
 fn publish_text(publish: &Publish) -> String {
     let parts = [
         publish.dup.then(|| "sent again".to_owned()),
-        (publish.expiry_seconds).map(|seconds| format!("expires in {seconds} s")),
-        (publish.topic.alias()).map(|alias| format!("topic alias {}", alias.get())),
+        publish
+            .expiry_seconds
+            .map(|seconds| format!("expires in {seconds} s")),
+        publish
+            .topic
+            .alias()
+            .map(|alias| format!("topic alias {}", alias.get())),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }

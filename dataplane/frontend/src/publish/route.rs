@@ -331,7 +331,10 @@ impl Walk<'_> {
         }
         if share.is_none() && self.is_filtered_out(target) {
             let affected = Affected::new(&target.client, &message.topic);
-            (self.tenant.counts.diagnostics).trace_loss(Loss::Filtered, 1, affected);
+            self.tenant
+                .counts
+                .diagnostics
+                .trace_loss(Loss::Filtered, 1, affected);
             return true;
         }
         self.fan_out.inboxes.push(Target {

@@ -166,8 +166,9 @@ fn preview_text(preview: &PolicyPreview) -> String {
     let mut table = Table::new(&["client", "username", "effect", "not allowed"]);
     for example in preview.examples.iter().cloned() {
         let action = example.action.as_str();
-        let denied =
-            (example.topic).map_or_else(|| action.to_owned(), |topic| format!("{action}={topic}"));
+        let denied = example
+            .topic
+            .map_or_else(|| action.to_owned(), |topic| format!("{action}={topic}"));
         table.row([example.client_id, example.username, example.effect, denied]);
     }
     format!("{text}\n{}", table.text())

@@ -64,7 +64,9 @@ impl Frontend {
         };
         inspection.is_serving = true;
         inspection.is_retained = self.is_retained(tenant, &topic).await?;
-        let outbox = (state.connections).client(tenant, &ListedClient::from(client.clone()));
+        let outbox = state
+            .connections
+            .client(tenant, &ListedClient::from(client.clone()));
         if outbox.is_none() {
             inspection.last_connection = self.last_connection(tenant, &client).await;
         }
@@ -148,7 +150,9 @@ impl Frontend {
             matching: self
                 .describe(tenant, outbox, compared.matching, topic)
                 .await,
-            nearest: (compared.nearest).map(|(_, filter)| shortened(&filter.to_string())),
+            nearest: compared
+                .nearest
+                .map(|(_, filter)| shortened(&filter.to_string())),
             is_complete,
             queued_bytes: self.state.inbox.queued_bytes(tenant, client)?,
             is_window_full,
@@ -198,7 +202,11 @@ impl Frontend {
                     continue;
                 }
                 let distance = Distance::between(spec.filter.as_str(), topic.as_str());
-                if (compared.nearest.as_ref()).is_none_or(|(best, _)| distance <= *best) {
+                if compared
+                    .nearest
+                    .as_ref()
+                    .is_none_or(|(best, _)| distance <= *best)
+                {
                     compared.nearest = Some((distance, spec));
                 }
             }
@@ -286,7 +294,9 @@ impl Frontend {
         };
         Ok(Some(ClientRights {
             username: record.username.clone(),
-            policy: (record.policy).resolved(|id| config.objects(tenant).policy(id)),
+            policy: record
+                .policy
+                .resolved(|id| config.objects(tenant).policy(id)),
             token_policy: None,
         }))
     }

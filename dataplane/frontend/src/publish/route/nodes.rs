@@ -96,7 +96,9 @@ impl Walk<'_> {
     fn note_not_sent(&mut self, error: PeerStreamError) {
         if self.publication.message.qos == Qos::AtMostOnce {
             let affected = Affected::topic(&self.publication.message.topic);
-            (self.tenant.counts).add_dropped(DropReason::OutboxFull, 1, affected);
+            self.tenant
+                .counts
+                .add_dropped(DropReason::OutboxFull, 1, affected);
         } else if error == PeerStreamError::Full && self.fan_out.can_wait {
             self.fan_out.is_blocked = true;
         } else {
