@@ -205,7 +205,7 @@ impl FromRequestParts<Arc<App>> for Caller {
 }
 
 /// A request with an API key is that key's, whatever cookie a browser has added.
-async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller, ApiError> {
+pub(crate) async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller, ApiError> {
     if !parts.headers.contains_key(header::AUTHORIZATION)
         && let Some(signed_in) = user_session::authenticate(parts, app).await?
     {

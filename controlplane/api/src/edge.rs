@@ -10,8 +10,8 @@ use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures_util::FutureExt as _;
+use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
-use tessera_api_types::{ErrorCode, Problem};
 use tessera_http_server::Peer;
 use tessera_tenancy::encode_hex;
 use tokio::time::Instant;
@@ -182,18 +182,7 @@ fn written_out(mut response: Response, path: &str, id: &str) -> Response {
         return response;
     };
     let refusal = error.refusal();
-    let problem = Problem {
-        kind: format!("/errors/{}", refusal.code.as_str()),
-        title: refusal.code.title().to_owned(),
-        status: refusal.code.status(),
-        detail: refusal.detail.clone(),
-        instance: path.to_owned(),
-        code: refusal.code,
-        request_id: id.to_owned(),
-        errors: refusal.errors.clone(),
-        current_etag: refusal.current_etag.clone(),
-        missing_scope: refusal.missing_scope.clone(),
-    };
+    let problem = refusal.problem(path, id);
     // Serialising it cannot fail: no map has keys that are not text.
     let body = serde_json::to_string(&problem).unwrap_or_default();
     let mut written = (refusal.status(), body).into_response();

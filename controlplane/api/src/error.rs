@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use tessera_api_types::headers::etag;
-use tessera_api_types::{ErrorCode, FieldError};
+use tessera_api_types::{ErrorCode, FieldError, Problem};
 use tessera_domain::{Scope, Violation};
 use tessera_store::StoreError;
 
@@ -145,6 +145,22 @@ impl ApiError {
 }
 
 impl Refusal {
+    /// The refusal as the caller of this path gets it.
+    pub(crate) fn problem(&self, path: &str, request_id: &str) -> Problem {
+        Problem {
+            kind: format!("/errors/{}", self.code.as_str()),
+            title: self.code.title().to_owned(),
+            status: self.code.status(),
+            detail: self.detail.clone(),
+            instance: path.to_owned(),
+            code: self.code,
+            request_id: request_id.to_owned(),
+            errors: self.errors.clone(),
+            current_etag: self.current_etag.clone(),
+            missing_scope: self.missing_scope.clone(),
+        }
+    }
+
     pub(crate) fn status(&self) -> StatusCode {
         StatusCode::from_u16(self.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }

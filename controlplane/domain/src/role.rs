@@ -13,7 +13,7 @@ pub enum Role {
     PlatformViewer,
     /// Everything inside a tenant, except to change its plan or quotas, or to delete it.
     TenantAdmin,
-    /// Reads inside a tenant.
+    /// Reads inside a tenant, but no payload.
     TenantViewer,
 }
 
@@ -42,6 +42,7 @@ const TENANT_VIEWER: Scopes = Scopes::of(&[
     Scope::ApiKeysRead,
     Scope::QuotasRead,
     Scope::UsageRead,
+    Scope::EventsRead,
 ]);
 const TENANT_ADMIN: Scopes = TENANT_VIEWER.union(Scopes::of(&[
     Scope::TenantsWrite,
@@ -49,6 +50,8 @@ const TENANT_ADMIN: Scopes = TENANT_VIEWER.union(Scopes::of(&[
     Scope::ApiKeysWrite,
     Scope::AuditRead,
     Scope::TokensWrite,
+    Scope::MessagesRead,
+    Scope::MessagesWrite,
 ]));
 const PLATFORM_VIEWER: Scopes = VIEWER.union(Scopes::of(&[
     Scope::PlatformRead,
@@ -160,8 +163,8 @@ impl FromStr for MemberRole {
 mod tests {
     use super::*;
 
-    fn reads(scope: &Scope) -> bool {
-        scope.as_str().ends_with(":read")
+    fn reads_no_payload(scope: &Scope) -> bool {
+        scope.as_str().ends_with(":read") && *scope != Scope::MessagesRead
     }
 
     #[test]
@@ -176,8 +179,12 @@ mod tests {
     }
 
     #[test]
-    fn viewers_only_read_and_the_platforms_viewer_reads_everything() {
-        let reading: Scopes = Scope::ALL.iter().copied().filter(reads).collect();
+    fn viewers_only_read_and_the_platforms_viewer_reads_everything_but_payloads() {
+        let reading: Scopes = Scope::ALL
+            .iter()
+            .copied()
+            .filter(reads_no_payload)
+            .collect();
         assert_eq!(PLATFORM_VIEWER, reading);
         assert_eq!(reading.first_missing(TENANT_VIEWER.union(VIEWER)), None);
     }

@@ -82,6 +82,12 @@ scopes! {
     AuditRead = "audit:read";
     /// Creates tokens for browsers and apps.
     TokensWrite = "tokens:write";
+    /// Reads a tenant's event log, and when its clients were last seen.
+    EventsRead = "events:read";
+    /// Reads payloads: retained messages, queues and traces.
+    MessagesRead = "messages:read";
+    /// Publishes, and deletes retained and queued messages.
+    MessagesWrite = "messages:write";
 }
 
 /// No scope has that name.
@@ -189,7 +195,7 @@ mod tests {
 
     #[test]
     fn a_name_from_a_later_release_grants_nothing() {
-        let names = ["usage:read".to_owned(), "messages:write".to_owned()];
+        let names = ["usage:read".to_owned(), "weather:write".to_owned()];
         assert_eq!(Scopes::from_names(&names), Scope::UsageRead.into());
     }
 }

@@ -1,6 +1,8 @@
 //! What `tessera api` and the generator of the SDKs must know of an operation, and OpenAPI has no word for.
 //!
 //! - `x-list-of`: the operation returns pages of items with this schema.
+//! - `x-stream-of`: the operation returns server-sent events whose data has this schema. `x-resumable` then says whether
+//!   it takes `Last-Event-ID`.
 //! - `x-repeatable`: whether a client may send the request again after its response was lost. A request with `If-Match` never
 //!   is. A route may set this mark itself.
 
@@ -33,7 +35,19 @@ pub(super) fn add(document: &mut Value) {
         if operation["x-repeatable"].is_null() {
             operation["x-repeatable"] = is_repeatable.into();
         }
+        mark_stream(operation);
     }
+}
+
+fn mark_stream(operation: &mut Value) {
+    let body = &operation["responses"]["200"]["content"]["text/event-stream"];
+    let Some(items) = name_of(&body["schema"]).map(Value::from) else {
+        return;
+    };
+    let mut parameters = operation["parameters"].as_array().into_iter().flatten();
+    let is_resumable = parameters.any(|parameter| parameter["name"] == "Last-Event-ID");
+    operation["x-stream-of"] = items;
+    operation["x-resumable"] = is_resumable.into();
 }
 
 /// The schema of a member of an object, also of one that is composed of others.

@@ -289,10 +289,17 @@ impl Call {
     pub(crate) async fn send(self) -> TestResponse {
         let response = self.0.send().await.unwrap();
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
+        let content_type = headers.get("content-type");
+        // A stream has no end. `Rig::stream` reads one.
+        let text = if content_type.is_some_and(|value| value == "text/event-stream") {
+            String::new()
+        } else {
+            response.text().await.unwrap()
+        };
         TestResponse {
             status,
             headers,
-            text: response.text().await.unwrap(),
+            text,
         }
     }
 
