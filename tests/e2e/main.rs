@@ -36,6 +36,7 @@ mod neighbours;
 mod outage;
 mod pages;
 mod people;
+mod presence;
 mod provided_limits;
 mod refusals;
 mod released;

@@ -251,6 +251,9 @@ object! {
         events: Vec<String>,
     }
     answer {
+        /// Whether the tenant's setting `event_log` is on. Without the log, events of clients and sessions can be lost.
+        #[serde(default)]
+        event_log: bool,
         /// Signs the requests: `whsec_…`. Shown only when it is new.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(nullable = false)]

@@ -156,6 +156,10 @@ error_codes! {
         "The tenant is being restored from a backup. If `tessera restore` was interrupted, run it again.";
     UpgradeNeeded = "upgrade_needed", 409, "Upgrade needed",
         "A node runs a version that could not read this. Repeat it when the operator has upgraded all nodes.";
+    EventLogOff = "event_log_off", 409, "Event log off",
+        "Set the tenant's setting `event_log` to `on`. The log has the events from then on.";
+    EventsGone = "events_gone", 410, "Events gone",
+        "Some of these events have left the log. Begin with the oldest one that it still has.";
     LinkExpired = "link_expired", 410, "Link expired",
         "The link was used, was withdrawn or is too old. Ask for a new one.";
     StaleRevision = "stale_revision", 412, "Stale revision",

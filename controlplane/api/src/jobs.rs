@@ -14,8 +14,8 @@ use crate::app::{App, FAILURES_TOLERATED};
 use crate::audit::{Audit, Auditor};
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
-use crate::mail_delivery;
 use crate::spend_job::enforce_spend_limits;
+use crate::{mail_delivery, spend_events};
 
 /// How often a control plane asks whether a job is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);
@@ -97,6 +97,7 @@ pub(crate) fn start(app: &Arc<App>, smtp_server: Option<SmtpServer>) {
     if let Some(server) = smtp_server {
         spawn(app, mail_delivery::run(app.clone(), server));
     }
+    spawn(app, spend_events::run(app.clone()));
     spawn(app, app.clone().watch_database());
     for job in Job::ALL {
         spawn(app, run(app.clone(), job));

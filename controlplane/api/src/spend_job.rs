@@ -20,7 +20,7 @@ pub(crate) async fn enforce_spend_limits(tx: &mut Tx, mailer: &Mailer) -> Result
     Ok(tx.apply_pending_stops().await? || checks.has_more)
 }
 
-/// Writes the notice to the audit log, and queues a mail for each owner.
+/// Writes the notice to the audit log, and queues an event for each tenant and a mail for each owner.
 async fn send(tx: &mut Tx, mailer: &Mailer, notice: &SpendNotice) -> Result<(), StoreError> {
     let SpendNotice { row, percent } = notice;
     let currency = tx.currency().await?.unwrap_or_default();
@@ -46,6 +46,7 @@ async fn send(tx: &mut Tx, mailer: &Mailer, notice: &SpendNotice) -> Result<(), 
         }
     };
     Auditor::system(OPERATION).record(tx, audit).await?;
+    tx.queue_spend_event(notice).await?;
     let Some(organization) = row.subject.organization() else {
         return Ok(());
     };

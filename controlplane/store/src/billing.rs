@@ -4,6 +4,7 @@
 //! - `previews`: invoices as they follow from the usage so far. `invoices`: reads closed ones and previews alike.
 //!   `closing`: the job that writes the closed ones.
 //! - `spend_limits`: setting and removing limits. `spend_checks` and `stops`: the job that enforces them.
+//!   `spend_events`: the events of that job that wait for the nodes.
 //! - `subject`: whose invoice or limit it is.
 
 mod closing;
@@ -11,12 +12,14 @@ mod invoices;
 mod previews;
 mod prices;
 mod spend_checks;
+mod spend_events;
 mod spend_limits;
 mod stops;
 mod subject;
 
 pub use previews::{BilledMonth, InvoiceRow, Pricing, TenantInvoiceRow};
 pub use spend_checks::{SpendChecks, SpendNotice};
+pub use spend_events::ClaimedSpendEvent;
 pub use spend_limits::SpendLimitRow;
 pub use subject::{BillingSubject, InvoiceRange};
 

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 use tessera_tenancy::CLIENT_ID_LEN_MAX;
+use tessera_tenancy::event_request::SpendReached;
 
 /// Characters of a text that a device chose. The rest is cut off. Every client identifier fits: receivers tell devices
 /// apart by it.
@@ -97,6 +98,8 @@ pub enum Event {
         /// 80, 95 or 100.
         percent: u16,
     },
+    /// A spend limit of the tenant or of its organization has reached 50, 80 or 100 percent.
+    SpendReached(SpendReached),
     /// Messages came from devices.
     MessagesReceived {
         /// How many since the last event of this type.
@@ -178,6 +181,7 @@ impl Event {
             Self::PublishRefused { .. } => "tessera.publish.refused.v1",
             Self::LimitReached { .. } => "tessera.limit.reached.v1",
             Self::LimitUsage { .. } => "tessera.limit.usage.v1",
+            Self::SpendReached(_) => "tessera.spend.reached.v1",
             Self::MessagesReceived { .. } => "tessera.messages.received.v1",
             Self::MessagesRetained { .. } => "tessera.messages.retained.v1",
             Self::MessagesDelivered { .. } => "tessera.messages.delivered.v1",
@@ -208,6 +212,7 @@ impl Event {
             }
             Self::LimitReached { .. }
             | Self::LimitUsage { .. }
+            | Self::SpendReached(_)
             | Self::MessagesReceived { .. }
             | Self::MessagesRetained { .. }
             | Self::MessagesDelivered { .. }

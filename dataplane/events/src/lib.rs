@@ -4,6 +4,7 @@
 //! front end ─ Event ─> Events ─┬─> LogCollector: the node's log, on level DEBUG
 //!                              ├─> Webhooks: a queue and a task for each webhook of a tenant
 //!                              └─> RefusedConnections ─> reports to the control plane
+//! event log ─ LogEvent ─> Webhooks: one batch at a time, until it is accepted
 //! ```
 //!
 //! # Where to find what

@@ -1,12 +1,16 @@
 //! Sends events to the webhooks of tenants.
 //!
 //! ```text
-//! Webhooks::report ─> queue of a webhook (at most BYTES_MAX for each tenant) ─> its task ─> POST, one batch at a time
+//! Webhooks::report ─> queue of a webhook (at most BYTES_MAX for each tenant) ─> its task ─┬─> POST, one batch at a time
+//! the tenant's event log ─> Webhooks::deliver, until the batch is accepted ───────────────┘
 //! ```
-//! A webhook's task begins with its first event and ends when there are none for a while. So tenants without webhooks
-//! cost nothing, and a slow webhook holds up only its own queue.
+//! An event takes only one of the two ways. A webhook's task begins with its first event and ends when there are none for a
+//! while. So tenants without webhooks cost nothing, and a slow webhook holds up only its own events.
 
 pub mod bounds;
+mod history;
+mod log_reader;
+mod post;
 mod queue;
 mod sender;
 
@@ -17,16 +21,26 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use parking_lot::Mutex;
 use tessera_config::Config;
 use tessera_egress::HttpsClient;
+use tessera_tenancy::event_request::WebhookAttempt;
 use tessera_tenancy::object::EventWebhook;
 use tessera_tenancy::{ObjectId, TenantId, TenantObject};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
 use crate::collector::{EventCollector, Occurrence};
+use crate::envelope::Envelope;
 use crate::message::encode;
 
+use self::history::Histories;
+use self::post::{Request, date_ms};
 use self::queue::Queue;
 use self::sender::Sender;
+
+/// The type of the event with which a tenant tests its webhook.
+const TEST_TYPE: &str = "tessera.webhook.test.v1";
+
+/// Names a webhook among those of all tenants.
+type WebhookKey = (TenantId, ObjectId);
 
 /// Sends events to the webhooks of tenants. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -41,7 +55,8 @@ struct Shared {
     runtime: Handle,
     shutdown: CancellationToken,
     last_id: AtomicU64,
-    queues: Mutex<HashMap<(TenantId, ObjectId), Arc<Queue>>>,
+    queues: Mutex<HashMap<WebhookKey, Arc<Queue>>>,
+    histories: Histories,
     /// Bytes in all queues.
     bytes: AtomicUsize,
     dropped: AtomicU64,
@@ -67,11 +82,33 @@ impl Webhooks {
             shutdown,
             last_id: AtomicU64::new(0),
             queues: Mutex::default(),
+            histories: Histories::default(),
             bytes: AtomicUsize::new(0),
             dropped: AtomicU64::new(0),
             accepted: AtomicU64::new(0),
             failed: AtomicU64::new(0),
         }))
+    }
+
+    /// The last requests of this process to a webhook, the newest first.
+    #[must_use]
+    pub fn attempts(&self, tenant: TenantId, webhook: ObjectId) -> Vec<WebhookAttempt> {
+        self.0.histories.attempts((tenant, webhook))
+    }
+
+    /// Sends a test event to a webhook, once. `None`: this node does not know the webhook.
+    pub async fn test(&self, tenant: TenantId, id: ObjectId) -> Option<WebhookAttempt> {
+        let webhook = self.0.webhook((tenant, id))?;
+        let envelope = Envelope {
+            tenant,
+            id: &self.0.next_id(),
+            type_name: TEST_TYPE,
+            at_ms: date_ms(),
+            subject: None,
+        };
+        let event = envelope.encode(&serde_json::Map::new());
+        let request = Request::new(self.0.next_id(), &[event]);
+        Some(self.0.attempt((tenant, id), &webhook, &request).await)
     }
 
     /// Events that did not reach a webhook, since the start.
@@ -111,7 +148,7 @@ impl EventCollector for Webhooks {
         let name = occurrence.event.type_name();
         let mut encoded: Option<Arc<str>> = None;
         for (id, webhook) in webhooks() {
-            if webhook.events.is_empty() || webhook.events.iter().any(|wanted| wanted == name) {
+            if wants_type(webhook, name) {
                 let event = encoded.get_or_insert_with(|| self.0.encode(tenant, occurrence).into());
                 // However many webhooks a tenant has, they hold no more than one could.
                 let bytes_max = bounds::BYTES_MAX / webhooks().count();
@@ -160,10 +197,14 @@ impl Shared {
     }
 
     /// The webhook as it is now. `None`: it was deleted.
-    fn webhook(&self, (tenant, id): (TenantId, ObjectId)) -> Option<EventWebhook> {
+    fn webhook(&self, (tenant, id): WebhookKey) -> Option<EventWebhook> {
         let objects = self.config.objects(tenant);
         objects.get(id).and_then(as_webhook).cloned()
     }
+}
+
+fn wants_type(webhook: &EventWebhook, name: &str) -> bool {
+    webhook.events.is_empty() || webhook.events.iter().any(|wanted| wanted == name)
 }
 
 const fn as_webhook(object: &TenantObject) -> Option<&EventWebhook> {

@@ -9,11 +9,12 @@ use serde_json::Value;
 use tessera_config::{Config, MemoryDisk, PushStream};
 use tessera_egress::SigningKey;
 use tessera_egress::testing::{MadeUpNames, TestReaction, TestRequest, TestServer, client_for};
-use tessera_events::{Event, Events, Webhooks};
+use tessera_events::bounds::RETRY_PAUSE;
+use tessera_events::{Event, Events, LogEvent, LogReaders as _, Webhooks};
 use tessera_tenancy::object::{EventWebhook, WebhookSecret};
 use tessera_tenancy::{
-    Change, ChangeBody, Frame, FrameKey, LimitValues, ObjectId, PushEnvelope, Revision,
-    SettingValues, TenantId, TenantObject, TenantRecord, TenantStatus, TimelineId,
+    Change, ChangeBody, EventCursor, Frame, FrameKey, LimitValues, ObjectId, PushEnvelope,
+    Revision, SettingValues, TenantId, TenantObject, TenantRecord, TenantStatus, TimelineId,
 };
 use tokio_util::sync::CancellationToken;
 
@@ -22,10 +23,10 @@ const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 /// A configuration in which each tenant, from 1 on, has the webhook `https://HOST/hook` that stands there.
 fn config(hosts: &[&str]) -> Config {
-    config_with_secret(hosts, &WebhookSecret::new(SECRET.into()))
+    config_with(hosts, &WebhookSecret::new(SECRET.into()), &[])
 }
 
-fn config_with_secret(hosts: &[&str], secret: &WebhookSecret) -> Config {
+fn config_with(hosts: &[&str], secret: &WebhookSecret, types: &[&str]) -> Config {
     let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
     let key = FrameKey::from_bytes([2; 32]);
     let mut stream = PushStream::new(&config, key.clone(), NONCE);
@@ -35,7 +36,7 @@ fn config_with_secret(hosts: &[&str], secret: &WebhookSecret) -> Config {
             name: "main".parse().unwrap(),
             url: format!("https://{host}/hook"),
             secret: secret.clone(),
-            events: Vec::new(),
+            events: types.iter().map(|name| (*name).to_owned()).collect(),
         };
         let object = ChangeBody::Object {
             id: ObjectId::from_bytes([number; 16]),
@@ -185,7 +186,7 @@ async fn after_a_rotation_both_secrets_sign_until_the_former_one_expires() {
         let accept = |_: &TestRequest| TestReaction::Response(204, Vec::new());
         let mut server = TestServer::start("one.example.com", accept).await;
         let secret = WebhookSecret::new(NEW.into()).overlapping(&former, expires_at);
-        let config = config_with_secret(&["one.example.com"], &secret);
+        let config = config_with(&["one.example.com"], &secret, &[]);
         let webhooks = Webhooks::new(
             config,
             server.client(),
@@ -201,4 +202,59 @@ async fn after_a_rotation_both_secrets_sign_until_the_former_one_expires() {
         let expected: Vec<_> = keys.iter().map(sign).collect();
         assert_eq!(request.headers["webhook-signature"], expected.join(" "));
     }
+}
+
+#[tokio::test]
+async fn a_batch_from_the_log_has_the_wanted_events_and_the_same_id_until_it_is_accepted() {
+    let requests = AtomicUsize::new(0);
+    let fails_twice = move |_: &TestRequest| match requests.fetch_add(1, Ordering::Relaxed) {
+        0 | 1 => TestReaction::Response(503, Vec::new()),
+        _ => TestReaction::Response(204, Vec::new()),
+    };
+    let mut server = TestServer::start("one.example.com", fails_twice).await;
+    let secret = WebhookSecret::new(SECRET.into());
+    let config = config_with(&["one.example.com"], &secret, &[dropped(0).type_name()]);
+    let webhooks = Webhooks::new(
+        config,
+        server.client(),
+        "p".into(),
+        CancellationToken::new(),
+    );
+    let webhook = ObjectId::from_bytes([1; 16]);
+    assert_eq!(webhooks.readers(tenant(1)), [webhook]);
+    let deliver = |events: &[LogEvent]| webhooks.deliver(tenant(1), webhook, events.to_vec());
+    let batch = [
+        LogEvent::dropped(tenant(1), EventCursor::after(4), 0, Some(4)),
+        LogEvent::new(tenant(1), 5, 0, &dropped(5)),
+        LogEvent::new(tenant(1), 6, 0, &Event::MessagesReceived { count: 6 }),
+    ];
+    assert_eq!(deliver(&batch[2..]).await, Ok(()));
+    let mut ids = Vec::new();
+    for expected in [Err(RETRY_PAUSE), Err(2 * RETRY_PAUSE), Ok(())] {
+        assert_eq!(deliver(&batch).await, expected);
+        let request = server.next_request().await;
+        assert_eq!(counts(&request), [4, 5]);
+        ids.push(request.headers["webhook-id"].clone());
+    }
+    assert_eq!(deliver(&batch[1..]).await, Ok(()));
+    ids.push(server.next_request().await.headers["webhook-id"].clone());
+    assert!(
+        ids[0] == ids[1] && ids[1] == ids[2] && ids[2] != ids[3],
+        "{ids:?}"
+    );
+
+    let tested = webhooks.test(tenant(1), webhook).await.unwrap();
+    let body: Value = serde_json::from_slice(&server.next_request().await.body).unwrap();
+    assert_eq!(
+        (&body[0]["type"], tested.error),
+        (&"tessera.webhook.test.v1".into(), None)
+    );
+    let attempts = webhooks.attempts(tenant(1), webhook).into_iter();
+    let attempts: Vec<_> = attempts
+        .map(|one| (one.events, one.status.unwrap()))
+        .collect();
+    assert_eq!(attempts, [(1, 204), (1, 204), (2, 204), (2, 503), (2, 503)]);
+    // Another tenant's webhook is unknown, even with its id.
+    assert_eq!(webhooks.test(tenant(2), webhook).await, None);
+    assert_eq!(webhooks.attempts(tenant(2), webhook), []);
 }

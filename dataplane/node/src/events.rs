@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tessera_config::Config;
 use tessera_egress::HttpsClient;
-use tessera_events::{LogCollector, RefusedConnections, Webhooks};
+use tessera_events::{EventCollector, LogCollector, RefusedConnections, Webhooks};
 use tessera_frontend::Events;
 use tessera_shard::{Clock, NodeIdentity};
 use tessera_tenancy::Report;
@@ -40,16 +40,18 @@ impl Collectors {
         }
     }
 
-    /// What the front end reports to.
+    /// What the front end reports to, and who reads the event logs of tenants.
     pub(crate) fn events(&self) -> Events {
-        Events::new(vec![
+        let webhooks = Arc::new(self.webhooks.clone());
+        let collectors: Vec<Arc<dyn EventCollector>> = vec![
             Arc::new(LogCollector),
-            Arc::new(self.webhooks.clone()),
+            Arc::<Webhooks>::clone(&webhooks),
             Arc::<RefusedConnections>::clone(&self.refused),
-        ])
+        ];
+        Events::with_log_readers(collectors, webhooks)
     }
 
-    /// Tells how many events did not reach a webhook.
+    /// Tells how the requests to webhooks went.
     pub(crate) fn webhooks(&self) -> Webhooks {
         self.webhooks.clone()
     }

@@ -6,7 +6,7 @@
 //! - [`ClusterOptions`]: how a node belongs to a cluster of several nodes.
 //!   [`request_cluster`]: how operators see and change it.
 //! - `control_plane`: receives the configuration from the control plane, sends it reports, and polls it for requests.
-//!   `dispatch`: which part of the node carries out such a request.
+//!   `dispatch`: which part of the node carries out such a request. `event_requests` carries out those about events.
 //! - `acceptance`: whether the node belongs to its installation, and so may serve devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //!   [`EgressOptions`]: what the webhooks of tenants may reach.
@@ -37,6 +37,7 @@ mod dispatch;
 mod egress;
 mod eraser;
 mod error;
+mod event_requests;
 mod events;
 mod figures;
 mod histogram;

@@ -224,7 +224,14 @@ impl Node {
             tasks.spawn(settings.run(move || frontend.connected_tenants(), tasks.stop.clone()));
         }
         let reporter = self.start_reports(options, &control_plane, &tasks);
-        self.start_requests(options, control_plane, &frontend, member.as_ref(), &tasks);
+        self.start_requests(
+            options,
+            control_plane,
+            &frontend,
+            &collectors,
+            member.as_ref(),
+            &tasks,
+        );
         self.start_clean_up(&frontend, &reporter, &tasks);
         tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
         tasks.spawn_until_stop(credential_uses::report(frontend.clone(), reporter.clone()));
@@ -390,6 +397,7 @@ impl Node {
         options: &NodeOptions,
         control_plane: ControlPlane,
         frontend: &Frontend,
+        collectors: &Collectors,
         member: Option<&ServingMember>,
         tasks: &Tasks,
     ) {
@@ -407,6 +415,7 @@ impl Node {
         tasks.spawn_until_stop(Arc::clone(&backups).keep_tidy());
         let handler = Dispatcher {
             node,
+            webhooks: collectors.webhooks(),
             frontend: frontend.clone(),
             operator_requests,
             backups,

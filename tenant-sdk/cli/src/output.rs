@@ -118,7 +118,15 @@ pub(crate) fn print(
 
 /// Indented JSON in which all invisible characters are escapes. JSON itself asks that only of those below U+0020.
 pub(crate) fn json_text(value: &impl Serialize) -> serde_json::Result<String> {
-    let json = serde_json::to_string_pretty(value)?;
+    Ok(escape_json(&serde_json::to_string_pretty(value)?))
+}
+
+/// The same on one line.
+pub(crate) fn json_line(value: &impl Serialize) -> serde_json::Result<String> {
+    Ok(escape_json(&serde_json::to_string(value)?))
+}
+
+fn escape_json(json: &str) -> String {
     let mut text = String::with_capacity(json.len());
     for character in json.chars() {
         if character != '\n' && is_invisible(character) {
@@ -129,7 +137,7 @@ pub(crate) fn json_text(value: &impl Serialize) -> serde_json::Result<String> {
             text.push(character);
         }
     }
-    Ok(text)
+    text
 }
 
 /// Prints a result that has only one format, and lines of its own.

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tessera_api_types::{ErrorCode, ObjectInfo, PolicyRules};
 use tessera_domain::{Scope, Violation};
-use tessera_store::{CreateObjectError, ObjectRow, PolicyUsers, Tx};
+use tessera_store::{CreateObjectError, ObjectRow, PolicyUsers, TenantRow, Tx};
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use tessera_tenancy::{ObjectId, ObjectName, ObjectType, Policy, TenantId, TenantObject};
 
@@ -68,13 +68,23 @@ pub(crate) struct WriteContext<'a> {
 }
 
 /// How an object is shown.
+#[derive(Clone, Copy)]
 pub(crate) struct ShowContext<'a> {
     pub(crate) policies: &'a SharedPolicies,
+    pub(crate) tenant: &'a TenantRow,
     /// Its secret is new, so its owner does not know it yet.
     pub(crate) has_new_secret: bool,
 }
 
-impl ShowContext<'_> {
+impl<'a> ShowContext<'a> {
+    const fn new(policies: &'a SharedPolicies, tenant: &'a TenantRow) -> Self {
+        Self {
+            policies,
+            tenant,
+            has_new_secret: false,
+        }
+    }
+
     /// The members `policy` and `policy_name`.
     pub(crate) fn policy(&self, policy: &Policy) -> (Option<PolicyRules>, Option<String>) {
         let shared = match policy {
@@ -105,10 +115,7 @@ pub(crate) async fn list<T: ObjectResource>(
         .await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = ShowContext {
-        policies: &policies,
-        has_new_secret: false,
-    };
+    let how = ShowContext::new(&policies, &tenant);
     let name = |row: &ObjectRow| row.object.name().to_string();
     let page = paging.page(rows, name, |row| show::<T>(row, &how));
     Ok(Json(page).into_response())
@@ -123,10 +130,7 @@ pub(crate) async fn get<T: ObjectResource>(
     let row = found::<T>(&mut tx, tenant.id, name).await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = ShowContext {
-        policies: &policies,
-        has_new_secret: false,
-    };
+    let how = ShowContext::new(&policies, &tenant);
     Ok(with_etag(row.revision, show::<T>(row, &how)))
 }
 
@@ -160,7 +164,7 @@ pub(crate) async fn put<T: ObjectResource>(
                 };
                 let object = T::object(value, checked_name(&name)?, &context)?;
                 check_size(&object)?;
-                store::<T>(tx, tenant.id, former, object).await
+                store::<T>(tx, &tenant, former, object).await
             })
         })
         .await
@@ -182,7 +186,12 @@ pub(crate) async fn delete<T: ObjectResource>(
                     refuse_if_used(tx, tenant.id, row.id).await?;
                 }
                 let policies = SharedPolicies::read(tx, tenant.id).await?;
-                let audit = audit_of::<T>(&name, Some(&row), None, &policies);
+                let audit = audit_of::<T>(
+                    &name,
+                    Some(&row),
+                    None,
+                    &ShowContext::new(&policies, &tenant),
+                );
                 Ok(Outcome::gone(tx.delete_object(tenant.id, row.id).await?).audited(audit))
             })
         })
@@ -207,11 +216,9 @@ pub(crate) async fn change<T: ObjectResource>(
                 check_size(&object)?;
                 let row = tx.replace_object(tenant.id, old.id, &object).await?;
                 let policies = SharedPolicies::read(tx, tenant.id).await?;
-                let audit = audit_of::<T>(&name, Some(&old), Some(&row), &policies);
-                let how = ShowContext {
-                    policies: &policies,
-                    has_new_secret: true,
-                };
+                let mut how = ShowContext::new(&policies, &tenant);
+                let audit = audit_of::<T>(&name, Some(&old), Some(&row), &how);
+                how.has_new_secret = true;
                 let (revision, config) = (row.revision, row.config_revision);
                 Ok(Outcome::ok(revision, &show::<T>(row, &how), config).audited(audit))
             })
@@ -222,46 +229,44 @@ pub(crate) async fn change<T: ObjectResource>(
 /// Creates an object that the server has chosen. The transaction has locked the tenant, and found the name free.
 pub(crate) async fn create<T: ObjectResource>(
     tx: &mut Tx,
-    tenant: TenantId,
+    tenant: &TenantRow,
     id: ObjectId,
     object: &TenantObject,
 ) -> Result<Audit, ApiError> {
-    let policies = SharedPolicies::read(tx, tenant).await?;
-    let row = tx.create_object(tenant, id, object).await?;
+    let policies = SharedPolicies::read(tx, tenant.id).await?;
+    let row = tx.create_object(tenant.id, id, object).await?;
     Ok(audit_of::<T>(
         object.name().as_str(),
         None,
         Some(&row),
-        &policies,
+        &ShowContext::new(&policies, tenant),
     ))
 }
 
 async fn store<T: ObjectResource>(
     tx: &mut Tx,
-    tenant: TenantId,
+    tenant: &TenantRow,
     former: Option<ObjectRow>,
     object: TenantObject,
 ) -> Result<Audited, ApiError> {
     let is_new = former.is_none();
     let row = match &former {
         Some(former) if former.object == object => former.clone(),
-        Some(former) => tx.replace_object(tenant, former.id, &object).await?,
+        Some(former) => tx.replace_object(tenant.id, former.id, &object).await?,
         None => {
             let id = ObjectId::from_bytes(random_bytes()?);
-            tx.create_object(tenant, id, &object).await?
+            tx.create_object(tenant.id, id, &object).await?
         }
     };
-    let policies = SharedPolicies::read(tx, tenant).await?;
-    let how = ShowContext {
-        policies: &policies,
-        has_new_secret: is_new,
-    };
+    let policies = SharedPolicies::read(tx, tenant.id).await?;
+    let mut how = ShowContext::new(&policies, tenant);
     let (revision, config) = (row.revision, row.config_revision);
     let name = row.object.name().clone();
-    let audit = audit_of::<T>(name.as_str(), former.as_ref(), Some(&row), &policies);
+    let audit = audit_of::<T>(name.as_str(), former.as_ref(), Some(&row), &how);
+    how.has_new_secret = is_new;
     let shown = show::<T>(row, &how);
     let outcome = if is_new {
-        let location = format!("/v1/tenants/{tenant}/{}/{name}", path_of(T::TYPE));
+        let location = format!("/v1/tenants/{}/{}/{name}", tenant.id, path_of(T::TYPE));
         Outcome::created(location, revision, &shown, config)
     } else {
         Outcome::ok(revision, &shown, config)
@@ -273,11 +278,11 @@ fn audit_of<T: ObjectResource>(
     name: &str,
     before: Option<&ObjectRow>,
     after: Option<&ObjectRow>,
-    policies: &SharedPolicies,
+    how: &ShowContext<'_>,
 ) -> Audit {
     let how = ShowContext {
-        policies,
         has_new_secret: false,
+        ..*how
     };
     let shown = |row: &ObjectRow| show::<T>(row.clone(), &how);
     Audit::of(path_of(T::TYPE), name)
@@ -285,7 +290,7 @@ fn audit_of<T: ObjectResource>(
         .after(&after.and_then(shown))
 }
 
-async fn found<T: ObjectResource>(
+pub(super) async fn found<T: ObjectResource>(
     tx: &mut Tx,
     tenant: TenantId,
     name: &str,

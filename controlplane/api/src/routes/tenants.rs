@@ -19,7 +19,7 @@ use tessera_store::{
 };
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use tessera_tenancy::{
-    NodeId, OrganizationId, PlanSlug, SettingValues, TenantId, TenantSlug, TenantStatus,
+    EventLog, NodeId, OrganizationId, PlanSlug, SettingValues, TenantId, TenantSlug, TenantStatus,
 };
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -338,7 +338,7 @@ async fn patch_tenant(
         deletion_protection,
     } = body.value;
     let plan = plan.map(|plan| check_plan("/plan", &plan)).transpose()?;
-    let precondition = write.precondition();
+    let (app, precondition) = (write.app.clone(), write.precondition());
     write
         .in_tenant(&scopes, &name, &body.bytes, |tx, old| {
             Box::pin(async move {
@@ -349,6 +349,10 @@ async fn patch_tenant(
                     None => old.labels.clone(),
                 };
                 let settings = with_settings(old.settings.clone(), settings.unwrap_or_default())?;
+                let logs = [&old.settings, &settings].map(|of| of.effective().event_log);
+                if logs == [EventLog::Off, EventLog::On] {
+                    app.require_upgraded_nodes("the event log")?;
+                }
                 let plan = match plan {
                     Some(plan) => known_plan(tx, "/plan", plan).await?,
                     None => old.plan.clone(),

@@ -93,7 +93,7 @@ async fn sign_first(
     let id = ObjectId::from_bytes(random_bytes()?);
     let issuer = before.issuers().new_issuer(id, &random_bytes()?);
     let issuer = TenantObject::TokenIssuer(issuer.ok_or_else(cannot_sign)?);
-    let audit = objects::create::<TokenIssuer>(tx, tenant.id, id, &issuer).await?;
+    let audit = objects::create::<TokenIssuer>(tx, tenant, id, &issuer).await?;
     let token = IssuerRows::read(tx, tenant).await?.sign(claims);
     Ok(token.ok_or_else(cannot_sign)?.audited(audit))
 }

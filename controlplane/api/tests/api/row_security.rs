@@ -423,6 +423,8 @@ async fn insert_other_rows(rig: &Rig) {
         "update jobs set due_at = 'infinity' where name = 'enforce_spend_limits'",
         "insert into spend_checks (subject_id) select tenant_id from tenants",
         "insert into pending_stops (subject_id) select tenant_id from tenants",
+        "insert into spend_events (subject_id, is_of_organization, month, percent, is_stopping, due_at)
+            select tenant_id, false, '2027-01', 50, false, 'infinity' from tenants",
         "insert into tenant_erasures select tenant_id, '1' from deleted_tenants",
         "insert into former_credentials select tenant_id, credential_id, username, '[]'
             from credentials",

@@ -18,11 +18,17 @@ pub const BATCH_EVENTS_MAX: usize = 100;
 /// How long the first event waits for others that go with it.
 pub const BATCH_WAIT: Duration = Duration::from_millis(100);
 
-/// How often a batch is sent. Then it is dropped: one that the service cannot read must not hold up all others.
+/// How often a batch from the queue in memory is sent. Then it is dropped: one that the service cannot read must not hold up all others.
 pub const ATTEMPTS_MAX: u32 = 12;
 
 /// Pause after a failed attempt, before the service is given longer rests.
 pub const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// A batch from the event log is never given up. Its pauses begin with [`RETRY_PAUSE`], and double up to this.
+pub const LOG_PAUSE_MAX: Duration = Duration::from_secs(5 * 60);
+
+/// The attempts of a webhook that has had no request for so long may be forgotten. It may have been deleted.
+pub const HISTORY_KEPT: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A webhook without events for so long needs no task.
 pub const IDLE_MAX: Duration = Duration::from_secs(60);

@@ -1,55 +1,32 @@
-//! The task that sends the events of one webhook.
+//! The task that sends the events that wait in memory for one webhook.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
-use bytes::Bytes;
-use tessera_egress::{CircuitBreaker, SigningKey};
-use tessera_outage::Outage;
-use tessera_tenancy::object::EventWebhook;
-use tessera_tenancy::{ObjectId, TenantId};
+use tessera_egress::CircuitBreaker;
 
-use super::Shared;
 use super::bounds::{ATTEMPTS_MAX, BATCH_EVENTS_MAX, BATCH_WAIT, IDLE_MAX, RETRY_PAUSE};
+use super::post::{Request, date_ms};
 use super::queue::{Batch, Queue};
+use super::{Shared, WebhookKey};
 use crate::collector::Occurrence;
 use crate::event::Event;
 
-/// Several events in one request (`CloudEvents`, JSON batch format).
-const CONTENT_TYPE: &str = "application/cloudevents-batch+json";
-/// A webhook that fails for longer is logged.
-const FAILURES_TOLERATED: Duration = Duration::from_secs(5);
-
 pub(super) struct Sender {
     shared: Arc<Shared>,
-    webhook: (TenantId, ObjectId),
+    webhook: WebhookKey,
     queue: Arc<Queue>,
     breaker: CircuitBreaker,
-    outage: Outage,
-}
-
-/// What became of an attempt.
-enum Sent {
-    Accepted,
-    /// Try again.
-    Failed,
-    /// There is no such webhook any more.
-    Deleted,
 }
 
 impl Sender {
-    pub(super) fn new(
-        shared: Arc<Shared>,
-        webhook: (TenantId, ObjectId),
-        queue: Arc<Queue>,
-    ) -> Self {
+    pub(super) fn new(shared: Arc<Shared>, webhook: WebhookKey, queue: Arc<Queue>) -> Self {
         Self {
             shared,
             webhook,
             queue,
             breaker: CircuitBreaker::default(),
-            outage: Outage::after(FAILURES_TOLERATED),
         }
     }
 
@@ -92,85 +69,37 @@ impl Sender {
 
     /// `false`: the batch was given up.
     async fn deliver(&mut self, batch: Batch) -> bool {
-        let body = self.body(batch);
-        // The same for each attempt, so that the receiver notices what it has already.
-        let id = self.shared.next_id();
+        let request = self.request(batch);
         for _ in 0..ATTEMPTS_MAX {
             while let Err(rest) = self.breaker.ask(Instant::now()) {
                 tokio::time::sleep(rest).await;
             }
-            match self.send(&id, body.clone()).await {
-                Sent::Accepted => {
-                    self.breaker.succeeded();
-                    return true;
-                }
-                Sent::Deleted => return false,
-                Sent::Failed => self.breaker.failed(Instant::now()),
+            // Read again each time: its owner may have corrected or deleted it.
+            let Some(webhook) = self.shared.webhook(self.webhook) else {
+                return false;
+            };
+            let attempt = self.shared.attempt(self.webhook, &webhook, &request).await;
+            if attempt.error.is_none() {
+                self.breaker.succeeded();
+                return true;
             }
+            self.breaker.failed(Instant::now());
             tokio::time::sleep(RETRY_PAUSE).await;
         }
         false
     }
 
-    fn body(&self, batch: Batch) -> Bytes {
+    fn request(&self, batch: Batch) -> Request {
         let mut events = batch.events;
         if batch.dropped > 0 {
             let occurrence = Occurrence {
-                at_ms: u64::try_from(since_1970().as_millis()).unwrap_or(u64::MAX),
+                at_ms: date_ms(),
                 event: Event::EventsDropped {
                     count: batch.dropped,
                 },
             };
             events.insert(0, self.shared.encode(self.webhook.0, &occurrence).into());
         }
-        format!("[{}]", events.join(",")).into()
+        Request::new(self.shared.next_id(), &events)
     }
-
-    async fn send(&self, id: &str, body: Bytes) -> Sent {
-        // Read again each time: its owner may have corrected it.
-        let Some(webhook) = self.shared.webhook(self.webhook) else {
-            return Sent::Deleted;
-        };
-        let (tenant, name) = (self.webhook.0, &webhook.name);
-        match self.try_send(&webhook, id, body).await {
-            Ok(()) => {
-                self.shared.accepted.fetch_add(1, Ordering::Relaxed);
-                if let Some(lasted) = self.outage.note_success() {
-                    tracing::warn!(%tenant, webhook = %name, ?lasted, "a webhook takes events again");
-                }
-                Sent::Accepted
-            }
-            Err(error) => {
-                self.shared.failed.fetch_add(1, Ordering::Relaxed);
-                if self.outage.note_failure() {
-                    tracing::warn!(%tenant, webhook = %name, error, "a webhook takes no events");
-                }
-                Sent::Failed
-            }
-        }
-    }
-
-    async fn try_send(&self, webhook: &EventWebhook, id: &str, body: Bytes) -> Result<(), String> {
-        let (client, now) = (&self.shared.client, since_1970().as_secs());
-        let to = client
-            .check_url(&webhook.url)
-            .map_err(|error| error.to_string())?;
-        let keys = SigningKey::parse_all(webhook.secret.signing_keys(now))
-            .map_err(|error| error.to_string())?;
-        let answer = client
-            .post_signed(&to, &keys, (id, now), CONTENT_TYPE, body)
-            .await;
-        let answer = answer.map_err(|error| error.to_string())?;
-        if answer.is_success() {
-            return Ok(());
-        }
-        Err(format!("status {}", answer.status))
-    }
-}
-
-/// Receivers compare the time of a request with their own clock, so it must be the system's.
-fn since_1970() -> Duration {
-    SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default()
 }

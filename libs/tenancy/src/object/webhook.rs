@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// The types of events that nodes send, and that a webhook can choose from.
-pub const EVENT_TYPES: [&str; 14] = [
+pub const EVENT_TYPES: [&str; 15] = [
     "tessera.client.connected.v1",
     "tessera.client.disconnected.v1",
     "tessera.connection.refused.v1",
@@ -15,12 +15,26 @@ pub const EVENT_TYPES: [&str; 14] = [
     "tessera.publish.refused.v1",
     "tessera.limit.reached.v1",
     "tessera.limit.usage.v1",
+    "tessera.spend.reached.v1",
     "tessera.messages.received.v1",
     "tessera.messages.retained.v1",
     "tessera.messages.delivered.v1",
     "tessera.messages.dropped.v1",
-    "tessera.events.dropped.v1",
+    DROPPED_EVENT_TYPE,
 ];
+
+/// Those of them that the event log has.
+pub const LOG_EVENT_TYPES: [&str; 6] = [
+    "tessera.client.connected.v1",
+    "tessera.client.disconnected.v1",
+    "tessera.session.begun.v1",
+    "tessera.session.ended.v1",
+    "tessera.limit.usage.v1",
+    "tessera.spend.reached.v1",
+];
+
+/// The type of the event that says that others are gone.
+pub const DROPPED_EVENT_TYPE: &str = "tessera.events.dropped.v1";
 
 /// The key that requests to a webhook are signed with: `whsec_` and Base64 (standardwebhooks.com). After a rotation it
 /// also holds the former key, so that the receiver has time to change. Nodes need both in plain text. `Debug` shows

@@ -26,6 +26,11 @@ pub(crate) trait Printed: TenantObject + Serialize {
     fn new_secret(&self) -> Option<&str> {
         None
     }
+
+    /// What its owner should know after writing it.
+    fn advice(&self) -> Option<&'static str> {
+        None
+    }
 }
 
 /// What can be done with each type of object.
@@ -127,6 +132,9 @@ pub(crate) fn show_written<T: Printed>(
     })?;
     if written.new_secret().is_some() {
         note("Store the secret now: it cannot be shown again.");
+    }
+    if let Some(advice) = written.advice() {
+        note(advice);
     }
     note_applied("written", written.info().applied);
     Ok(())

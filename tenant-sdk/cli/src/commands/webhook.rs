@@ -197,6 +197,14 @@ impl Printed for LoginWebhook {
 impl Printed for EventWebhook {
     const WORD: &'static str = "event webhook";
 
+    fn advice(&self) -> Option<&'static str> {
+        Some(if self.event_log {
+            "The event log is on: events of clients and sessions come in order, and wait while the webhook fails."
+        } else {
+            "The event log is off, so events can be lost. Switch it on with `tessera tenant set TENANT event_log=on`."
+        })
+    }
+
     fn table(objects: &[Self]) -> Table {
         let mut table = Table::new(&["name", "url", "events"]);
         for webhook in objects {

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use tessera_api_types::{EventWebhook, EventWebhookPut, ObjectInfo, Secret};
 use tessera_domain::{Scope, object};
-use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
+use tessera_tenancy::{EventLog, ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -65,6 +65,7 @@ impl ObjectResource for EventWebhook {
         put.url = object.url;
         put.events = object.events;
         let mut shown = Self::new(info, put);
+        shown.event_log = how.tenant.settings.effective().event_log == EventLog::On;
         shown.former_secret_expires_at = webhook_secret::former_expires_at(&object.secret);
         shown.secret = how
             .has_new_secret

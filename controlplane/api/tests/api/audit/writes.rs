@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use tessera_domain::backup::CredentialsAfter;
 use tessera_domain::backup_call::{BackupCall, Restore, RestoreScope};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse};
+use tessera_tenancy::event_request::{EventRequest, EventResponse, WebhookAttempt};
 use tessera_tenancy::{BackupId, NodeId, NodeRequest, NodeRequestKind, NodeResponse, TenantId};
 
 use super::trial::Trial;
@@ -227,6 +228,12 @@ async fn orders_to_nodes(t: &mut Trial<'_>) {
     t.write("delete_subscription", &format!("{client}/subscriptions/a%00"), NONE, &["TO -clients/pump-1"]).await;
     t.write("disconnect_client", &format!("{client}/connection"), NONE, &["TO -clients/pump-1"]).await;
     t.write("delete_client", &client, NONE, &["TO -clients/pump-1"]).await;
+    let webhook = format!("{T}/event-webhooks/orders");
+    t.write("put_event_webhook", &webhook, json!({"url": "https://hooks.example.com"}), &["TO +event-webhooks/orders"]).await;
+    let resend = json!({"from_time": "2027-01-01T00:00:00Z"});
+    t.check("resend_events", t.rig.post(&format!("{webhook}/resend"), &resend), &["TO +event-webhooks/orders"]).await;
+    assert_eq!(t.last["after"], resend);
+    t.write("test_event_webhook", &format!("{webhook}/test"), NONE, &["TO =event-webhooks/orders"]).await;
     let range = "cluster/ranges/0200000000000001";
     t.write("put_member_state", &format!("{P}/cluster/members/1/state"), json!({"state": "leaving"}), &["P +cluster/members/1"]).await;
     t.write("put_range_leader", &format!("{P}/{range}/leader"), json!({"node": "1"}), &[&format!("P +{range}")]).await;
@@ -291,6 +298,17 @@ fn member_of_a_cluster() -> impl Fn(&NodeRequest) -> NodeResponse + Send + Sync 
         },
         NodeRequestKind::Backup { .. } => NodeResponse::Backup {
             response: BackupResponse::Done,
+        },
+        NodeRequestKind::Events { ref request } => NodeResponse::Events {
+            response: match request {
+                EventRequest::TestWebhook { .. } => EventResponse::Attempt(WebhookAttempt {
+                    at_ms: 0,
+                    events: 1,
+                    status: Some(204),
+                    error: None,
+                }),
+                _ => EventResponse::Done,
+            },
         },
         _ => about_clients(request),
     }

@@ -3,11 +3,14 @@
 use serde_json::{Value, json};
 use tessera_store::billing::TENANTS_PER_STEP;
 use tessera_tenancy::TenantStatus;
+use tessera_tenancy::event_request::EventResponse;
 
 use super::{
     BASE, close_invoices_on, get, move_tenant, priced_rig, run, set_date, sums, until_enforced,
     use_messages,
 };
+use crate::events::event_node;
+use crate::postgres::wait_until;
 use crate::push::Node;
 use crate::registry::record;
 use crate::rig::Rig;
@@ -239,4 +242,46 @@ async fn a_locked_tenant_delays_only_its_own_stop() {
     assert_eq!(node.change().await.tenant.to_string(), other.id);
     drop(holder);
     assert_eq!(node.change().await.tenant.to_string(), acme.id);
+}
+
+#[tokio::test]
+async fn each_tenant_of_a_limit_gets_its_event_also_if_no_node_has_taken_it_at_first() {
+    let rig = priced_rig().await;
+    let corp = rig.organization("corp").await;
+    let (acme, sibling) = (
+        rig.tenant_of(&corp, "acme").await,
+        rig.tenant_of(&corp, "sibling").await,
+    );
+    rig.tenant("stranger").await;
+    set_limit(&rig, CORP, 100, "notify").await;
+    set_limit(&rig, ACME, 80, "stop").await;
+    use_messages(&rig, &acme, 80).await;
+    let mut owner = rig.database.owner().await;
+    wait_until(
+        &mut owner,
+        "select count(*) = 2 from spend_events where due_at > now()",
+    )
+    .await;
+
+    let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
+    let _node = event_node(&rig, 1, move |tenant, request| {
+        sender.send(json!([tenant, request])).unwrap();
+        EventResponse::Done
+    })
+    .await;
+    run(&rig, "update spend_events set due_at = now()").await;
+    wait_until(&mut owner, "select not exists (select from spend_events)").await;
+    let told = |tenant: &str, percent: u8, limit_of: &str| {
+        let event = json!({"kind": "report_spend", "percent": percent, "month": "2100-04", "limit_of": limit_of,
+            "stopped": percent == 100});
+        json!([tenant, event])
+    };
+    let found: Vec<Value> = std::iter::from_fn(|| received.try_recv().ok()).collect();
+    let expected = [
+        told(&acme.id, 100, "tenant"),
+        told(&acme.id, 80, "organization"),
+        told(&sibling.id, 80, "organization"),
+    ];
+    assert!(expected.iter().all(|one| found.contains(one)), "{found:?}");
+    assert!(found.iter().all(|one| expected.contains(one)), "{found:?}");
 }

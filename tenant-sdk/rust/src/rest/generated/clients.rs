@@ -70,6 +70,44 @@ impl Api<'_> {
             .with("client_id", client_id)
     }
 
+    /// Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
+    ///
+    /// The same as `drop_queued_messages`, with the names in the query. Use it for names that others chose: HTTP libraries
+    /// and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/client/queue`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn drop_queued_messages_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<types::DroppedMessages, DropQueuedMessagesByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "queue"]);
+        Call::new(self.client, Method::DELETE, path, Response::json)
+            .at_most_once()
+            .with("client_id", client_id)
+    }
+
+    /// Lists the messages in a client's queue, the oldest first, each with the first 1 KiB of its payload.
+    ///
+    /// The same as `list_queued_messages`, with the names in the query. Use it for names that others chose: HTTP libraries
+    /// and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `GET /v1/tenants/{tenant}/client/queue`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn list_queued_messages_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Listing<types::QueuedMessage, ListQueuedMessagesByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "queue"]);
+        Listing::new(self.client, path).with("client_id", client_id)
+    }
+
     /// Ends a subscription of a client, as if the device had asked for it. The client must be connected.
     ///
     /// The same as `delete_subscription`, with the names in the query. Use it for names that others chose: HTTP libraries
@@ -188,6 +226,42 @@ impl Api<'_> {
         Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
     }
 
+    /// Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
+    ///
+    /// A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client has no
+    /// stored session. 409 `upgrade_needed`: the cluster's level is below 4.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/clients/{client_id}/queue`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn drop_queued_messages(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<types::DroppedMessages, DropQueuedMessages> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id, "queue"]);
+        Call::new(self.client, Method::DELETE, path, Response::json).at_most_once()
+    }
+
+    /// Lists the messages in a client's queue, the oldest first, each with the first 1 KiB of its payload.
+    ///
+    /// These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing. A page
+    /// ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no stored session.
+    ///
+    /// `GET /v1/tenants/{tenant}/clients/{client_id}/queue`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    pub fn list_queued_messages(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Listing<types::QueuedMessage, ListQueuedMessages> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id, "queue"]);
+        Listing::new(self.client, path)
+    }
+
     /// Lists a client's subscriptions, the shorter topic filters first.
     ///
     /// `GET /v1/tenants/{tenant}/clients/{client_id}/subscriptions`
@@ -263,6 +337,19 @@ impl Api<'_> {
         ]);
         Call::new(self.client, Method::PUT, path, |_| Ok(())).body(body)
     }
+
+    /// Tells which clients have a subscription that matches a topic, connected or not.
+    ///
+    /// It counts all of them, and names the first 100. Nothing is published, and policies are not considered.
+    ///
+    /// `GET /v1/tenants/{tenant}/receivers`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `topic`: The topic name, without wildcards.
+    pub fn get_receivers(self, tenant: &str, topic: &str) -> Call<types::Receivers, GetReceivers> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "receivers"]);
+        Call::new(self.client, Method::GET, path, Response::json).with("topic", topic)
+    }
 }
 
 /// The operation [`Api::delete_client_by_query`].
@@ -276,6 +363,21 @@ pub enum GetClientByQuery {}
 /// The operation [`Api::disconnect_client_by_query`].
 #[derive(Debug)]
 pub enum DisconnectClientByQuery {}
+
+/// The operation [`Api::drop_queued_messages_by_query`].
+#[derive(Debug)]
+pub enum DropQueuedMessagesByQuery {}
+
+impl Call<types::DroppedMessages, DropQueuedMessagesByQuery> {
+    /// The `sequence` of the last message to drop; that of the newest one unless given.
+    pub fn through(self, through: u64) -> Self {
+        self.with("through", &query_text(through))
+    }
+}
+
+/// The operation [`Api::list_queued_messages_by_query`].
+#[derive(Debug)]
+pub enum ListQueuedMessagesByQuery {}
 
 /// The operation [`Api::delete_subscription_by_query`].
 #[derive(Debug)]
@@ -322,6 +424,21 @@ pub enum GetClient {}
 #[derive(Debug)]
 pub enum DisconnectClient {}
 
+/// The operation [`Api::drop_queued_messages`].
+#[derive(Debug)]
+pub enum DropQueuedMessages {}
+
+impl Call<types::DroppedMessages, DropQueuedMessages> {
+    /// The `sequence` of the last message to drop; that of the newest one unless given.
+    pub fn through(self, through: u64) -> Self {
+        self.with("through", &query_text(through))
+    }
+}
+
+/// The operation [`Api::list_queued_messages`].
+#[derive(Debug)]
+pub enum ListQueuedMessages {}
+
 /// The operation [`Api::list_subscriptions`].
 #[derive(Debug)]
 pub enum ListSubscriptions {}
@@ -333,3 +450,7 @@ pub enum DeleteSubscription {}
 /// The operation [`Api::put_subscription`].
 #[derive(Debug)]
 pub enum PutSubscription {}
+
+/// The operation [`Api::get_receivers`].
+#[derive(Debug)]
+pub enum GetReceivers {}

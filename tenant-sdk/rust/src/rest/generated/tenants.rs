@@ -107,7 +107,7 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
-    /// Gets the addresses at which a tenant's devices connect.
+    /// Gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
     ///
     /// `GET /v1/tenants/{tenant}/endpoints`
     ///

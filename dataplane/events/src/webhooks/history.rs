@@ -1,0 +1,111 @@
+//! What this process remembers of its requests to each webhook.
+
+use std::collections::{HashMap, VecDeque};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tessera_outage::Outage;
+use tessera_tenancy::event_request::{ATTEMPTS_KEPT, WebhookAttempt};
+use tokio::time::Instant;
+
+use super::WebhookKey;
+use super::bounds::{HISTORY_KEPT, LOG_PAUSE_MAX, RETRY_PAUSE};
+
+/// A webhook that fails for longer is logged.
+const FAILURES_TOLERATED: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Default)]
+pub(super) struct Histories(Mutex<HashMap<WebhookKey, History>>);
+
+#[derive(Debug)]
+pub(super) struct History {
+    pub(super) outage: Outage,
+    /// The newest first.
+    attempts: VecDeque<WebhookAttempt>,
+    /// Batches from the event log that have failed since the webhook last accepted a request.
+    log_failures: u32,
+    used_at: Instant,
+}
+
+impl Histories {
+    /// Reads or changes the history of a webhook.
+    pub(super) fn with<T>(&self, key: WebhookKey, act: impl FnOnce(&mut History) -> T) -> T {
+        let (mut all, now) = (self.0.lock(), Instant::now());
+        // Only before the map would grow, which takes as long.
+        if all.len() == all.capacity() && !all.contains_key(&key) {
+            all.retain(|_, history| now - history.used_at < HISTORY_KEPT);
+        }
+        let history = all.entry(key).or_insert_with(|| History {
+            outage: Outage::after(FAILURES_TOLERATED),
+            attempts: VecDeque::new(),
+            log_failures: 0,
+            used_at: now,
+        });
+        history.used_at = now;
+        act(history)
+    }
+
+    pub(super) fn attempts(&self, key: WebhookKey) -> Vec<WebhookAttempt> {
+        let all = self.0.lock();
+        all.get(&key)
+            .map_or_else(Vec::new, |history| history.attempts.clone().into())
+    }
+}
+
+impl History {
+    pub(super) fn add(&mut self, attempt: WebhookAttempt) {
+        if attempt.error.is_none() {
+            self.log_failures = 0;
+        }
+        self.attempts.truncate(ATTEMPTS_KEPT - 1);
+        self.attempts.push_front(attempt);
+    }
+
+    /// Counts a batch from the event log that has failed, and returns the pause after it.
+    pub(super) fn next_log_pause(&mut self) -> Duration {
+        let factor = 2_u32.saturating_pow(self.log_failures);
+        self.log_failures = self.log_failures.saturating_add(1);
+        RETRY_PAUSE.saturating_mul(factor).min(LOG_PAUSE_MAX)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_tenancy::{ObjectId, TenantId};
+
+    use super::*;
+
+    const KEY: WebhookKey = (TenantId::from_bytes([1; 16]), ObjectId::from_bytes([2; 16]));
+
+    fn accepted(at_ms: u64) -> WebhookAttempt {
+        WebhookAttempt {
+            at_ms,
+            events: 1,
+            status: Some(204),
+            error: None,
+        }
+    }
+
+    #[test]
+    fn pauses_double_up_to_five_minutes_and_begin_anew_after_a_success() {
+        let histories = Histories::default();
+        let pause = || histories.with(KEY, History::next_log_pause).as_millis();
+        let pauses: Vec<_> = (0..100).map(|_| pause()).collect();
+        assert_eq!(
+            [0, 1, 9, 10, 99].map(|at| pauses[at]),
+            [500, 1_000, 256_000, 300_000, 300_000]
+        );
+        histories.with(KEY, |history| history.add(accepted(0)));
+        assert_eq!(pause(), 500);
+    }
+
+    #[test]
+    fn only_the_last_attempts_are_kept() {
+        let histories = Histories::default();
+        for at_ms in 0..30 {
+            histories.with(KEY, |history| history.add(accepted(at_ms)));
+        }
+        let newest: Vec<_> = (10..30).rev().map(accepted).collect();
+        assert_eq!(histories.attempts(KEY), newest);
+    }
+}

@@ -1,0 +1,166 @@
+//! One request to a webhook, and what became of it.
+
+use std::borrow::Borrow;
+use std::sync::atomic::Ordering;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use bytes::Bytes;
+use tessera_egress::{RequestError, SigningKey};
+use tessera_tenancy::event_request::WebhookAttempt;
+use tessera_tenancy::object::EventWebhook;
+
+use super::{Shared, WebhookKey};
+use crate::event::short_text;
+
+/// Several events in one request (`CloudEvents`, JSON batch format).
+const CONTENT_TYPE: &str = "application/cloudevents-batch+json";
+
+/// What is the same in each attempt, so that the receiver notices what it has already.
+pub(super) struct Request {
+    id: String,
+    events: u32,
+    body: Bytes,
+}
+
+/// Why a request was not accepted.
+struct Failure {
+    status: Option<u16>,
+    for_operator: String,
+    for_tenant: String,
+}
+
+impl Request {
+    pub(super) fn new(id: String, events: &[impl Borrow<str>]) -> Self {
+        Self {
+            id,
+            events: u32::try_from(events.len()).unwrap_or(u32::MAX),
+            body: format!("[{}]", events.join(",")).into(),
+        }
+    }
+}
+
+impl Shared {
+    /// Sends a request once, and notes the outcome in the metrics, in the node's log and in the webhook's history.
+    pub(super) async fn attempt(
+        &self,
+        key: WebhookKey,
+        webhook: &EventWebhook,
+        request: &Request,
+    ) -> WebhookAttempt {
+        let (tenant, name, at_ms) = (key.0, &webhook.name, date_ms());
+        let (status, error) = match self.post(webhook, request, at_ms / 1_000).await {
+            Ok(status) => {
+                self.accepted.fetch_add(1, Ordering::Relaxed);
+                if let Some(lasted) = self
+                    .histories
+                    .with(key, |history| history.outage.note_success())
+                {
+                    tracing::warn!(%tenant, webhook = %name, ?lasted, "a webhook takes events again");
+                }
+                (Some(status), None)
+            }
+            Err(failure) => {
+                self.failed.fetch_add(1, Ordering::Relaxed);
+                if self
+                    .histories
+                    .with(key, |history| history.outage.note_failure())
+                {
+                    tracing::warn!(%tenant, webhook = %name, error = failure.for_operator, "a webhook takes no events");
+                }
+                (failure.status, Some(failure.for_tenant))
+            }
+        };
+        let attempt = WebhookAttempt {
+            at_ms,
+            events: request.events,
+            status,
+            error,
+        };
+        self.histories
+            .with(key, |history| history.add(attempt.clone()));
+        attempt
+    }
+
+    /// Returns the status with which the request was accepted.
+    async fn post(
+        &self,
+        webhook: &EventWebhook,
+        request: &Request,
+        seconds: u64,
+    ) -> Result<u16, Failure> {
+        let to = self.client.check_url(&webhook.url);
+        let to = to.map_err(|error| Failure::new(None, error.to_string()))?;
+        let keys = SigningKey::parse_all(webhook.secret.signing_keys(seconds));
+        let keys = keys.map_err(|error| Failure::new(None, error.to_string()))?;
+        let sending = self.client.post_signed(
+            &to,
+            &keys,
+            (&request.id, seconds),
+            CONTENT_TYPE,
+            request.body.clone(),
+        );
+        let response = sending.await?;
+        if response.is_success() {
+            return Ok(response.status);
+        }
+        Err(Failure::new(
+            Some(response.status),
+            format!("status {}", response.status),
+        ))
+    }
+}
+
+impl Failure {
+    fn new(status: Option<u16>, text: String) -> Self {
+        Self {
+            status,
+            for_operator: text.clone(),
+            for_tenant: text,
+        }
+    }
+}
+
+impl From<RequestError> for Failure {
+    /// A tenant must not learn which names the operator's network has, nor their addresses.
+    fn from(error: RequestError) -> Self {
+        let for_tenant = match &error {
+            RequestError::LeadsInside { name, .. }
+            | RequestError::LeadsOutside { name, .. }
+            | RequestError::NoAddress(name) => {
+                format!("{name} has no address that a webhook may have")
+            }
+            RequestError::NoClient(_) => "this server cannot send HTTPS requests".to_owned(),
+            RequestError::NoConnection { .. }
+            | RequestError::TimedOut { .. }
+            | RequestError::ResponseTooLong(_)
+            | RequestError::Response { .. } => short_text(&error.to_string()),
+        };
+        Self {
+            status: None,
+            for_operator: error.to_string(),
+            for_tenant,
+        }
+    }
+}
+
+/// Receivers compare the time of a request with their own clock, so it must be the system's.
+pub(super) fn date_ms() -> u64 {
+    let since_1970 = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
+    u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tenant_cannot_tell_a_private_name_from_one_that_does_not_exist() {
+        let (name, address) = ("db.example.com".to_owned(), [10, 0, 0, 7].into());
+        let unknown = Failure::from(RequestError::NoAddress(name.clone()));
+        let private = Failure::from(RequestError::LeadsInside { name, address });
+        assert_eq!(private.for_tenant, unknown.for_tenant);
+        assert!(private.for_operator.contains("10.0.0.7"));
+    }
+}
