@@ -3,7 +3,7 @@
 use tessera_inbox::{
     InsertError, InsertOutcome, OverflowPolicy, QueueBound, QueueBounds, SessionIncarnation, Target,
 };
-use tessera_mqtt::{ClientId, Qos};
+use tessera_mqtt::{ClientId, Message, Qos, TopicName};
 
 use crate::node::{HOUR, Node, id, insert_request, target, target_of, tenant};
 
@@ -42,7 +42,8 @@ async fn a_qos_2_publish_has_begun_from_its_number_until_its_pubrel() {
     let publisher = node.attach(tenant(1), "publisher", HOUR).await;
     let stranger = node.attach(tenant(2), "publisher", HOUR).await;
     let (inbox, session) = (node.inbox(), publisher.session());
-    let has_begun = |session, packet| inbox.qos2_has_begun(session, id(packet)).unwrap();
+    let message = Message::new(TopicName::try_from("t").unwrap(), "payload");
+    let has_begun = |session, packet| inbox.qos2_has_begun(session, id(packet), &message).unwrap();
     assert!(!has_begun(session, 5));
     inbox.qos2_publishing(session, id(5)).await.unwrap();
     assert!(has_begun(session, 5));
