@@ -62,7 +62,8 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
     if "Idempotency-Key" in headers:
         headers["Idempotency-Key"] = str(uuid.uuid4())
     if isinstance(case.body, dict) and case.operation.path.endswith(("/messages", "/messages/batch")):
-        for message in case.body.get("messages", [case.body]):
+        messages: Any = case.body.get("messages", [case.body])
+        for message in messages:
             make_publishable(message, has_key="Idempotency-Key" in headers)
         return
     if isinstance(case.body, dict):

@@ -4,7 +4,8 @@
 //! # Contents
 //! - `compare`: measures Tessera and other brokers, one after the other.
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
-//! - `noisy_neighbour`: measures a quiet tenant beside thirteen kinds of load of another one.
+//! - `noisy_neighbour`: measures a quiet tenant beside fourteen kinds of load of another one.
+//! - `http_messages`: measures publishing over HTTP beside MQTT, and the delay of events. `http_client`: its client.
 //! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
 //! - `many_tenants`: measures the control plane and PostgreSQL with many tenants.
 //! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
@@ -36,6 +37,8 @@ mod engine_host;
 mod engine_rounds;
 mod engine_wire;
 mod fan_out;
+mod http_client;
+mod http_messages;
 mod idle_tenants;
 mod interruption;
 mod kill_rounds;
@@ -79,6 +82,9 @@ enum Scenario {
     /// Measures the latency of a quiet tenant, alone and beside the load of another tenant, and prints a table. The other
     /// brokers that are installed are measured too
     NoisyNeighbour(noisy_neighbour::NeighbourOptions),
+    /// Publishes to a running `tessera dev` over HTTP and over MQTT, and measures rates and CPU time. Measures also how soon
+    /// a subscriber gets the event of a connect
+    HttpMessages(http_messages::HttpOptions),
     /// Creates many tenants in a running `tessera dev`, and measures the memory and CPU time that they cost its node
     IdleTenants(idle_tenants::IdleOptions),
     /// Starts installations with 2,000 and 20,000 tenants. Measures pages of usage, audit log and tenants, and the work of
@@ -123,6 +129,7 @@ async fn main() -> anyhow::Result<()> {
         }
         Scenario::Cost(options) => cost::run(&options).await,
         Scenario::NoisyNeighbour(options) => options.run(arguments.target.ready_file()).await,
+        Scenario::HttpMessages(options) => options.run(arguments.target.ready_file()).await,
         Scenario::IdleTenants(options) => options.run(arguments.target.ready_file()).await,
         Scenario::ManyTenants(options) => options.run().await,
         Scenario::LiveChange(options) => options.run(arguments.target.ready_file()).await,

@@ -7,7 +7,7 @@
 mod noise;
 mod quiet;
 mod table;
-mod tenant;
+pub(crate) mod tenant;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -113,7 +113,7 @@ impl NeighbourOptions {
         for _ in 0..self.rounds {
             let anybody = User::anybody(&peer.start(Transport::Tcp).await?);
             column.add_alone(self.quiet(&anybody).await?);
-            for &shape in self.shapes().iter().filter(|shape| **shape != Shape::Rest) {
+            for &shape in self.shapes().iter().filter(|shape| shape.is_mqtt()) {
                 let anybody = User::anybody(&peer.start(Transport::Tcp).await?);
                 match self.beside(shape, &anybody, &anybody).await {
                     Ok(measured) => column.add(measured),

@@ -130,7 +130,15 @@ fn endpoint(text: &str) -> anyhow::Result<Endpoint> {
         "only the host may have a variable, and only {TENANT_IN_HOST}"
     );
     let (scheme, host) = (url.carrier().scheme().to_owned(), url.host().to_owned());
-    Ok(Endpoint::new(url.to_string(), scheme, host, url.port()))
+    let http_url = scheme
+        .strip_prefix("ws")
+        .map(|tls| match host.contains(':') {
+            true => format!("http{tls}://[{host}]:{}", url.port()),
+            false => format!("http{tls}://{host}:{}", url.port()),
+        });
+    let mut endpoint = Endpoint::new(url.to_string(), scheme, host, url.port());
+    endpoint.http_url = http_url;
+    Ok(endpoint)
 }
 
 #[cfg(test)]
@@ -181,6 +189,16 @@ mod tests {
             ("mqtt://[::1]:1", "mqtt://[::1]:1"),
         ] {
             assert_eq!(endpoint(text).unwrap().url, url);
+        }
+        for (text, http_url) in [
+            (
+                "wss://{tenant}.example.com:443/mqtt",
+                Some("https://{tenant}.example.com:443"),
+            ),
+            ("ws://[::1]:8083", Some("http://[::1]:8083")),
+            ("mqtts://example.com", None),
+        ] {
+            assert_eq!(endpoint(text).unwrap().http_url.as_deref(), http_url);
         }
         for text in [
             "mqtts://{slug}.example.com",

@@ -32,10 +32,12 @@ on = "mqtts://0.0.0.0:8883"
 certificates = [{ certificate-file = "mqtt.pem", key-file = "mqtt.key" }]
 # "off", "optional" (the tenant's authorities decide at login) or "required".
 client-certificates = { demand = "required", ca-file = "ca.pem", revocation-files = ["revoked.pem"] }
-# These addresses must name the device: in a header of the PROXY protocol or, for WebSocket, in X-Forwarded-For.
+# These addresses must name the device: in a header of the PROXY protocol or, for HTTP, in X-Forwarded-For.
 proxies = ["10.0.0.0/8"]
 # false: no device gets a TLS session ticket.
-session-tickets = true"#;
+session-tickets = true
+# false: this port takes no messages over HTTP. Without it: --http-messages.
+http-messages = true"#;
 
 /// The options as the command line has them.
 #[derive(Debug, clap::Args)]
@@ -72,6 +74,9 @@ struct Flags {
     /// tenant's authorities. Not on wss:// ports: browsers without a certificate would not connect.
     #[arg(long)]
     ask_client_certificates: bool,
+    /// Whether the ports that serve WebSocket also take messages in HTTP requests. Default: true.
+    #[arg(long, value_name = "BOOL")]
+    http_messages: Option<bool>,
     /// The domain in which each tenant has a server name: with mqtt.example.com, the devices of tenant acme may
     /// connect to acme.mqtt.example.com and leave the tenant out of their user names.
     #[arg(long, value_name = "DOMAIN")]
@@ -249,6 +254,7 @@ impl NodeArgs {
         held.tls_certificate_file = flags.tls_certificate_file.or(held.tls_certificate_file);
         held.tls_key_file = flags.tls_key_file.or(held.tls_key_file);
         held.dev_ca_key_file = flags.dev_ca_key_file.or(held.dev_ca_key_file);
+        held.http_messages = flags.http_messages.or(held.http_messages);
         held.device_domain = flags.device_domain.or(held.device_domain);
         if !flags.egress_allow.is_empty() {
             held.egress_allow = flags.egress_allow.into_iter().map(Text).collect();
@@ -295,8 +301,14 @@ fn node_options(holding: NodeFile, version: &'static str) -> anyhow::Result<Node
         certificates: Vec::new(),
         proxies: Vec::new(),
         session_tickets: None,
+        http_messages: None,
     });
-    let tables = without_table.chain(holding.listener);
+    let tables = without_table
+        .chain(holding.listener)
+        .map(|table| ListenerTable {
+            http_messages: table.http_messages.or(holding.http_messages),
+            ..table
+        });
     let mut listeners: Vec<_> = tables.map(|table| table.options(&certificates)).collect();
     if let Some(key_file) = &holding.dev_ca_key_file {
         let issuer = Arc::new(TenantNames::read(key_file)?);

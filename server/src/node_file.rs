@@ -27,6 +27,7 @@ pub(crate) struct NodeFile {
     pub(crate) tls_key_file: Option<PathBuf>,
     pub(crate) dev_ca_key_file: Option<PathBuf>,
     pub(crate) ask_client_certificates: Option<bool>,
+    pub(crate) http_messages: Option<bool>,
     pub(crate) device_domain: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) egress_allow: Vec<Text<IpNet>>,
@@ -72,6 +73,8 @@ pub(crate) struct ListenerTable {
     pub(crate) proxies: Vec<Text<IpNet>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) session_tickets: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) http_messages: Option<bool>,
 }
 
 #[derive(Debug, Clone, PartialEq, Deserialize, Serialize)]
@@ -172,6 +175,7 @@ impl ListenerTable {
                 revocation_lists,
             },
         };
+        options.http_messages = self.http_messages.unwrap_or(options.http_messages);
         options.session_tickets = self.session_tickets.unwrap_or(options.session_tickets);
         options.proxies = self.proxies.into_iter().map(|proxy| proxy.0).collect();
         options

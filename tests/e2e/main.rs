@@ -23,6 +23,7 @@ mod figures;
 mod first_message;
 mod first_month;
 mod full_disk;
+mod http_messages;
 mod import;
 mod installation;
 mod isolation;

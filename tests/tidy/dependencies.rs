@@ -7,7 +7,7 @@ use cargo_metadata::{DependencyKind, Package};
 use crate::repository::{assert_none, folder_of, packages};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
-const ROWS: [&[&str]; 9] = [
+const ROWS: [&[&str]; 10] = [
     &["tenancy", "pem", "ports", "outage", "no-schema"],
     &["egress", "http-server", "login-methods", "mqtt", "shard"],
     &[
@@ -24,6 +24,7 @@ const ROWS: [&[&str]; 9] = [
     ],
     &["frontend", "sdk"],
     &["listeners"],
+    &["http"],
     &["node", "sim", "api"],
     &["server", "loadtests", "example"],
     &["cli", "tidy"],

@@ -23,6 +23,9 @@ pub struct Endpoint {
     pub host: String,
     /// The TCP port.
     pub port: u16,
+    /// With `ws` and `wss`: where messages are published over HTTP, such as `https://acme.mqtt.example.com:8084`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub http_url: Option<String>,
 }
 
 impl Endpoints {
@@ -40,6 +43,7 @@ impl Endpoint {
             scheme,
             host,
             port,
+            http_url: None,
         }
     }
 }

@@ -154,6 +154,8 @@ error_codes! {
         "The cluster cannot carry out this order as it is now; the detail says why.";
     RestoreInProgress = "restore_in_progress", 409, "Restore in progress",
         "The tenant is being restored from a backup. If `tessera restore` was interrupted, run it again.";
+    NoReceivers = "no_receivers", 409, "No receivers",
+        "Nobody subscribes to the topic of the request. Repeat it when the device has subscribed.";
     UpgradeNeeded = "upgrade_needed", 409, "Upgrade needed",
         "A node runs a version that could not read this. Repeat it when the operator has upgraded all nodes.";
     EventLogOff = "event_log_off", 409, "Event log off",
@@ -177,6 +179,8 @@ error_codes! {
     RateLimited = "rate_limited", 429, "Rate limited",
         "The tenant is over its quota `api_requests_per_second`, or over another rate that the detail names. Repeat \
          after `Retry-After`.";
+    LimitReached = "limit_reached", 429, "Limit reached",
+        "The tenant has reached the limit that the detail names. If a queue was full, other receivers may have the message.";
     Internal = "internal", 500, "Internal error",
         "A defect on our side. Repeat the request, and name its `request_id` to us if it stays.";
     StoreUnavailable = "store_unavailable", 503, "Store unavailable",
@@ -187,6 +191,10 @@ error_codes! {
          same. After `Retry-After`, read what it would change, or repeat it if that is harmless.";
     Overloaded = "overloaded", 503, "Overloaded",
         "Too many requests at once; nothing was done. Repeat after `Retry-After`.";
+    OutcomeUnknown = "outcome_unknown", 504, "Outcome unknown",
+        "The message may have been published. With QoS 2, repeat the request with the same `Idempotency-Key`.";
+    NoResponse = "no_response", 504, "No response",
+        "The request was published, and no response came in time.";
 }
 
 // A text and not an enumeration: generated clients refuse values that they do not know, and more

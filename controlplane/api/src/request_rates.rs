@@ -25,6 +25,9 @@ const NEIGHBOUR_FOR: Duration = Duration::from_secs(1);
 /// After a pause, the requests of this time need not wait.
 const PACE_BURST: Duration = Duration::from_millis(500);
 
+/// Requests that publish messages, for each tenant. Backends that need more publish to the nodes.
+const PUBLISHES_PER_SECOND: u64 = 100;
+
 /// Whose permits a request takes. All keys of a tenant share them, and so do all keys of an organization.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Customer {
@@ -37,6 +40,8 @@ pub(crate) enum Customer {
 #[derive(Debug)]
 pub(crate) struct RequestRates {
     rates: Mutex<HashMap<Customer, Rate>>,
+    /// The tenants that have published lately.
+    publishes: Mutex<HashMap<TenantId, Rate>>,
     /// The last request, and the last one of another customer before it.
     latest: Mutex<[Option<(Customer, Instant)>; 2]>,
     /// The time between two requests of a customer at its pace.
@@ -66,6 +71,7 @@ impl RequestRates {
         let per_second = u32::try_from(cores).map_or(u32::MAX, |n| n.saturating_mul(PACE_PER_CORE));
         Self {
             rates: Mutex::default(),
+            publishes: Mutex::default(),
             latest: Mutex::default(),
             pace: Duration::from_secs(1) / per_second.max(1),
             customer_requests_max: (connections / 2).max(1),
@@ -143,6 +149,22 @@ impl RequestRates {
         Err(refused)
     }
 
+    /// Counts a request that publishes messages.
+    pub(crate) fn count_publish(&self, tenant: TenantId, now: Instant) -> Result<(), ApiError> {
+        let mut publishes = self
+            .publishes
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let rate = publishes.entry(tenant).or_insert_with(|| Rate::new(now, 0));
+        rate.limit = Some(PUBLISHES_PER_SECOND);
+        rate.take(now).map(drop).map_err(|_| {
+            let detail = format!(
+                "a tenant may make {PUBLISHES_PER_SECOND} requests a second that publish; the nodes take more"
+            );
+            ApiError::new(ErrorCode::RateLimited, detail)
+        })
+    }
+
     /// `None`: the limit has to be read, because the configuration has changed.
     fn count_if_known(&self, head: HistoryPoint, customer: Customer) -> Option<Admission> {
         let mut rates = self.lock();
@@ -165,6 +187,10 @@ impl RequestRates {
     pub(crate) fn forget_idle(&self, now: Instant) {
         let is_used = |rate: &Rate| rate.whole_at > now || Arc::strong_count(&rate.permits) > 1;
         self.lock().retain(|_, rate| is_used(rate));
+        let publishes = self.publishes.lock();
+        publishes
+            .unwrap_or_else(PoisonError::into_inner)
+            .retain(|_, rate| is_used(rate));
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Customer, Rate>> {

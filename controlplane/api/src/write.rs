@@ -486,7 +486,7 @@ fn reused() -> ApiError {
 }
 
 /// Only POST takes a key: the other methods are safe to repeat without one.
-fn idempotency_key(parts: &Parts) -> Result<Option<IdempotencyKey>, ApiError> {
+pub(crate) fn idempotency_key(parts: &Parts) -> Result<Option<IdempotencyKey>, ApiError> {
     if parts.method != Method::POST {
         return Ok(None);
     }

@@ -12,8 +12,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_tenancy::{
-    NodeId, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, RequestBatch,
-    ResponseEnvelope, TenantId,
+    NodeId, NodeRequest, NodeRequestId, NodeResponse, RequestBatch, ResponseEnvelope, TenantId,
 };
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout, timeout_at};
@@ -125,6 +124,17 @@ impl NodeRequests {
         live: &[NodeId],
         limit: Duration,
     ) -> Result<NodeResponses, SendError> {
+        self.send_until(request, live, limit, |_| false).await
+    }
+
+    /// The same, but it returns as soon as one response `is_enough`.
+    pub async fn send_until(
+        &self,
+        request: &NodeRequest,
+        live: &[NodeId],
+        limit: Duration,
+        is_enough: fn(&NodeResponse) -> bool,
+    ) -> Result<NodeResponses, SendError> {
         let (id, deadline) = (request.id, Instant::now() + limit);
         let mut changes = self.changes.subscribe();
         self.state.lock().begin(request, live, deadline)?;
@@ -132,7 +142,8 @@ impl NodeRequests {
         self.wake();
         self.forward_if_needed();
         let answered = async {
-            while !self.state.lock().is_answered(id) && changes.changed().await.is_ok() {}
+            while !self.state.lock().is_answered(id, is_enough) && changes.changed().await.is_ok() {
+            }
         };
         // What has come until then is the result.
         let _elapsed = timeout_at(deadline, answered).await;
@@ -259,8 +270,7 @@ impl State {
     /// The small requests for a node, or else one large one, which may fill most of a batch.
     fn take_batch(&mut self, node: NodeId, now: Instant) -> Vec<NodeRequest> {
         self.queued.retain(|delivery| delivery.deadline > now);
-        let is_small =
-            |delivery: &Delivery| !matches!(delivery.request.kind, NodeRequestKind::Backup { .. });
+        let is_small = |delivery: &Delivery| !delivery.request.kind.is_large();
         let has_small = self
             .queued
             .iter()
@@ -289,10 +299,11 @@ impl State {
         None
     }
 
-    fn is_answered(&self, id: NodeRequestId) -> bool {
-        self.open
-            .get(&id)
-            .is_none_or(|open| open.unanswered.is_empty())
+    fn is_answered(&self, id: NodeRequestId, is_enough: fn(&NodeResponse) -> bool) -> bool {
+        self.open.get(&id).is_none_or(|open| {
+            let mut responses = open.responses.iter();
+            open.unanswered.is_empty() || responses.any(|(_, response)| is_enough(response))
+        })
     }
 }
 
@@ -301,6 +312,8 @@ mod tests {
     use std::pin::pin;
     use std::sync::Arc;
     use std::task::{Context, Poll, Waker};
+
+    use tessera_tenancy::NodeRequestKind;
 
     use super::*;
     use tessera_tenancy::ClientRequest;

@@ -9,6 +9,8 @@ use futures_util::FutureExt as _;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, Ready};
 use tokio::net::TcpStream;
 
+use crate::http_login::HttpLogin;
+
 /// A connection to a device. It can be waited for without a read buffer.
 ///
 /// A stream may keep bytes in memory of its own, in both directions. TLS does, because it reads and writes
@@ -43,6 +45,9 @@ pub trait DeviceStream:
         }
         self.poll_network_ready(cx, interest)
     }
+
+    /// Tells the stream of an inner connection who has logged in, before CONNACK is written.
+    fn note_login(&self, _login: HttpLogin) {}
 }
 
 impl dyn DeviceStream {

@@ -14,13 +14,14 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
 use crate::first_bytes::{FIRST_BYTES, Protocol};
+use crate::http::{HttpConnection, is_for_websocket};
 use crate::listen_on::{Carrier, ListenOn};
 use crate::options::ListenerOptions;
 use crate::proxy::{self, ProxyError};
 use crate::server::DeviceServer;
 use crate::tls::{TlsDevice, TlsPort};
 use crate::tls_failures::{TlsFailure, TlsFailures};
-use crate::websocket::{WebSocketDevice, WebSocketError};
+use crate::websocket::{self, WebSocketDevice, WebSocketError};
 use crate::{peer, tls};
 
 /// Connections of one port that may be on their way to MQTT at once.
@@ -39,8 +40,6 @@ const PROXY_HEADER_MAX: Duration = Duration::from_secs(5);
 const TLS_HANDSHAKE_MAX: Duration = Duration::from_secs(60);
 /// The same while there are too many connections.
 const TLS_HANDSHAKE_MAX_IF_FULL: Duration = Duration::from_secs(10);
-/// How long the WebSocket handshake may take.
-const WEBSOCKET_HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
 /// The connections of one port on their way to MQTT.
 #[derive(Debug)]
@@ -241,7 +240,12 @@ impl<S: DeviceServer> Arrivals<S> {
         http_proxies: &[IpNet],
     ) -> Result<(), Refused> {
         let Some(tls) = &self.tls else {
-            return self.serve_websocket(stream, peer, http_proxies).await;
+            let mut first = [0; FIRST_BYTES];
+            let len = stream.peek(&mut first).await?;
+            let is_websocket = is_for_websocket(&first[..len]);
+            return self
+                .serve_http(stream, is_websocket, peer, http_proxies)
+                .await;
         };
         let mut device = tokio::select! {
             biased;
@@ -250,8 +254,11 @@ impl<S: DeviceServer> Arrivals<S> {
                 return Err(Refused::TooSlow { phase: Phase::Tls, limit });
             }
         };
-        if self.speaks_websocket(&mut device).await? {
-            return self.serve_websocket(device, peer, http_proxies).await;
+        if self.speaks_http(&mut device).await? {
+            let is_websocket = is_for_websocket(device.peek().await?);
+            return self
+                .serve_http(device, is_websocket, peer, http_proxies)
+                .await;
         }
         if !http_proxies.is_empty() {
             return Err(ProxyError::Missing.into());
@@ -260,9 +267,9 @@ impl<S: DeviceServer> Arrivals<S> {
         Ok(())
     }
 
-    /// Each encrypted port serves MQTT and WebSocket. The first bytes decide, because few devices use ALPN. Whoever speaks
+    /// Each encrypted port serves MQTT and HTTP. The first bytes decide, because few devices use ALPN. Whoever speaks
     /// neither gets the answer of the protocol that the port is named for.
-    async fn speaks_websocket(&self, device: &mut TlsDevice) -> Result<bool, Refused> {
+    async fn speaks_http(&self, device: &mut TlsDevice) -> Result<bool, Refused> {
         let first = tokio::time::timeout(SILENCE_MAX, device.peek()).await;
         let found = protocol_of(first.map_err(|_elapsed| Refused::Silent)??)?;
         Ok(match self.on().carrier {
@@ -271,14 +278,20 @@ impl<S: DeviceServer> Arrivals<S> {
         })
     }
 
-    async fn serve_websocket(
+    async fn serve_http(
         &self,
         stream: impl DeviceStream,
+        is_websocket: bool,
         mut peer: Peer,
         http_proxies: &[IpNet],
     ) -> Result<(), Refused> {
+        if !is_websocket {
+            let connection = HttpConnection::new(stream, peer, http_proxies);
+            Box::pin(self.server.serve_http(connection)).await;
+            return Ok(());
+        }
         let accepting = WebSocketDevice::accept(stream, &mut peer, http_proxies);
-        let device = within(WEBSOCKET_HANDSHAKE_MAX, Phase::WebSocket, accepting).await??;
+        let device = within(websocket::HANDSHAKE_MAX, Phase::WebSocket, accepting).await??;
         self.server.serve(device, peer);
         Ok(())
     }

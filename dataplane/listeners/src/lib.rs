@@ -12,7 +12,7 @@
 //! - `first_bytes`: which protocol a client speaks. `proxy`: the header of the PROXY protocol.
 //! - `tls`: certificates and handshakes. `websocket`: the same for WebSocket.
 //! - [`TlsFailures`]: how many TLS handshakes failed, and why.
-//! - [`DeviceServer`]: who gets the connections: the front end.
+//! - [`DeviceServer`]: who gets the connections. [`HttpConnection`]: one with other requests than for a WebSocket.
 //!
 //! # Invariants
 //! - Each phase has a time limit, and there is a limit for how many connections are on their way to MQTT. If it is
@@ -26,6 +26,7 @@ mod arrival;
 mod first_bytes;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
+mod http;
 mod listen_on;
 mod listener;
 mod options;
@@ -36,6 +37,7 @@ mod tls;
 mod tls_failures;
 mod websocket;
 
+pub use http::{HttpConnection, HttpPeer, HttpStream};
 pub use ipnet::IpNet;
 pub use listen_on::{Carrier, InvalidListenOn, ListenOn};
 pub use listener::{Listener, OpenError};

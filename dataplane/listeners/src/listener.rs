@@ -75,6 +75,11 @@ impl Listener {
         self.options.on
     }
 
+    /// See [`ListenerOptions::http_messages`].
+    pub const fn takes_http_messages(&self) -> bool {
+        self.options.http_messages
+    }
+
     /// The same port, whose failed TLS handshakes count in `failures`.
     #[must_use]
     pub fn count_in(self, failures: Arc<TlsFailures>) -> Self {

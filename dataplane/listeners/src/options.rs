@@ -24,8 +24,10 @@ pub struct ListenerOptions {
     /// Whether an encrypted port asks clients for a certificate.
     pub client_certificates: ClientCertificates,
     /// The proxies in front of this port. Their connections must begin with a header of the PROXY protocol, or be
-    /// WebSocket requests with the header `X-Forwarded-For`.
+    /// HTTP requests with the header `X-Forwarded-For`.
     pub proxies: Vec<IpNet>,
+    /// Whether a port that serves WebSocket also takes messages in HTTP requests.
+    pub http_messages: bool,
 }
 
 impl ListenerOptions {
@@ -38,6 +40,7 @@ impl ListenerOptions {
             session_tickets: true,
             client_certificates: ClientCertificates::Off,
             proxies: Vec::new(),
+            http_messages: true,
         }
     }
 }

@@ -33,11 +33,12 @@ pub(crate) enum ProxyError {
     Binary(#[from] ParseError),
 }
 
-/// Whether the next byte begins a header of either version. A WebSocket request and a TLS handshake begin with others.
+/// Whether the next bytes begin a header of either version. An HTTP request and a TLS handshake begin with others. A `P` that
+/// comes alone is taken for a header, because no HTTP proxy divides the word POST.
 pub(crate) async fn has_header(stream: &TcpStream) -> io::Result<bool> {
-    let mut first = [0];
-    stream.peek(&mut first).await?;
-    Ok(matches!(first, [b'P' | b'\r']))
+    let mut first = [0; 2];
+    let len = stream.peek(&mut first).await?;
+    Ok(matches!(first[..len], [b'P'] | [b'P', b'R'] | [b'\r', ..]))
 }
 
 /// Reads the header, and not a byte more. Notes what it says about the device.

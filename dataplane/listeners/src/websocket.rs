@@ -1,6 +1,6 @@
 //! A device's connection over WebSocket (MQTT 5, 6: "Using WebSocket as a network transport").
 
-mod forwarded;
+pub(crate) mod forwarded;
 mod frames;
 mod request;
 
@@ -8,6 +8,7 @@ use std::fmt;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use bytes::{Buf as _, BufMut as _, BytesMut};
 use ipnet::IpNet;
@@ -20,6 +21,8 @@ use tokio_util::io::{poll_read_buf, poll_write_buf};
 use self::frames::{FrameReader, Input};
 pub(crate) use self::request::WebSocketError;
 
+/// How long the handshake may take.
+pub(crate) const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 /// Bytes that are read at once.
 const READ_BYTES: usize = 16 * 1024;
 /// Bytes of one message of the server.

@@ -43,6 +43,8 @@ pub enum Proof {
     Certificate(Mark),
     /// A token of this issuer, or a certificate of this authority. There is no credential.
     Object(ObjectId),
+    /// Nothing: the control plane publishes for a caller of the REST API. It may do everything in the tenant.
+    Api,
 }
 
 /// The beginning of the SHA-256 of something that a credential has: enough to see whether it still has it.
@@ -87,7 +89,7 @@ impl Identity {
             Proof::Secret(_) | Proof::Password(_) | Proof::Certificate(_) => {
                 Some(CredentialId::from_bytes(*self.principal.as_bytes()))
             }
-            Proof::Object(_) => None,
+            Proof::Object(_) | Proof::Api => None,
         }
     }
 
@@ -142,7 +144,7 @@ impl Proof {
                 let mut certificates = record.certificates.iter();
                 certificates.any(|one| Mark::of_certificate(one) == *mark)
             }
-            Self::Object(_) => false,
+            Self::Object(_) | Self::Api => false,
         }
     }
 }

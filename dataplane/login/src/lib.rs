@@ -47,7 +47,7 @@ mod tests;
 pub use identity::{Identity, LoggedIn, Mark, Proof, TokenTerms, is_device_of};
 pub use keys::{KeySource, KeysFuture};
 pub use login::{Login, LoginOptions, REFUSAL_STEP};
-pub use peer::{Peer, PeerDetails};
+pub use peer::{HttpCaller, Peer, PeerDetails};
 pub use provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
 pub use refused::{Answer, DisclosedCause, Refused, RefusedCause};
 pub use scram::ScramLogin;

@@ -14,6 +14,7 @@ use crate::find_tenant::TenantFinder;
 use crate::handover;
 use crate::identity::{Identity, LoggedIn, Proof};
 use crate::keys::{IssuerKeys, KeySource, NoKeySource};
+use crate::peer::HttpCaller;
 use crate::provider::{Attempt, LoginProvider as _, LoginRequest, Shown};
 use crate::refused::{DisclosedCause, Refused, RefusedCause};
 use crate::scram::ScramLogin;
@@ -22,6 +23,9 @@ use crate::webhook::Webhooks;
 /// Devices that showed something wrong are answered at a multiple of this after their CONNECT. So the time does not tell
 /// what was wrong.
 pub const REFUSAL_STEP: Duration = Duration::from_millis(250);
+
+/// The user name under which the control plane publishes.
+const API_USERNAME: &str = "api";
 
 /// How logins work on this node.
 #[derive(Debug, Clone)]
@@ -184,6 +188,9 @@ impl Login {
 
     /// A right password says who the device is. Otherwise a valid certificate does, whatever was sent beside it.
     async fn decide(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
+        if let Some(HttpCaller::Api(tenant)) = attempt.peer.http() {
+            return self.for_api(tenant).map_err(refused_in(tenant));
+        }
         let shown = Shown::read(attempt.password);
         let device = match (&shown, attempt.peer.certificates()) {
             (Shown::Nothing, _) => self.by_certificate(attempt),
@@ -204,6 +211,23 @@ impl Login {
             return Err(refused(RefusedCause::OtherUsername));
         }
         self.admit(device).map_err(refused)
+    }
+
+    fn for_api(&self, tenant: TenantId) -> Result<LoggedIn, RefusedCause> {
+        if self.config.is_being_erased(tenant) {
+            return Err(RefusedCause::UnknownTenant);
+        }
+        let identity = Identity {
+            tenant,
+            principal: PrincipalId::API,
+            username: API_USERNAME.parse().or(Err(RefusedCause::UnknownUser))?,
+            proof: Proof::Api,
+            token: None,
+        };
+        self.admit(LoggedIn {
+            identity: Arc::new(identity),
+            policy: Policy::AllowAll,
+        })
     }
 
     fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
+use tessera_tenancy::TenantId;
 
 /// The other end of a connection.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -25,6 +26,19 @@ pub struct PeerDetails {
     pub certificates: Vec<Vec<u8>>,
     /// The device is connected to another node of the cluster, which passes its bytes on.
     pub is_passed_on: bool,
+    /// Set for an inner connection: one that a node has opened for HTTP requests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub http: Option<HttpCaller>,
+}
+
+/// Whose HTTP requests an inner connection carries.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum HttpCaller {
+    /// Somebody who logs in as a device does.
+    Device,
+    /// The control plane, which has checked that its caller may do everything with the messages of this tenant.
+    Api(TenantId),
 }
 
 impl Peer {
@@ -33,6 +47,11 @@ impl Peer {
         self.details
             .as_ref()
             .is_some_and(|details| details.is_passed_on)
+    }
+
+    /// See [`PeerDetails::http`].
+    pub fn http(&self) -> Option<HttpCaller> {
+        self.details.as_ref()?.http
     }
 
     /// See [`PeerDetails::server_names`].

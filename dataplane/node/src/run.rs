@@ -12,6 +12,7 @@ use tessera_cluster::Link;
 use tessera_config::Config;
 use tessera_egress::HttpsClient;
 use tessera_frontend::{Environment, Frontend, LoginOptions, Services, Stores};
+use tessera_http::{HttpPort, Publisher};
 use tessera_listeners::{Listener, OpenError, TlsFailures};
 use tessera_shard::{ClusterClock, Engine, EngineOptions, NodeIdentity, Role, release_reserve};
 use tokio::net::TcpListener;
@@ -224,10 +225,11 @@ impl Node {
             tasks.spawn(settings.run(move || frontend.connected_tenants(), tasks.stop.clone()));
         }
         let reporter = self.start_reports(options, &control_plane, &tasks);
+        let publisher = Arc::new(Publisher::new(frontend.clone()));
         self.start_requests(
             options,
             control_plane,
-            &frontend,
+            (&frontend, &publisher),
             &collectors,
             member.as_ref(),
             &tasks,
@@ -240,7 +242,8 @@ impl Node {
         tasks.spawn(clock::keep_saved(folder, clock, tasks.stop.clone()));
         let serving = serve_devices(
             options,
-            (&frontend, member.as_ref(), &self.acceptance),
+            (&frontend, &publisher),
+            (member.as_ref(), &self.acceptance),
             &tls_failures,
             &tasks,
             on_ready,
@@ -396,7 +399,7 @@ impl Node {
         &self,
         options: &NodeOptions,
         control_plane: ControlPlane,
-        frontend: &Frontend,
+        (frontend, publisher): (&Frontend, &Arc<Publisher>),
         collectors: &Collectors,
         member: Option<&ServingMember>,
         tasks: &Tasks,
@@ -417,6 +420,7 @@ impl Node {
             node,
             webhooks: collectors.webhooks(),
             frontend: frontend.clone(),
+            publisher: Arc::clone(publisher),
             operator_requests,
             backups,
         };
@@ -450,7 +454,8 @@ impl Node {
 /// Keeps the ports for devices open while this node may serve. Returns only if one cannot be opened.
 async fn serve_devices(
     options: &NodeOptions,
-    (frontend, member, acceptance): (&Frontend, Option<&ServingMember>, &Acceptance),
+    (frontend, publisher): (&Frontend, &Arc<Publisher>),
+    (member, acceptance): (Option<&ServingMember>, &Acceptance),
     tls_failures: &Arc<TlsFailures>,
     tasks: &Tasks,
     on_ready: fn(),
@@ -464,7 +469,14 @@ async fn serve_devices(
         for listener in open_ports(options)? {
             info!(on = %listener.on(), "devices may connect");
             let listener = listener.count_in(Arc::clone(tls_failures));
-            tasks.spawn(ports.track_future(listener.serve(frontend.clone(), close.clone())));
+            let takes_messages = listener.takes_http_messages();
+            let port = HttpPort::new(
+                Arc::clone(publisher),
+                takes_messages,
+                tasks.tracker.clone(),
+                close.clone(),
+            );
+            tasks.spawn(ports.track_future(listener.serve(port, close.clone())));
         }
         tasks.opened.cancel();
         info!("serving");

@@ -38,6 +38,7 @@ pub use event::{
     Accepted, ClientDisconnect, ConnectRequest, Event, InboundPublish, RequestToken,
     SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
 };
+pub use publish::is_reserved;
 
 /// The state of a connection.
 ///

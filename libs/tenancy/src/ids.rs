@@ -162,6 +162,9 @@ impl CredentialId {
 }
 
 impl PrincipalId {
+    /// The writer of all messages that are published through the REST API.
+    pub const API: Self = Self(*b"tessera-rest-api");
+
     /// The principal of a device without a credential, which a token issuer, an authority or a login webhook names.
     pub fn of_object(object: ObjectId, username: &DeviceUsername) -> Self {
         Self(ending_with(&object.0[..OBJECT_LEN], username))

@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use anyhow::Context as _;
 use bytes::{Bytes, BytesMut};
 use serde::Serialize;
+use serde_json::json;
 use tessera_mqtt::{
     ClientId, Connect, Message, MqttString, Packet, PacketId, Password, Publish, Qos, Subscribe,
     SubscribeFilter, SubscriptionOptions, TopicName, Unsubscribe, UnsubscribeFilter, Will, encode,
@@ -15,10 +17,13 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::tenant::User;
 use crate::client::VERSION;
+use crate::http_client::HttpTarget;
 use crate::target::Target;
 
 /// Clients that do the same.
 const CLIENTS: usize = 8;
+/// The same over HTTP, where each waits for its response.
+const HTTP_CLIENTS: usize = 64;
 /// Bytes of one write, at least.
 const WRITE_BYTES: usize = 4_096;
 /// The payload of [`Shape::LargeStoredMessages`].
@@ -40,6 +45,7 @@ pub(super) enum Shape {
     LargePackets,
     LargeStoredMessages,
     Rest,
+    HttpPublishes,
 }
 
 /// Running load. It has a thread of its own, so that the quiet tenant's clients do not wait for it in this process.
@@ -62,7 +68,7 @@ enum Act {
 }
 
 impl Noise {
-    pub(super) fn start(shape: Shape, User { devices, api }: &User) -> anyhow::Result<Self> {
+    pub(super) fn start(shape: Shape, User { devices, api, http }: &User) -> anyhow::Result<Self> {
         let acts = shape
             .acts()?
             .into_iter()
@@ -96,6 +102,13 @@ impl Noise {
                 }
             });
         }
+        if shape == Shape::HttpPublishes {
+            flood_http(
+                &runtime,
+                http.as_ref().context("the ready file has no http_url")?,
+                &rounds,
+            )?;
+        }
         Ok(Self { runtime, rounds })
     }
 
@@ -107,6 +120,11 @@ impl Noise {
 }
 
 impl Shape {
+    /// Whether any broker can be given this load.
+    pub(super) const fn is_mqtt(self) -> bool {
+        !matches!(self, Self::Rest | Self::HttpPublishes)
+    }
+
     /// How many clients do what.
     fn acts(self) -> anyhow::Result<Vec<(usize, Act)>> {
         let flood = |bytes, qos| repeat(&[publish(message("t", bytes, qos)?)]);
@@ -156,6 +174,7 @@ impl Shape {
                 ]
             }
             Self::Rest => Vec::new(),
+            Self::HttpPublishes => vec![(1, Act::Read)],
         })
     }
 }
@@ -212,6 +231,33 @@ impl Act {
             }
         }
     }
+}
+
+/// Half of the clients send single messages, and the others full batches.
+fn flood_http(
+    runtime: &Runtime,
+    target: &HttpTarget,
+    rounds: &Arc<AtomicU64>,
+) -> anyhow::Result<()> {
+    let message = json!({"topic": "t", "payload": "x".repeat(16)});
+    let batch = json!({"messages": vec![&message; 100]});
+    for (path, body) in [("/v1/messages", &message), ("/v1/messages/batch", &batch)] {
+        let request = target.request(path, &body.to_string(), None)?;
+        for _ in 0..HTTP_CLIENTS / 2 {
+            let (target, request, rounds) = (target.clone(), request.clone(), Arc::clone(rounds));
+            runtime.spawn(async move {
+                loop {
+                    if let Ok(mut client) = target.connect().await {
+                        while client.send(&request).await.is_ok() {
+                            rounds.fetch_add(1, Ordering::Relaxed);
+                        }
+                    }
+                    tokio::task::yield_now().await;
+                }
+            });
+        }
+    }
+    Ok(())
 }
 
 fn repeat(packets: &[Packet]) -> anyhow::Result<Act> {

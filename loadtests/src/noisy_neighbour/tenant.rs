@@ -7,11 +7,12 @@ use std::time::Duration;
 use serde::Deserialize;
 use tessera_sdk::rest::{self, TenantClient, Wait};
 use tessera_sdk::types::{
-    ApiKeyCreate, CredentialCreate, QuotaOverride, QuotasPut, Role, TenantEnsure,
+    ApiKeyCreate, CredentialCreate, QuotaOverride, QuotasPut, Role, TenantEnsure, TenantPatch,
 };
 use tessera_tenancy::LimitCode;
 
 use crate::compare::broker::Broker;
+use crate::http_client::HttpTarget;
 use crate::target::{Target, TargetOptions};
 
 /// How long the removal of a tenant's data may take. It would disturb the next measurement.
@@ -19,20 +20,22 @@ const DELETION_MAX: Duration = Duration::from_secs(120);
 
 /// A running Tessera.
 #[derive(Debug)]
-pub(super) struct Installation {
+pub(crate) struct Installation {
     platform: rest::Client,
     broker: Target,
+    http_url: Option<String>,
 }
 
 #[derive(Deserialize)]
 struct ReadyFile {
     api_url: String,
     platform_api_key: String,
+    http_url: Option<String>,
 }
 
 #[derive(Debug)]
-pub(super) struct Tenant {
-    pub(super) user: User,
+pub(crate) struct Tenant {
+    pub(crate) user: User,
     slug: String,
     /// With the platform's key.
     managed: TenantClient,
@@ -40,10 +43,12 @@ pub(super) struct Tenant {
 
 /// Somebody who uses a broker.
 #[derive(Debug, Clone)]
-pub(super) struct User {
-    pub(super) devices: Target,
+pub(crate) struct User {
+    pub(crate) devices: Target,
     /// With the tenant's own key. `None`: the broker has no REST API.
     pub(super) api: Option<TenantClient>,
+    /// With the login of `devices`. `None`: the broker takes no messages over HTTP.
+    pub(crate) http: Option<HttpTarget>,
 }
 
 impl User {
@@ -57,22 +62,38 @@ impl User {
             password: None,
             pids: vec![broker.pid],
         };
-        Self { devices, api: None }
+        Self {
+            devices,
+            api: None,
+            http: None,
+        }
+    }
+}
+
+impl Tenant {
+    pub(crate) async fn switch_on_event_log(&self) -> anyhow::Result<()> {
+        let patch = TenantPatch {
+            settings: Some([("event_log".to_owned(), Some("on".to_owned()))].into()),
+            ..TenantPatch::default()
+        };
+        self.managed.update(&patch, None, Wait::Applied).await?;
+        Ok(())
     }
 }
 
 impl Installation {
-    pub(super) fn open(ready_file: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn open(ready_file: &Path) -> anyhow::Result<Self> {
         let broker = TargetOptions::from_ready_file(ready_file)?;
         let file: ReadyFile = serde_json::from_slice(&std::fs::read(ready_file)?)?;
         let platform = rest::Client::builder(file.api_url).api_key(file.platform_api_key);
         Ok(Self {
             platform: platform.build()?,
             broker,
+            http_url: file.http_url,
         })
     }
 
-    pub(super) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
+    pub(crate) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
         let slug = format!("{name}-{}", std::process::id());
         let ensure = TenantEnsure {
             plan: plan.to_owned(),
@@ -83,9 +104,14 @@ impl Installation {
             .ensure_tenant(&slug, &ensure, Wait::Committed)
             .await?;
         let managed = self.platform.tenant(&slug);
+        let devices = self.devices(&managed).await?;
         let user = User {
             api: Some(self.viewer(&managed).await?.tenant(&slug)),
-            devices: self.devices(&managed).await?,
+            http: self
+                .http_url
+                .as_deref()
+                .map(|url| HttpTarget::new(url, &devices)),
+            devices,
         };
         Ok(Tenant {
             user,
@@ -108,7 +134,7 @@ impl Installation {
         Ok(())
     }
 
-    pub(super) async fn delete_tenant(&self, tenant: Tenant) -> anyhow::Result<()> {
+    pub(crate) async fn delete_tenant(&self, tenant: Tenant) -> anyhow::Result<()> {
         if let Some(operation) = tenant.managed.begin_delete(Wait::Applied).await?.operation {
             let platform = &self.platform;
             platform.finished_operation(operation, DELETION_MAX).await?;

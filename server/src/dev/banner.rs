@@ -98,6 +98,10 @@ impl Banner<'_> {
             )?;
             writeln!(out, "  WebSocket     ws://{mqtt_host}:{ws_port}/mqtt")?;
             writeln!(out, "  and over TLS  wss://{mqtt_host}:{wss_port}/mqtt")?;
+            writeln!(
+                out,
+                "  HTTP publish  http://{mqtt_host}:{ws_port}/v1/messages"
+            )?;
         }
         for tenant in tenants {
             let names: Vec<&str> = tenant

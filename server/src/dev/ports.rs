@@ -218,7 +218,7 @@ mod tests {
             .choose_all(&args(other_mqtt, other_api), &mut state)
             .unwrap();
         let (first, second) = (numbers(&first), numbers(&second));
-        assert_eq!((first.len(), second.len()), (14, 14));
+        assert_eq!((first.len(), second.len()), (16, 16));
         assert!(first.is_disjoint(&second), "{first:?} {second:?}");
         assert!(first.iter().all(|port| *port < 32_768), "{first:?}");
     }

@@ -34,8 +34,14 @@ pub(crate) struct Ready {
     user: User,
     /// The ports for MQTT over plain TCP of all nodes, in the order of `node_pids`.
     mqtt_ports: Vec<u16>,
-    /// The same for WebSocket and for messages over HTTP.
-    ws_ports: Vec<u16>,
+    /// Where the first node takes messages over HTTP.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    http_url: Option<String>,
+    /// The same over TLS. Clients must trust `ca_file`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    https_url: Option<String>,
+    /// The same as `http_url` for all nodes, in the order of `node_pids`.
+    http_urls: Vec<String>,
     node_pids: Vec<u32>,
     control_pid: u32,
     /// `None` with `--database-url`.
@@ -60,6 +66,8 @@ impl Ready {
         pids: Pids,
     ) -> Option<Self> {
         let tenant = context.tenant(None)?;
+        let ports = context.other_ports.as_ref();
+        let url = |scheme: &str, port: u16| format!("{scheme}://{}:{port}", context.mqtt_host);
         Some(Self {
             api_url: context.api_url.clone(),
             api_tls_url: context.api_tls_url.clone(),
@@ -73,7 +81,9 @@ impl Ready {
             organization: ORGANIZATION,
             user: user.clone(),
             mqtt_ports: context.mqtt_ports().collect(),
-            ws_ports,
+            http_url: ports.map(|ports| url("http", ports.ws_port)),
+            https_url: ports.map(|ports| url("https", ports.wss_port)),
+            http_urls: ws_ports.into_iter().map(|port| url("http", port)).collect(),
             node_pids: pids.nodes,
             control_pid: pids.control,
             postgres_pid: pids.postgres,
@@ -168,7 +178,9 @@ mod tests {
             "organization": "demo",
             "user": {"email": "demo@example.com", "password": "0123"},
             "mqtt_ports": [1883],
-            "ws_ports": [8083],
+            "http_url": "http://127.0.0.1:8083",
+            "https_url": "https://127.0.0.1:8084",
+            "http_urls": ["http://127.0.0.1:8083"],
             "node_pids": [3],
             "control_pid": 2,
             "postgres_pid": null,

@@ -16,7 +16,7 @@ pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(get_endpoints)))
 }
 
-/// Gets the addresses at which a tenant's devices connect.
+/// Gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/endpoints", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug")),
     responses((status = 200, body = Endpoints, description = "The addresses")))]
@@ -29,6 +29,10 @@ async fn get_endpoints(
     tx.commit().await?;
     for endpoint in &mut endpoints.data {
         endpoint.url = endpoint.url.replace(TENANT_IN_HOST, tenant.slug.as_str());
+        endpoint.http_url = endpoint
+            .http_url
+            .take()
+            .map(|url| url.replace(TENANT_IN_HOST, tenant.slug.as_str()));
         endpoint.host = endpoint.host.replace(TENANT_IN_HOST, tenant.slug.as_str());
     }
     Ok(Json(endpoints))

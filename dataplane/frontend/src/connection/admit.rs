@@ -7,7 +7,7 @@ use tessera_limits::{ConnectionPermit, TenantLimits};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
-use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId};
+use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId, is_http_client};
 
 use super::Connection;
 use super::completions::detail_of;
@@ -22,7 +22,7 @@ pub(super) struct Connecting<'a> {
 }
 
 impl Connection {
-    /// Checks the protocol version and the rates. Nothing of the tenant is loaded for a client that is refused here.
+    /// Checks the protocol version, the client identifier and the rates. Nothing of the tenant is loaded for a client that is refused here.
     pub(super) fn admit(
         &self,
         limits: &TenantLimits,
@@ -30,18 +30,21 @@ impl Connection {
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let allowed = limits.settings().protocol_versions;
-        if !is_allowed(request.connect.version, allowed) {
+        let is_inner = self.peer.http().is_some();
+        if !is_inner && !is_allowed(request.connect.version, allowed) {
             let text = "the tenant does not allow this version of MQTT";
             let violation = Violation::new(ReasonCode::UnsupportedProtocolVersion, text);
             return Err(Refusal::from(
                 &violation.of_limit("protocol_versions", allowed.as_str()),
             ));
         }
+        let client_id = request.client_id.as_ref().map(ClientId::as_bytes);
+        if !is_inner && client_id.is_some_and(is_http_client) {
+            let text = "client identifiers that begin with $http- are reserved for the server";
+            return Err(Refusal::new(ReasonCode::ClientIdentifierNotValid, text));
+        }
         // With the principal, so that no other credential can use up the connections of a client.
-        let client = request
-            .client_id
-            .as_ref()
-            .map(|id| (principal, id.as_bytes()));
+        let client = client_id.map(|id| (principal, id));
         let clock = self.state.clock;
         let admitted = limits.admit_connect(client, clock.instant_at(clock.now()));
         admitted.map_err(|refusal| Refusal {

@@ -32,6 +32,7 @@ use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
 use super::turn::{CONNECT_COST, STORED_CONNECT_COST};
 use super::{Connection, End, WritePosition};
+use crate::http_login::HttpLogin;
 use crate::outbox::bounds::OUTBOX_BOUNDS;
 use crate::outbox::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
@@ -183,6 +184,10 @@ impl Connection {
             None => self.log_in(&request).await?,
         };
         span.record("tessera.tenant", display(device.identity.tenant));
+        if self.peer.http().is_some() {
+            let login = HttpLogin::new(&self.state, &device);
+            self.stream.note_login(login.ok_or_else(not_authorized)?);
+        }
         if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
             return Ok(Served::Elsewhere(device.identity.tenant));
         }

@@ -9,7 +9,7 @@ use tokio_tungstenite::tungstenite::http::HeaderMap;
 ///
 /// Each proxy appends the address that it has seen, and the client may have sent any beginning. So the list is read from
 /// its end, up to the first address that is not a proxy's.
-pub(super) fn client(headers: &HeaderMap, proxies: &[IpNet]) -> Option<SocketAddr> {
+pub(crate) fn client(headers: &HeaderMap, proxies: &[IpNet]) -> Option<SocketAddr> {
     let lines = headers.get_all("x-forwarded-for").iter().rev();
     let entries = lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b','));
     let mut client = None;

@@ -375,7 +375,8 @@ fn level_count(topic: &TopicName) -> usize {
         .count()
 }
 
-fn is_reserved(topic: &TopicName) -> bool {
+/// Whether a topic belongs to the server, so that no client may publish to it.
+pub fn is_reserved(topic: &TopicName) -> bool {
     let first = topic.levels().next();
     first.is_some_and(|first| RESERVED_FIRST_LEVELS.contains(&first))
 }

@@ -222,6 +222,10 @@ async fn sign_in_at_a_provider(t: &mut Trial<'_>, setup: &Setup) {
 
 #[rustfmt::skip]
 async fn orders_to_nodes(t: &mut Trial<'_>) {
+    let message = json!({"topic": "a/b", "payload": t.secret("payload of a message")});
+    t.write("publish_message", &format!("{T}/messages"), message.clone(), &["TO +messages"]).await;
+    t.write("publish_batch", &format!("{T}/messages/batch"), json!({"messages": [message]}), &["TO +messages"]).await;
+    assert_eq!(t.last["after"], json!({"count": 1, "first_topic": "a/b"}));
     let client = format!("{T}/clients/pump-1");
     t.write("put_subscription", &format!("{client}/subscriptions/a%2F%23"), json!({"qos": 1}), &["TO +clients/pump-1"]).await;
     assert_eq!(t.last["after"], json!({"filter": "a/#", "qos": 1}));

@@ -1,0 +1,10 @@
+//! A port on loopback before a real front end. `rig` has both, and clients for HTTP and MQTT.
+
+mod certificates;
+mod connections;
+mod document;
+mod limits;
+mod publishes;
+mod requests;
+mod rig;
+mod rights;
