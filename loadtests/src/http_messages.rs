@@ -186,7 +186,7 @@ impl Publisher {
                 Self::Mqtt(client) => {
                     client
                         .publish_burst(TOPIC, payload.as_bytes(), count)
-                        .await?
+                        .await?;
                 }
                 Self::Http(client, target) => {
                     let key = key_prefix.map(|prefix| format!("{prefix}-{}", waits.len()));

@@ -102,9 +102,19 @@ async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream(
         (&false.into(), &"server_failed".into())
     );
 
+    recover_and_resend(&sandbox, (&healthy, &failing), &streamed).await;
+    dev.stop().await;
+}
+
+/// The failing webhook gets its backlog when it works again, and the healthy one gets everything a second time.
+async fn recover_and_resend(
+    sandbox: &Sandbox,
+    (healthy, failing): (&Receiver, &Receiver),
+    streamed: &[Event],
+) {
     let call = async |operation: &str, more: &str| {
         run(
-            &sandbox,
+            sandbox,
             &format!("api {operation} tenant=demo event_webhook={more}"),
         )
         .await
@@ -122,14 +132,13 @@ async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream(
         &format!("failing after={}", status["cursor"].as_str().unwrap()),
     )
     .await;
-    failing.until_it_has(&streamed).await;
+    failing.until_it_has(streamed).await;
 
     let is_idle = async || call("get_event_webhook_status", "healthy").await["backlog"] == 0;
     until("the webhook has no backlog", is_idle).await;
     healthy.accepted.lock().unwrap().clear();
     call("resend_events", "healthy from_time=2020-01-01T00:00:00Z").await;
-    healthy.until_it_has(&streamed).await;
-    dev.stop().await;
+    healthy.until_it_has(streamed).await;
 }
 
 /// It is long, so that the burst is more than a queue in memory takes.

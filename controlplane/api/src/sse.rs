@@ -109,7 +109,7 @@ impl Sse {
         tasks.spawn(async move {
             let refused = first_refusal(|| self.check_caller(tenant, scope));
             let sending = stopping.run_until_cancelled(send(frames, refused, &sender));
-            if let Some(Err(error)) = sending.await {
+            if let Some(Err(error)) = Box::pin(sending).await {
                 let last = Frame::problem(&self.problem(&error));
                 let sending = sender.send_timeout(last, FRAME_LIMIT);
                 stopping.run_until_cancelled(sending).await;

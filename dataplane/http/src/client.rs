@@ -156,9 +156,9 @@ impl Client {
             }
         }
         self.with(|protocol| {
-            sendable
-                .into_iter()
-                .for_each(|outgoing| protocol.publish(outgoing))
+            for outgoing in sendable {
+                protocol.publish(outgoing);
+            }
         });
         let sending = Sending {
             client: self,

@@ -215,7 +215,7 @@ impl Protocol {
                 self.end(
                     reason_string
                         .as_ref()
-                        .map_or(reason.name(), MqttString::as_str),
+                        .map_or_else(|| reason.name(), MqttString::as_str),
                 );
             }
             Packet::Connect(_)

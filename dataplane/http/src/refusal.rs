@@ -84,6 +84,6 @@ pub(crate) fn of_reason(
     MessageError {
         limit: limit.map(str::to_owned),
         retry_after_seconds,
-        ..MessageError::new(code, text.map_or(reason.name(), MqttString::as_str))
+        ..MessageError::new(code, text.map_or_else(|| reason.name(), MqttString::as_str))
     }
 }

@@ -121,7 +121,7 @@ impl Request {
         client.with(|protocol| {
             protocol
                 .subscriptions
-                .expect(&self.response_topic, wanted, waiter)
+                .expect(&self.response_topic, wanted, waiter);
         });
         let result = client.publish(vec![self.message], deadline).await?.pop();
         drop(memory);

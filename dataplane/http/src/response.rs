@@ -91,7 +91,7 @@ pub(crate) fn received(message: &Message) -> Bytes {
         match property {
             ForwardedProperty::ContentType(text) => shown["content_type"] = text.into(),
             ForwardedProperty::User(name, value) => {
-                pairs.push(json!({"name": name, "value": value}))
+                pairs.push(json!({"name": name, "value": value}));
             }
             ForwardedProperty::PayloadFormat(_)
             | ForwardedProperty::ResponseTopic(_)

@@ -143,6 +143,7 @@ impl Node {
             server_names: sent.server_name.map(str::to_owned).into_iter().collect(),
             certificates: sent.certificates.clone(),
             is_passed_on: false,
+            http: None,
         }));
         let attempt = Attempt {
             peer: &peer,

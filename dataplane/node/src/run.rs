@@ -256,15 +256,20 @@ impl Node {
             () = config_failed.cancelled() => Err(NodeError::ConfigDisk),
             cause = fenced.wait_for(Option::is_some) => Err(fence_error(cause.ok().as_deref())),
         };
+        self.stop(&frontend, member.as_ref(), tasks).await;
+        outcome
+    }
+
+    async fn stop(&self, frontend: &Frontend, member: Option<&ServingMember>, tasks: Tasks) {
         info!(node = %self.identity.node, "stopping");
         tasks.stopping.cancel();
         // Before the front end stops: a leader needs it to end node sessions and to publish wills.
-        if let Some(member) = &member {
+        if let Some(member) = member {
             member.withdraw().await;
         }
         // Without a disk, no session can be detached. The node only tells its devices, and then ends as in a crash.
         let gives_up = async {
-            drop(fenced.wait_for(Option::is_some).await);
+            drop(self.engine.fenced().wait_for(Option::is_some).await);
             tokio::time::sleep(FENCED_SHUTDOWN_MAX).await;
         };
         tokio::select! {
@@ -272,7 +277,6 @@ impl Node {
             () = gives_up => {}
         }
         tasks.end().await;
-        outcome
     }
 
     fn serve_cluster(&self, frontend: &Frontend, tasks: &Tasks) -> Option<ServingMember> {

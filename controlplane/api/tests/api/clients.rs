@@ -25,7 +25,8 @@ impl AnsweringNode {
         node: u64,
         answer: impl Fn(&NodeRequest) -> NodeResponse + Send + Sync + 'static,
     ) -> Self {
-        Self::start_between(rig, rig, node, answer).await
+        let answering = Self::start_between(rig, rig, node, answer).await;
+        answering.staying_live(rig, node)
     }
 
     /// One that polls one control plane, and sends its responses to another.
@@ -48,7 +49,7 @@ impl AnsweringNode {
     }
 
     /// The same node, which also reports every second. Otherwise it counts as live for ten seconds only.
-    pub(crate) fn staying_live(self, rig: &Rig, node: u64) -> Self {
+    fn staying_live(self, rig: &Rig, node: u64) -> Self {
         let (client, url) = (rig.client.clone(), rig.url.clone());
         Self(tokio::spawn(async move {
             let _answering = self;

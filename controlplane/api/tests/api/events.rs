@@ -34,9 +34,7 @@ pub(crate) async fn event_node(
         NodeRequestKind::Serves => NodeResponse::Done,
         _ => NodeResponse::Unavailable,
     };
-    AnsweringNode::start(rig, node, respond)
-        .await
-        .staying_live(rig, node)
+    AnsweringNode::start(rig, node, respond).await
 }
 
 /// Its events have the sequence numbers after `gone`, up to `end`. Odd ones are about the client `a`, even ones about `b`.
@@ -353,7 +351,7 @@ async fn presence_is_listed_and_found_by_any_identifier() {
             other => panic!("{other:?}"),
         };
         EventResponse::Presence(PresencePage {
-            clients: known.iter().cloned().filter(is_wanted).collect(),
+            clients: known.iter().filter(|one| is_wanted(one)).cloned().collect(),
             examined_until: None,
         })
     })

@@ -353,4 +353,5 @@ async fn the_receivers_of_all_nodes_count_once_and_the_node_with_the_connection_
     let expected = json!({"clients": 3, "online": 2, "offline": 1, "groups": 1, "complete": true, "nodes_missing": 1,
         "data": [one("one", true), one("two", true), one("stored", false)]});
     assert_eq!(rig.get(&path).expect(200).await.json(), expected);
+    drop(nodes);
 }

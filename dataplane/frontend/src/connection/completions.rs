@@ -61,7 +61,7 @@ pub(crate) enum PublishError {
     NotStored(#[from] DeliveryError),
     /// The message was refused, but its packet identifier is still in use.
     #[error(transparent)]
-    NotReleased(#[from] SessionError),
+    RefusalNotStored(#[from] SessionError),
 }
 
 /// The answer to a PUBLISH.

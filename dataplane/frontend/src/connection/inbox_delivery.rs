@@ -343,7 +343,16 @@ impl Connection {
         };
         let is_repeated = session.inbox.repeated_qos2(&self.state, publish).is_some();
         let (inbox, session) = (self.state.inbox.clone(), session.inbox.session.clone());
-        let numbered = inbox.qos2_publishing(&session, id);
+        let numbered = async {
+            match is_repeated {
+                true => {
+                    inbox
+                        .qos2_publishing_again(&session, id, &publish.message)
+                        .await
+                }
+                false => inbox.qos2_publishing(&session, id).await,
+            }
+        };
         let numbered = self.write_during(numbered).await;
         self.now = self.state.clock.now();
         self.complete_ready()?;

@@ -97,7 +97,8 @@ impl Connection {
             let outcome = PublishOutcome::refused(reason, text);
             match (publish.ticket, repeated) {
                 (Some(ticket), Some(id)) => {
-                    session.refuse_repeated(&self.state, (ticket, id), outcome, self.now);
+                    let repeated = (ticket, id, &publish.message);
+                    session.refuse_repeated(&self.state, repeated, outcome, self.now);
                 }
                 (Some(ticket), None) => self.complete_publish(ticket, outcome)?,
                 (None, _) => {}
@@ -301,7 +302,8 @@ impl Connection {
                     (false, true) => OnRefusal::Drop,
                     (false, false) => OnRefusal::Disconnect,
                 };
-                session.store_qos2(&self.state, ticket, &qos2, pending_ack, on_refusal);
+                let publish = (&qos2, &publication.message);
+                session.store_qos2(&self.state, ticket, publish, pending_ack, on_refusal);
             }
             (Some(ticket), None) if is_waiting => {
                 session.store(&self.state, ticket, pending_ack, is_v5);
@@ -374,20 +376,20 @@ impl Session {
         });
     }
 
-    /// Frees the packet identifier before the refusal leaves. Otherwise the client's next message with that identifier would
+    /// Stores the refusal before it leaves. Otherwise the client's next message with that identifier would
     /// get the number of this one, and receivers would drop it.
     fn refuse_repeated(
         &mut self,
         state: &Arc<FrontendState>,
-        (ticket, id): (Ticket, PacketId),
+        (ticket, id, message): (Ticket, PacketId, &Message),
         outcome: PublishOutcome,
         since: Duration,
     ) {
-        let released = self.inbox.released(state, id);
+        let recorded = self.inbox.qos2_refused(state, id, message);
         self.completions.push(async move {
             Completion::Publish {
                 ticket,
-                outcome: released.await.map(|()| outcome).map_err(PublishError::from),
+                outcome: recorded.await.map(|()| outcome).map_err(PublishError::from),
                 waiting_bytes: 0,
                 since,
             }
@@ -400,7 +402,7 @@ impl Session {
         &mut self,
         state: &Arc<FrontendState>,
         ticket: Ticket,
-        qos2: &Qos2Publish,
+        (qos2, message): (&Qos2Publish, &Message),
         pending_ack: PendingAck,
         on_refusal: OnRefusal,
     ) {
@@ -423,7 +425,7 @@ impl Session {
             sender.send(outcome).unwrap_or_default();
             task_state.tenants.release(tenant);
         });
-        let released = self.inbox.released(state, qos2.id);
+        let recorded = self.inbox.qos2_refused(state, qos2.id, message);
         let outcome = async move {
             outcome
                 .await
@@ -436,7 +438,7 @@ impl Session {
             let outcome = match stored.await {
                 Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
                 // After a refusal the client uses the packet identifier for another message.
-                Err(DeliveryError::Refused(refused)) if on_refusal == OnRefusal::Tell => released
+                Err(DeliveryError::Refused(refused)) if on_refusal == OnRefusal::Tell => recorded
                     .await
                     .map(|()| refusal_of(&refused))
                     .map_err(PublishError::from),

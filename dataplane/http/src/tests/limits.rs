@@ -150,7 +150,7 @@ async fn a_tenant_has_1000_requests_of_each_kind_at_once_and_its_neighbour_has_i
             rig.send(&call.clone().by("beta.stranger")).await.summary(),
             passed
         );
-        permits.pop();
+        assert!(permits.pop().is_some());
         assert_eq!(rig.send(&call).await.summary(), passed);
     }
 }

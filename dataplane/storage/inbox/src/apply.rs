@@ -294,8 +294,10 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
             sequence,
             mark,
         } => acknowledge::mark(change, *fence, *sequence, *mark),
-        Command::Publishing { fence, id } => publish::publishing(change, *fence, *id),
+        Command::Publishing { fence, id } => publish::publishing(change, *fence, *id, None),
+        Command::PublishingAgain(packet) => publish::publishing_again(change, packet),
         Command::PublishReceived { fence, id } => publish::received(change, *fence, *id),
+        Command::PublishRefused(packet) => publish::refused(change, packet),
         Command::PublishReleased { fence, id } => publish::released(change, *fence, *id),
         Command::EndWill {
             client,

@@ -176,8 +176,11 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
         Row::Block(block) => moved(block).map(|block| (Row::Block(block), value.to_vec())),
         Row::BlockRefs(block) => moved(block).map(|block| (Row::BlockRefs(block), value.to_vec())),
         Row::Queue { .. } => Batch::for_backup(value, INDEX_OFFSET).map(|value| (row, value)),
+        Row::Received { .. } => match without_refused(value) {
+            Some(received) if received.0.is_empty() => return Ok(None),
+            received => received.map(|received| (row, received.encode())),
+        },
         Row::Session { .. }
-        | Row::Received { .. }
         | Row::Subscription { .. }
         | Row::Mark { .. }
         | Row::Due { .. }
@@ -187,6 +190,13 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     };
     let (row, value) = converted.ok_or_else(|| RowError::undecodable("row of a session"))?;
     Ok(Some((row.key(tenant), value)))
+}
+
+/// Refused publishes are left out, because a cluster of a lower level could not read them.
+fn without_refused(value: &[u8]) -> Option<ReceivedRow> {
+    let mut received = ReceivedRow::decode(value)?;
+    received.0.retain(|known| !known.state.is_refused());
+    Some(received)
 }
 
 /// A page of a backup in which sessions and messages expire so much later. `None`: it cannot be read.

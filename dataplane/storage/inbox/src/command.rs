@@ -374,16 +374,14 @@ impl<'a> Command<'a> {
                 sequence,
                 mark,
             } => write_mark(out, *fence, *sequence, *mark),
-            Self::Publishing { fence, id } => {
-                fence.write(out.u8(kind::PUBLISHING)).u16(*id);
-            }
+            Self::Publishing { fence, id } => write_id(out, kind::PUBLISHING, *fence, *id),
             Self::PublishingAgain(packet) => packet.write(out.u8(kind::PUBLISHING_AGAIN)),
             Self::PublishRefused(packet) => packet.write(out.u8(kind::PUBLISH_REFUSED)),
             Self::PublishReceived { fence, id } => {
-                fence.write(out.u8(kind::PUBLISH_RECEIVED)).u16(*id);
+                write_id(out, kind::PUBLISH_RECEIVED, *fence, *id);
             }
             Self::PublishReleased { fence, id } => {
-                fence.write(out.u8(kind::PUBLISH_RELEASED)).u16(*id);
+                write_id(out, kind::PUBLISH_RELEASED, *fence, *id);
             }
             Self::EndWill {
                 client,
@@ -415,6 +413,10 @@ impl From<&Command<'_>> for Submission {
 
 fn write_without_fields(out: &mut Writer, kind: u8) {
     out.u8(kind);
+}
+
+fn write_id(out: &mut Writer, kind: u8, fence: Fence<'_>, id: u16) {
+    fence.write(out.u8(kind)).u16(id);
 }
 
 fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {

@@ -17,7 +17,7 @@ use crate::keys::{
 use crate::queue::{Fetched, Queued};
 use crate::registration::RegistrationRow;
 use crate::rows::{
-    Mark, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
+    Mark, PublishState, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
 };
 use crate::session::{StoredSubscription, SubscriptionState, TenantFigures};
 
@@ -116,7 +116,10 @@ pub(crate) fn received_qos2(
     of: SessionPrefix<'_>,
 ) -> Result<Vec<PacketId>, RowError> {
     let row = received(rows, tenant, of)?;
-    let done = row.0.iter().filter(|received| received.done);
+    let done = row
+        .0
+        .iter()
+        .filter(|received| received.state == PublishState::Delivered);
     Ok(done
         .filter_map(|received| PacketId::new(received.id))
         .collect())

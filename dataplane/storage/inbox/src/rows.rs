@@ -336,13 +336,39 @@ impl Mark {
     }
 }
 
-/// A QoS 2 packet identifier of the client that waits for its PUBREL.
+/// A QoS 2 packet identifier of the client, with the number of its publish.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ReceivedId {
     pub(crate) id: u16,
     pub(crate) number: u64,
+    pub(crate) state: PublishState,
+}
+
+/// How far a QoS 2 publish of the client has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PublishState {
+    /// Some receivers may not have the message yet.
+    Pending,
     /// Every receiver has the message: PUBREC may be sent.
-    pub(crate) done: bool,
+    Delivered,
+    /// The publish was refused, but some receivers may have the message. A client that gets the refusal may use the
+    /// packet identifier for another message. One that does not get it sends the same message again. The checksum of
+    /// topic and payload tells them apart.
+    Refused { checksum: u32 },
+}
+
+impl PublishState {
+    pub(crate) const fn is_refused(self) -> bool {
+        matches!(self, Self::Refused { .. })
+    }
+
+    /// Whether a message that the client has marked as sent again (DUP) is this publish.
+    pub(crate) fn is_repeated_by(self, checksum_of_message: impl FnOnce() -> u32) -> bool {
+        match self {
+            Self::Pending | Self::Delivered => true,
+            Self::Refused { checksum } => checksum == checksum_of_message(),
+        }
+    }
 }
 
 /// All such identifiers of a session, in the order in which they arrived.
@@ -354,9 +380,12 @@ impl ReceivedRow {
         let mut row = Writer::with_capacity(8 + 6 * self.0.len());
         row.u8(FORM).count(self.0.len());
         for received in &self.0 {
-            row.u16(received.id)
-                .varint(received.number)
-                .flag(received.done);
+            row.u16(received.id).varint(received.number);
+            match received.state {
+                PublishState::Pending => row.u8(0),
+                PublishState::Delivered => row.u8(1),
+                PublishState::Refused { checksum } => row.u8(2).u32(checksum),
+            };
         }
         row.finish()
     }
@@ -369,7 +398,14 @@ impl ReceivedRow {
             ids.push(ReceivedId {
                 id: row.u16()?,
                 number: row.varint()?,
-                done: row.flag()?,
+                state: match row.u8()? {
+                    0 => PublishState::Pending,
+                    1 => PublishState::Delivered,
+                    2 => PublishState::Refused {
+                        checksum: row.u32()?,
+                    },
+                    _ => return None,
+                },
             });
         }
         row.end(Self(ids))

@@ -145,6 +145,38 @@ async fn a_refused_qos_2_publish_is_stored_nowhere_and_its_repeat_once() {
     }
 }
 
+/// The server cannot know whether the client has read a refusal before its connection ended.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_qos_2_publish_that_is_sent_again_reaches_nobody_twice() {
+    let harness = Harness::start().await.unhurried();
+    set(&harness, ACME, overflowing(RefusePublisher));
+    away(&harness, ACME, "reader", &["fill", "more"]).await;
+    let mut live = harness.connected(&Hello::new(ACME, "live")).await;
+    live.subscribe("more", Qos::AtLeastOnce).await;
+    let hello = Hello::persistent(ACME, "publisher");
+    let mut publisher = harness.connected(&hello).await;
+    fill(&mut publisher).await;
+    for number in [5, 6] {
+        assert_refused(&publish_twice_assured(&mut publisher, "more", number).await);
+        live.receive().await;
+    }
+    publisher.hang_up().await;
+    drain(&harness, &Hello::persistent(ACME, "reader"), FITTING).await;
+
+    // The second one is another message, whose first transmission was lost.
+    let mut publisher = harness.connected(&hello).await;
+    for (number, payload) in [(5, "y".repeat(LARGE)), (6, "another".to_owned())] {
+        let mut again = Publish::new(message("more", &payload, QOS2), Some(id(number)));
+        again.dup = true;
+        publisher.send(&Packet::Publish(again)).await;
+        assert!(matches!(publisher.next().await, Packet::PubRec(ack) if !ack.reason.is_failure()));
+        release(&mut publisher, number).await;
+    }
+    assert_eq!(live.receive().await.payload.len(), "another".len());
+    live.expect_nothing().await;
+    drain(&harness, &Hello::persistent(ACME, "reader"), 2).await;
+}
+
 /// Some receivers of a large fan-out have the message, and others refused it. After the refusal the client uses
 /// the packet identifier for another message.
 #[tokio::test(flavor = "multi_thread")]

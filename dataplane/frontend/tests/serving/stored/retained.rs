@@ -128,8 +128,16 @@ async fn pages_keep_subtrees_together_and_miss_nothing_while_topics_change() {
     assert_eq!(get(&harness, "a/x", 0).await, None);
 }
 
+fn all(filter: &str) -> StoredRequest {
+    StoredRequest::ListRetained {
+        filter: filter.to_owned(),
+        from: None,
+        limit: 500,
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_payload_is_read_in_parts_and_a_page_is_bounded_in_bytes() {
+async fn a_payload_is_read_in_parts_and_a_list_shows_its_start() {
     let harness = Harness::start().await;
     let large = picture(MIB + 5);
     store(
@@ -184,11 +192,6 @@ async fn a_payload_is_read_in_parts_and_a_page_is_bounded_in_bytes() {
         ],
     )
     .await;
-    let all = |filter: &str| StoredRequest::ListRetained {
-        filter: filter.to_owned(),
-        from: None,
-        limit: 500,
-    };
     let (listed, next) = page(&harness, all("#")).await;
     let [text, large, verbose] = &listed[..] else {
         panic!("{} messages, then {next:?}", listed.len())
@@ -206,7 +209,11 @@ async fn a_payload_is_read_in_parts_and_a_page_is_bounded_in_bytes() {
         (large.next_offset, large.expires_at_ms, &verbose.properties),
         (Some(1_024), None, &None)
     );
+}
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_is_bounded_in_bytes() {
+    let harness = Harness::start().await;
     let payload = Bytes::from(vec![0xff; 1_024]);
     store(
         &harness,

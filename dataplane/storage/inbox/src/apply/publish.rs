@@ -9,31 +9,39 @@ use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
 use crate::bounds::PACKET_IDS_MAX;
-use crate::command::{Fence, Origin};
+use crate::command::{Fence, Origin, Qos2Packet};
 use crate::keys::{Row, SessionPrefix};
 use crate::reply::Reply;
-use crate::rows::{Progress, PublisherRow, ReceivedId, ReceivedRow};
+use crate::rows::{Progress, PublishState, PublisherRow, ReceivedId, ReceivedRow};
 
-/// Gives the packet identifier a number. Asked again, it returns the same number.
+/// Gives the packet identifier a number. Asked again, it returns the same number. After a refusal it does so only for
+/// the same message, whose checksum is `repeated`.
 pub(super) fn publishing(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     id: u16,
+    repeated: Option<u32>,
 ) -> Result<Reply, RowError> {
     let Some(mut session) = change.owned(fence)? else {
         return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
     let mut received = received_of(change, of)?;
-    if let Some(known) = received.0.iter().find(|known| known.id == id) {
-        let number = known.number;
-        return Ok(Reply::Number {
-            number,
-            floor: floor_of(&received, number),
-        });
+    if let Some(known) = received.0.iter().find(|known| known.id == id).copied() {
+        let is_same = match repeated {
+            Some(checksum) => known.state.is_repeated_by(|| checksum),
+            None => !known.state.is_refused(),
+        };
+        if is_same {
+            return Ok(numbered(&received, known.number));
+        }
+        forget(&mut received, known);
     }
     if received.0.len() >= PACKET_IDS_MAX {
-        return Ok(Reply::Full);
+        let Some(oldest) = received.0.iter().position(|known| known.state.is_refused()) else {
+            return Ok(Reply::Full);
+        };
+        received.0.remove(oldest);
     }
     let number = session.publish_next;
     session.publish_next += 1;
@@ -41,13 +49,18 @@ pub(super) fn publishing(
     received.0.push(ReceivedId {
         id,
         number,
-        done: false,
+        state: PublishState::Pending,
     });
     put_received(change, of, &received)?;
-    Ok(Reply::Number {
-        number,
-        floor: floor_of(&received, number),
-    })
+    Ok(numbered(&received, number))
+}
+
+/// The client has marked the publish as sent again (DUP).
+pub(super) fn publishing_again(
+    change: &mut Change<'_>,
+    packet: &Qos2Packet<'_>,
+) -> Result<Reply, RowError> {
+    publishing(change, packet.fence, packet.id, Some(packet.checksum))
 }
 
 /// Every receiver has the message.
@@ -55,6 +68,26 @@ pub(super) fn received(
     change: &mut Change<'_>,
     fence: Fence<'_>,
     id: u16,
+) -> Result<Reply, RowError> {
+    set_state(change, fence, id, PublishState::Delivered)
+}
+
+/// The publish is refused. It keeps its number until the client is known to have got the refusal.
+pub(super) fn refused(change: &mut Change<'_>, packet: &Qos2Packet<'_>) -> Result<Reply, RowError> {
+    let checksum = packet.checksum;
+    set_state(
+        change,
+        packet.fence,
+        packet.id,
+        PublishState::Refused { checksum },
+    )
+}
+
+fn set_state(
+    change: &mut Change<'_>,
+    fence: Fence<'_>,
+    id: u16,
+    state: PublishState,
 ) -> Result<Reply, RowError> {
     let Some(session) = change.owned(fence)? else {
         return Ok(Reply::Stale);
@@ -64,7 +97,7 @@ pub(super) fn received(
     let Some(known) = received.0.iter_mut().find(|known| known.id == id) else {
         return Ok(Reply::Unknown);
     };
-    known.done = true;
+    known.state = state;
     put_received(change, of, &received)?;
     Ok(Reply::Done)
 }
@@ -80,12 +113,27 @@ pub(super) fn released(
     };
     let of = session.prefix(fence.client);
     let mut received = received_of(change, of)?;
-    let before = received.0.len();
-    received.0.retain(|known| known.id != id);
-    if received.0.len() != before {
+    if let Some(known) = received.0.iter().find(|known| known.id == id).copied() {
+        forget(&mut received, known);
         put_received(change, of, &received)?;
     }
     Ok(Reply::Done)
+}
+
+/// Removes a publish whose PUBREC the client has got. PUBRECs leave in the order of the publishes (MQTT-4.6.0-3), so
+/// the client has also got every refusal before it.
+fn forget(received: &mut ReceivedRow, answered: ReceivedId) {
+    received.0.retain(|known| {
+        let is_earlier_refusal = known.state.is_refused() && known.number < answered.number;
+        known.id != answered.id && !is_earlier_refusal
+    });
+}
+
+fn numbered(received: &ReceivedRow, number: u64) -> Reply {
+    Reply::Number {
+        number,
+        floor: floor_of(received, number),
+    }
 }
 
 /// What this shard has stored of the publisher, without the publishes that will not be sent again.
@@ -169,7 +217,7 @@ fn floor_of(received: &ReceivedRow, number: u64) -> u64 {
     let pending = received
         .0
         .iter()
-        .filter(|known| !known.done)
+        .filter(|known| known.state != PublishState::Delivered)
         .map(|known| known.number);
     pending.min().map_or(number, |pending| pending.min(number))
 }

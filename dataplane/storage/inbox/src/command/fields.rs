@@ -3,7 +3,10 @@
 use tessera_store_base::{NodeSession, Reader, Writer};
 use tessera_tenancy::{NodeId, PrincipalId};
 
-use super::{Attach, Fence, Insert, InsertTarget, NewWill, Origin, StoreSession, TakeShared, kind};
+use super::{
+    Attach, Fence, Insert, InsertTarget, NewWill, Origin, Qos2Packet, StoreSession, TakeShared,
+    kind,
+};
 use crate::batch::Delivery;
 use crate::queue::{OverflowPolicy, QueueBounds};
 use crate::reply::Attachment;
@@ -265,4 +268,18 @@ pub(super) fn read_will_end(reader: &mut Reader<'_>) -> Option<WillEnd> {
         2 => WillEnd::PublishedUnlessBack,
         _ => return None,
     })
+}
+
+impl<'a> Qos2Packet<'a> {
+    pub(super) fn write(&self, out: &mut Writer) {
+        self.fence.write(out).u16(self.id).u32(self.checksum);
+    }
+
+    pub(super) fn read(reader: &mut Reader<'a>) -> Option<Self> {
+        Some(Self {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+            checksum: reader.u32()?,
+        })
+    }
 }

@@ -377,6 +377,22 @@ fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
             "010b000263310304 0102",
         ),
         (
+            Command::PublishingAgain(Qos2Packet {
+                fence,
+                id: 1,
+                checksum: 7,
+            }),
+            "0146000263310304 0001 00000007",
+        ),
+        (
+            Command::PublishRefused(Qos2Packet {
+                fence,
+                id: 1,
+                checksum: 7,
+            }),
+            "0147000263310304 0001 00000007",
+        ),
+        (
             Command::PublishReceived { fence, id: 1 },
             "010c000263310304 0001",
         ),

@@ -205,9 +205,10 @@ impl<T, Pick: Fn(LoggedEvent) -> Option<T>> EventWalk<T, Pick> {
 fn begin<T>(head: Option<&HeadRow>, search: EventSearch) -> FoundEvents<T> {
     let (next, gone) = match (head, search.from) {
         (None, from) => (from.unwrap_or(EventCursor::START), None),
-        (Some(head), from) if search.newest_first => {
-            (from.map_or(head.end(), |from| from.min(head.end())), None)
-        }
+        (Some(head), from) if search.newest_first => (
+            from.map_or_else(|| head.end(), |from| from.min(head.end())),
+            None,
+        ),
         (Some(head), None) => (head.oldest(), None),
         (Some(head), Some(from)) => resume(head, from),
     };

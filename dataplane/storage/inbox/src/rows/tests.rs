@@ -23,12 +23,22 @@ fn session() -> SessionRow {
 }
 
 #[test]
+fn received_identifiers_are_golden() {
+    for (state, golden) in [
+        (PublishState::Delivered, "010101020201"),
+        (
+            PublishState::Refused { checksum: 7 },
+            "01010102020200000007",
+        ),
+    ] {
+        let (id, number) = (258, 2);
+        let row = ReceivedRow(vec![ReceivedId { id, number, state }]);
+        assert_eq!(encode_hex(&row.encode()), golden);
+    }
+}
+
+#[test]
 fn values_are_golden() {
-    let received = ReceivedRow(vec![ReceivedId {
-        id: 258,
-        number: 2,
-        done: true,
-    }]);
     let publisher = PublisherRow {
         floor: 1,
         stored: vec![(2, Progress::Complete), (3, Progress::UpTo(b"c".to_vec()))],
@@ -93,7 +103,6 @@ fn values_are_golden() {
         (erased.encode(), "01010203c80105060701"),
         (subscription.encode(), "01012eac02"),
         (Mark::Completed.encode().to_vec(), "0101"),
-        (received.encode(), "010101020201"),
         (publisher.encode(), "0101020200030100 0163"),
         (encode_refs(2), "0100000002"),
         (encode_position(258), "010000000000000102"),
@@ -141,9 +150,14 @@ proptest! {
     }
 
     #[test]
-    fn received_identifiers_read_back(ids: Vec<(u16, u64, bool)>) {
+    fn received_identifiers_read_back(ids: Vec<(u16, u64, Result<bool, u32>)>) {
+        let state = |state| match state {
+            Ok(false) => PublishState::Pending,
+            Ok(true) => PublishState::Delivered,
+            Err(checksum) => PublishState::Refused { checksum },
+        };
         let row = ReceivedRow(
-            ids.into_iter().map(|(id, number, done)| ReceivedId { id, number, done }).collect(),
+            ids.into_iter().map(|(id, number, of)| ReceivedId { id, number, state: state(of) }).collect(),
         );
         prop_assert_eq!(ReceivedRow::decode(&row.encode()), Some(row));
     }

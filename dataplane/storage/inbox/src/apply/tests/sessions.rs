@@ -389,15 +389,11 @@ fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
     let (owners, due) = (Arc::new(Owners::new()), Arc::new(DueTenants::default()));
     let full_scan_due = Arc::<AtomicBool>::default();
     let ended = Arc::<DueTenants>::default();
+    let lists = [&due, &Arc::default(), &ended, &Arc::default()].map(Arc::clone);
     let machine = Machine::new(
         Arc::clone(&owners),
         Arc::default(),
-        [
-            Arc::clone(&due),
-            Arc::default(),
-            Arc::clone(&ended),
-            Arc::default(),
-        ],
+        lists,
         Arc::clone(&full_scan_due),
     );
     let owner = Arc::new(Woken::default());

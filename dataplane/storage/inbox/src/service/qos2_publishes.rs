@@ -1,0 +1,157 @@
+//! QoS 2 messages from the owner of a persistent session. The rules are in `dataplane/PROTOCOLS.md, Exactly once`.
+
+use tessera_mqtt::{ClientId, Message, PacketId};
+use tessera_shard::ReadError;
+use tessera_store_base::PublishOrigin;
+use tessera_tenancy::ClusterLevel;
+
+use super::Inbox;
+use super::owner::{done, refusal};
+use crate::bounds::PACKET_IDS_MAX;
+use crate::command::{Command, Qos2Packet};
+use crate::error::SessionError;
+use crate::query;
+use crate::reply::Reply;
+use crate::session::SessionRef;
+
+impl Inbox {
+    /// The client sent a QoS 2 PUBLISH. Returns the number of this publish. Until PUBREL, the same
+    /// packet identifier gets the same number. So each queue stores the message once, even if it is
+    /// sent again.
+    pub async fn qos2_publishing(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+    ) -> Result<PublishOrigin, SessionError> {
+        let command = Command::Publishing {
+            fence: self.fence(session)?,
+            id: id.get(),
+        };
+        origin_in(&self.command(session, command).await?, session)
+    }
+
+    /// The same for a message that [has begun](Self::qos2_has_begun). It keeps its number also if it was refused.
+    pub async fn qos2_publishing_again(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+        message: &Message,
+    ) -> Result<PublishOrigin, SessionError> {
+        if !self.keeps_refused_publishes() {
+            return self.qos2_publishing(session, id).await;
+        }
+        let command = Command::PublishingAgain(self.qos2_packet(session, id, message)?);
+        origin_in(&self.command(session, command).await?, session)
+    }
+
+    /// Whether an earlier connection has begun to publish this QoS 2 message, which the client has marked as sent again.
+    /// Ask before the message gets its number. The answer is exact, because the attach waited until this node showed
+    /// all that earlier connections did.
+    pub fn qos2_has_begun(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+        message: &Message,
+    ) -> Result<bool, ReadError> {
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let known = self.read(tenant, |rows| {
+            let Some(row) = query::session(rows, tenant, client)? else {
+                return Ok(None);
+            };
+            let received = query::received(rows, tenant, row.prefix(client))?;
+            Ok(received.0.into_iter().find(|known| known.id == id.get()))
+        })?;
+        Ok(known.is_some_and(|known| known.state.is_repeated_by(|| checksum(message))))
+    }
+
+    /// Every receiver has the message. When this returns, PUBREC may be sent. From now on the
+    /// message is not routed again.
+    pub async fn qos2_received(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+    ) -> Result<(), SessionError> {
+        let command = Command::PublishReceived {
+            fence: self.fence(session)?,
+            id: id.get(),
+        };
+        done(&self.command(session, command).await?)
+    }
+
+    /// The publish is refused. When this returns, the refusal may be sent: another message with this packet identifier
+    /// gets another number.
+    pub async fn qos2_refused(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+        message: &Message,
+    ) -> Result<(), SessionError> {
+        if !self.keeps_refused_publishes() {
+            return self.qos2_released(session, id).await;
+        }
+        let command = Command::PublishRefused(self.qos2_packet(session, id, message)?);
+        done(&self.command(session, command).await?)
+    }
+
+    /// PUBREL arrived. When this returns, the packet identifier is free and PUBCOMP may be sent.
+    /// Idempotent.
+    pub async fn qos2_released(
+        &self,
+        session: &SessionRef,
+        id: PacketId,
+    ) -> Result<(), SessionError> {
+        let command = Command::PublishReleased {
+            fence: self.fence(session)?,
+            id: id.get(),
+        };
+        done(&self.command(session, command).await?)
+    }
+
+    fn keeps_refused_publishes(&self) -> bool {
+        self.inner
+            .store
+            .level()
+            .allows(ClusterLevel::REFUSED_PUBLISHES)
+    }
+
+    fn qos2_packet<'a>(
+        &self,
+        session: &'a SessionRef,
+        id: PacketId,
+        message: &Message,
+    ) -> Result<Qos2Packet<'a>, SessionError> {
+        Ok(Qos2Packet {
+            fence: self.fence(session)?,
+            id: id.get(),
+            checksum: checksum(message),
+        })
+    }
+}
+
+fn origin_in(reply: &Reply, session: &SessionRef) -> Result<PublishOrigin, SessionError> {
+    if *reply == Reply::Full {
+        return Err(SessionError::TooManyPacketIds {
+            limit: PACKET_IDS_MAX,
+        });
+    }
+    let Reply::Number { number, floor } = *reply else {
+        return Err(refusal(reply));
+    };
+    Ok(PublishOrigin {
+        client: ClientId::clone(&session.client),
+        incarnation: session.incarnation,
+        number,
+        floor,
+    })
+}
+
+/// It is stored, so its method must stay. Properties are left out, because a client may lower the expiry when it sends
+/// a message again.
+fn checksum(message: &Message) -> u32 {
+    let mut hasher = crc32fast::Hasher::new();
+    hasher.update(message.topic.as_bytes());
+    // No topic has this byte.
+    hasher.update(&[0]);
+    hasher.update(&message.payload);
+    hasher.finalize()
+}
