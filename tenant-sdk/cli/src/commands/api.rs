@@ -18,6 +18,7 @@ use self::document::Operation;
 pub(crate) use self::help::with_operations;
 use self::request::RequestArgs;
 pub(crate) use self::response::print_download;
+use self::response::print_stream;
 use crate::access::AccessArgs;
 use crate::exit::WrongArgument;
 use crate::output::print_text;
@@ -80,7 +81,13 @@ impl ApiCallArgs {
         } else {
             self.access.client()?
         };
-        response::print(&client, operation, request).await
+        match (operation.is_stream(), operation.is_resumable()) {
+            (true, true) => {
+                print_stream(request.resumable_stream(&client, self.request.last_event_id)).await
+            }
+            (true, false) => print_stream(request.stream(&client)).await,
+            (false, _) => response::print(&client, operation, request).await,
+        }
     }
 }
 

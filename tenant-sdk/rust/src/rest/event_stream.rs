@@ -153,6 +153,14 @@ impl<T, O> EventStream<T, O> {
         }
     }
 
+    pub(super) fn resuming_after(self, last_event_id: Option<String>) -> Self {
+        Self {
+            is_resumable: true,
+            last_event_id,
+            ..self
+        }
+    }
+
     pub(super) fn with(mut self, name: &str, value: &str) -> Self {
         self.path = self.path.with(name, value);
         self

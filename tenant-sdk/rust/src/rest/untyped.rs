@@ -8,6 +8,7 @@ use super::call::Call;
 use super::client::{Client, Request, Response};
 use super::download::Download;
 use super::error::Error;
+use super::event_stream::EventStream;
 use super::path::PathAndQuery;
 
 /// A request of any operation.
@@ -42,6 +43,20 @@ impl UntypedRequest {
     /// Reads the response to a GET in parts.
     pub fn download(&self, client: &Client) -> Download<()> {
         Download::new(client, self.path())
+    }
+
+    /// Follows the server-sent events of a GET that cannot be resumed.
+    pub fn stream(&self, client: &Client) -> EventStream<Value, ()> {
+        EventStream::new(client, self.path())
+    }
+
+    /// The same for a stream that resumes. It begins after `last_event_id`, if there is one.
+    pub fn resumable_stream(
+        &self,
+        client: &Client,
+        last_event_id: Option<String>,
+    ) -> EventStream<Value, ()> {
+        self.stream(client).resuming_after(last_event_id)
     }
 
     fn complete(&self, request: Request) -> Result<Request, Error> {

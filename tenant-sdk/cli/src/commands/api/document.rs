@@ -112,6 +112,14 @@ impl Operation {
         self.described["x-list-of"].is_string()
     }
 
+    pub(super) fn is_stream(self) -> bool {
+        self.described["x-stream-of"].is_string()
+    }
+
+    pub(super) fn is_resumable(self) -> bool {
+        self.described["x-resumable"] == true
+    }
+
     pub(super) fn is_repeatable(self) -> bool {
         self.described["x-repeatable"] == true
     }

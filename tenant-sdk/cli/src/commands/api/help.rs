@@ -296,7 +296,9 @@ fn remarks(operation: Operation) -> String {
         .filter(|(applies, _)| *applies)
         .map(|(_, remark)| *remark)
         .collect();
-    if let Some(media_type) = operation.text_type() {
+    if operation.is_stream() {
+        text += "It prints each item as one line of JSON when it arrives.\n";
+    } else if let Some(media_type) = operation.text_type() {
         text += &format!("It prints {media_type}.\n");
     }
     let example = operation.body().map(|body| &body.first("examples")[0]);

@@ -36,6 +36,9 @@ pub(super) struct RequestArgs {
     /// With the same key, the same POST can be repeated for 24 hours and has one effect. Default: a random one.
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
+    /// Begins a stream after the item with this `cursor`.
+    #[arg(long, value_name = "CURSOR")]
+    pub(super) last_event_id: Option<String>,
     /// Returns when the change is stored, without waiting until all nodes apply it.
     #[arg(long)]
     no_wait: bool,
@@ -107,6 +110,11 @@ impl RequestArgs {
                 "--idempotency-key",
                 self.idempotency_key.is_some(),
                 has(IDEMPOTENCY_KEY),
+            ),
+            (
+                "--last-event-id",
+                self.last_event_id.is_some(),
+                operation.is_resumable(),
             ),
         ] {
             if is_given && !is_taken {

@@ -5,10 +5,10 @@ use std::io::{self, IsTerminal as _, Write as _};
 use anyhow::bail;
 use serde_json::{Map, Value};
 use tessera_sdk::rest::untyped::UntypedRequest;
-use tessera_sdk::rest::{Client, Download};
+use tessera_sdk::rest::{Client, Download, EventStream};
 
 use super::document::Operation;
-use crate::output::{escape_bytes, json_text};
+use crate::output::{escape_bytes, json_line, json_text};
 
 /// The member of a page that counts the nodes that did not respond.
 const NODES_MISSING: &str = "nodes_missing";
@@ -27,6 +27,14 @@ pub(super) async fn print(
     }
     if let Some(body) = request.call(client)?.await? {
         writeln!(io::stdout(), "{}", json_text(&body)?)?;
+    }
+    Ok(())
+}
+
+/// Prints each item as one line of JSON when it arrives.
+pub(super) async fn print_stream(mut stream: EventStream<Value, ()>) -> anyhow::Result<()> {
+    while let Some(item) = stream.next().await? {
+        writeln!(io::stdout(), "{}", json_line(&item)?)?;
     }
     Ok(())
 }
