@@ -87,7 +87,7 @@ pub struct EventData {
     pub explanation: Option<String>,
     /// `session.begun`: how long the session lasts without a connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(format = Int64, nullable = false)]
     pub expiry_seconds: Option<u32>,
     /// `subscription.refused`: the topic filter.
     #[serde(default, skip_serializing_if = "Option::is_none")]

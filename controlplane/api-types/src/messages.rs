@@ -28,7 +28,7 @@ pub struct NewMessage {
     pub retain: Option<bool>,
     /// After this time it is not delivered any more.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(minimum = 1)]
+    #[schema(format = Int64, minimum = 1, maximum = 4_294_967_295_u32)]
     pub expiry_seconds: Option<u32>,
     /// The Content Type of MQTT 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -110,7 +110,7 @@ pub struct RetainedMessagePut {
     pub qos: Option<u8>,
     /// After this time it is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(minimum = 1)]
+    #[schema(format = Int64, minimum = 1, maximum = 4_294_967_295_u32)]
     pub expiry_seconds: Option<u32>,
     /// The Content Type of MQTT 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{EventResend, EventWebhook, EventWebhookStatus, WebhookAttempt};
 use tessera_domain::{Scope, Violation};
@@ -21,6 +22,7 @@ use crate::event_requests::{parse_cursor, time_of, unexpected_response};
 use crate::extract::{At, Body, NoBody};
 use crate::read::Read;
 use crate::resource::Resource;
+use crate::write::idempotency_key;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -73,9 +75,11 @@ async fn get_event_webhook_status(
     responses((status = 204, description = "It goes on there")))]
 async fn resend_events(
     read: Read,
+    parts: Parts,
     At((tenant, name)): At<(String, String)>,
     body: Body<EventResend>,
 ) -> Result<StatusCode, ApiError> {
+    idempotency_key(&parts)?;
     let (tenant, webhook) = find_webhook(&read, EventWebhook::WRITE, &tenant, &name).await?;
     let start = start_of(&body.value)?;
     read.record_order(audit_of(&tenant, &name).after(&body.value))
@@ -94,9 +98,11 @@ async fn resend_events(
     responses((status = 200, body = WebhookAttempt, description = "The attempt")))]
 async fn test_event_webhook(
     read: Read,
+    parts: Parts,
     At((tenant, name)): At<(String, String)>,
     _: NoBody,
 ) -> Result<Response, ApiError> {
+    idempotency_key(&parts)?;
     let (tenant, webhook) = find_webhook(&read, EventWebhook::WRITE, &tenant, &name).await?;
     let permit = read.app.webhook_tests.try_acquire(tenant.id)?;
     read.record_order(audit_of(&tenant, &name)).await?;

@@ -1,6 +1,7 @@
 //! `/v1/tenants/{tenant}/retained`: only the nodes have these messages.
 
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{
@@ -23,6 +24,7 @@ use crate::random::random_bytes;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::stored::{check_parameter, no_response, shape};
+use crate::write::idempotency_key;
 
 /// The longest body that sets a message, as for publishing.
 const MESSAGE_BODY_LEN_MAX: usize = 256 * 1024;
@@ -173,9 +175,11 @@ async fn delete_retained_message(
     responses((status = 200, body = PurgeResult, description = "What was removed")))]
 async fn purge_retained_messages(
     read: Read,
+    parts: Parts,
     At(tenant): At<String>,
     body: Body<RetainedPurge>,
 ) -> Result<Response, ApiError> {
+    idempotency_key(&parts)?;
     let RetainedPurge {
         filter,
         dry_run,
