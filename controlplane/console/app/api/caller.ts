@@ -1,0 +1,45 @@
+import { type UseQueryResult, useQuery } from "@tanstack/react-query";
+import { ApiError, type Me, type Whoami } from "tessera-sdk";
+import { CALLER_KEY, cache } from "./cache";
+import { currentClient, hasApiKey, setApiKey } from "./client";
+
+/** Who uses the console. */
+export type Caller = { kind: "user"; user: Me } | { kind: "key"; key: Whoami };
+
+async function readCaller(): Promise<Caller | null> {
+  try {
+    if (hasApiKey()) return { kind: "key", key: (await currentClient().whoami()).data };
+    return { kind: "user", user: (await currentClient().getMe()).data };
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 401) return null;
+    throw error;
+  }
+}
+
+/** Reads the caller, which is `null` if nobody is signed in. */
+export function useCallerRead(): UseQueryResult<Caller | null> {
+  return useQuery({ queryKey: CALLER_KEY, queryFn: readCaller });
+}
+
+/** Call this after each sign-in and sign-out. It discards all that the former caller has read. */
+export async function changeCaller(apiKey?: string): Promise<void> {
+  setApiKey(apiKey);
+  await cache.cancelQueries();
+  cache.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== CALLER_KEY[0] });
+  await cache.fetchQuery({ queryKey: CALLER_KEY, queryFn: readCaller, staleTime: 0 });
+}
+
+/** The caller's scopes in the whole installation. A customer has none. */
+export function platformScopes(caller: Caller): readonly string[] {
+  if (caller.kind === "user") return caller.user.platform_scopes;
+  return caller.key.role.startsWith("platform-") ? caller.key.scopes : [];
+}
+
+/** The caller's scopes in an organization, given by id or slug, and in its tenants. */
+export function organizationScopes(caller: Caller, organization: string | null | undefined): readonly string[] {
+  if (caller.kind === "key") return caller.key.scopes;
+  const membership = caller.user.memberships.find(
+    (one) => one.organization === organization || one.slug === organization,
+  );
+  return [...caller.user.platform_scopes, ...(membership?.scopes ?? [])];
+}

@@ -1,0 +1,23 @@
+import { Tessera } from "tessera-sdk";
+
+/** Pass this to a write that concerns nodes. Its response then says how many nodes have applied it. */
+export const APPLIED = { wait: "applied" } as const;
+
+let client = new Tessera({ url: location.origin });
+let hasKey = false;
+
+/** The client of whoever uses the console. Components get it from `useRead` and `useWrite`. */
+export function currentClient(): Tessera {
+  return client;
+}
+
+/** Whether requests carry an API key instead of the cookie of a user. */
+export function hasApiKey(): boolean {
+  return hasKey;
+}
+
+/** Makes requests carry an API key, or the cookie again. A key is kept only in this page's memory. */
+export function setApiKey(apiKey: string | undefined): void {
+  client = new Tessera({ url: location.origin, apiKey });
+  hasKey = apiKey !== undefined;
+}

@@ -1,0 +1,73 @@
+import { ApiError, type FieldError, TransportError, UnexpectedResponseError } from "tessera-sdk";
+import { sentence } from "../format/text";
+
+/** A form throws this from `send` for a value that it cannot put into a request, such as broken JSON. */
+export class InvalidField extends Error {
+  readonly pointer: string;
+
+  constructor(pointer: string, detail: string) {
+    super(detail);
+    this.pointer = pointer;
+  }
+}
+
+/** An error in words for the user. */
+export interface Failure {
+  /** A request that was `refused` or whose resource is `missing` would end in the same way again. */
+  kind: "refused" | "missing" | "failed";
+  title: string;
+  detail: string;
+  /** What to do next. */
+  advice?: string;
+  requestId?: string;
+}
+
+export function describeFailure(error: unknown): Failure {
+  if (error instanceof ApiError) return describeProblem(error);
+  if (error instanceof TransportError || error instanceof UnexpectedResponseError) {
+    return {
+      kind: "failed",
+      title: "The API cannot be reached",
+      detail: "Devices do not depend on it, and stay connected.",
+      advice: "Check your network, and try again.",
+    };
+  }
+  const detail = sentence(error instanceof Error ? error.message : String(error));
+  return { kind: "failed", title: "This did not work", detail };
+}
+
+function describeProblem({ status, problem }: ApiError): Failure {
+  const detail = sentence(problem.detail);
+  if (problem.missing_scope) {
+    return {
+      kind: "refused",
+      title: "Your role does not allow this",
+      detail: `It needs the scope ${problem.missing_scope}.`,
+      advice: "An owner or an administrator can give you another role.",
+    };
+  }
+  if (status === 404) return { kind: "missing", title: "This was not found", detail };
+  if (status === 412) {
+    const advice = "Reload the page to see their change, and then make yours again.";
+    return { kind: "refused", title: "Somebody else has changed this", detail: "Nothing was saved.", advice };
+  }
+  if (status < 500 && status !== 429) return { kind: "refused", title: "This was refused", detail };
+  const title = status === 429 ? "There were too many requests" : "The server could not do this";
+  return { kind: "failed", title, detail, advice: "Try again in a moment.", requestId: problem.request_id };
+}
+
+/** What is wrong with single members of a request. */
+export function fieldErrors(error: unknown): readonly Omit<FieldError, "code">[] {
+  if (error instanceof InvalidField) return [{ pointer: error.pointer, detail: error.message }];
+  return error instanceof ApiError ? error.errors : [];
+}
+
+/** Gives `null` for a resource that does not exist, where that is no failure. */
+export async function unlessMissing<T>(request: Promise<T>): Promise<T | null> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return null;
+    throw error;
+  }
+}

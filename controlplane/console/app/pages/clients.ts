@@ -1,0 +1,4 @@
+export { ClientPage } from "./clients/ClientPage";
+export { ClientsPage } from "./clients/ClientsPage";
+export { ExplainPage } from "./clients/ExplainPage";
+export { TracePage } from "./clients/TracePage";

@@ -1,0 +1,2 @@
+export { EventsPage } from "./events/EventsPage";
+export { WebhooksPage } from "./events/WebhooksPage";

@@ -1,0 +1,2 @@
+export { LimitsPage } from "./limits/LimitsPage";
+export { TenantSettingsPage } from "./limits/TenantSettingsPage";

@@ -1,0 +1,2 @@
+export { ReceiversPage } from "./messages/ReceiversPage";
+export { RetainedPage } from "./messages/RetainedPage";

@@ -1,0 +1,4 @@
+export { AccountPage } from "./organization/AccountPage";
+export { MembersPage } from "./organization/MembersPage";
+export { OrganizationSettingsPage } from "./organization/OrganizationSettingsPage";
+export { OrganizationTenantsPage } from "./organization/OrganizationTenantsPage";

@@ -1,0 +1,6 @@
+export { LinkPage } from "./sign-in/LinkPage";
+export { ProviderReturnPage } from "./sign-in/ProviderReturnPage";
+export { ResetPage } from "./sign-in/ResetPage";
+export { SignInPage } from "./sign-in/SignInPage";
+export { SignUpPage } from "./sign-in/SignUpPage";
+export { WelcomePage } from "./sign-in/WelcomePage";

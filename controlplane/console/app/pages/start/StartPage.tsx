@@ -1,0 +1,6 @@
+import type { ReactNode } from "react";
+import { Page } from "../../ui/Page";
+
+export function StartPage(): ReactNode {
+  return <Page title="StartPage">PLACEHOLDER</Page>;
+}

@@ -1,0 +1,3 @@
+export { OrganizationUsagePage } from "./usage/OrganizationUsagePage";
+export { PlatformUsagePage } from "./usage/PlatformUsagePage";
+export { TenantUsagePage } from "./usage/TenantUsagePage";

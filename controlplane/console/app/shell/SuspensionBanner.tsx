@@ -1,0 +1,35 @@
+import type { ReactNode } from "react";
+import { useTenant } from "../api/context";
+import { ButtonLink } from "../ui/Button";
+import { Notice } from "../ui/Notice";
+
+/** Says on each page of a suspended tenant why it is suspended, and where that can be ended. */
+export function SuspensionBanner(): ReactNode {
+  const { status, suspended_for: cause, slug, organization } = useTenant();
+  if (status !== "suspended") return null;
+  const isOfOrganization = cause === "organization_spend_limit";
+  const isForSpend = isOfOrganization || cause === "spend_limit";
+  const action = isForSpend && (
+    <ButtonLink
+      isSmall
+      needs="billing:read"
+      link={
+        isOfOrganization && organization
+          ? { to: "/organizations/$organization/billing", params: { organization } }
+          : { to: "/tenants/$tenant/billing", params: { tenant: slug } }
+      }
+    >
+      See the spend limit
+    </ButtonLink>
+  );
+  return (
+    <div className="mx-auto w-full max-w-6xl px-4 pt-6 sm:px-8">
+      <Notice tone="warn" title="This tenant is suspended" action={action}>
+        {isForSpend
+          ? `${isOfOrganization ? "Its organization" : "It"} has reached its spend limit. Raise the limit to resume it.`
+          : "An operator has suspended it, and can resume it."}{" "}
+        Its devices are refused, and its data is kept.
+      </Notice>
+    </div>
+  );
+}

@@ -1,0 +1,102 @@
+import type { LinkProps } from "@tanstack/react-router";
+import { Boxes, Building2, Cpu, KeyRound, type LucideIcon } from "lucide-react";
+import { useEffect, useState } from "react";
+import type { Tessera } from "tessera-sdk";
+import { type Caller, platformScopes } from "../api/caller";
+import { useCaller } from "../api/context";
+import { useRead } from "../api/read";
+import { TYPING_PAUSE_MS } from "../ui/SearchBox";
+import { ACCOUNT_TOPICS, type Area, PLATFORM_TOPICS } from "./navigation";
+
+/** So many tenants, clients or credentials are offered. */
+const MATCHES_MAX = 5;
+
+/** A place to which the palette can lead. */
+export interface Match {
+  group: string;
+  title: string;
+  icon: LucideIcon;
+  link: LinkProps;
+}
+
+/** The pages, organizations, tenants, clients and credentials that a text finds. */
+export function useMatches(area: Area, typed: string): { matches: Match[]; isSearching: boolean } {
+  const caller = useCaller();
+  const text = typed.trim();
+  const [searched, setSearched] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSearched(text), TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [text]);
+  const { tenant } = area.params;
+  const read = useRead(["palette", tenant, searched], (api, signal) => search(api, tenant, searched, signal), {
+    keepsFormer: true,
+  });
+  const has = (words: string): boolean => words.toLowerCase().includes(text.toLowerCase());
+  const found = (read.data ?? []).filter(({ title }) => has(title));
+  const pages = pageMatches(area, caller).filter(({ group, title }) => has(title) || (text.length > 2 && has(group)));
+  const organizations = organizationMatches(caller).filter(({ title }) => has(title));
+  return {
+    // Without a text, the palette is the list from which one changes the tenant.
+    matches: text === "" ? [...found, ...organizations, ...pages] : [...pages, ...organizations, ...found],
+    isSearching: read.isFetching || searched !== text,
+  };
+}
+
+function pageMatches(area: Area, caller: Caller): Match[] {
+  const areas: Pick<Area, "kind" | "topics">[] = [area];
+  if (area.kind !== "Platform" && platformScopes(caller).length > 0)
+    areas.push({ kind: "Platform", topics: PLATFORM_TOPICS });
+  if (area.kind !== "Account") areas.push({ kind: "Account", topics: ACCOUNT_TOPICS });
+  return areas.flatMap(({ kind, topics }) =>
+    topics.flatMap(({ title: topic, icon, pages }) =>
+      pages.map(({ title, to }) => ({
+        group: topic === title ? kind : `${kind} › ${topic}`,
+        title,
+        icon,
+        link: { to, params: area.params },
+      })),
+    ),
+  );
+}
+
+function organizationMatches(caller: Caller): Match[] {
+  return (caller.kind === "user" ? caller.user.memberships : []).map(({ name, slug }) => ({
+    group: "Open organization",
+    title: name,
+    icon: Building2,
+    link: { to: "/organizations/$organization", params: { organization: slug } },
+  }));
+}
+
+/** A list that refuses the caller or the text offers nothing, and the others still do. */
+async function search(api: Tessera, tenant: string | undefined, text: string, signal: AbortSignal): Promise<Match[]> {
+  const options = { limit: MATCHES_MAX, signal };
+  const tenants = async (): Promise<Match[]> =>
+    (await api.listTenants({ ...options, q: text.toLowerCase() || undefined }).page()).data.map(({ slug }) => ({
+      group: "Open tenant",
+      title: slug,
+      icon: Boxes,
+      link: { to: "/tenants/$tenant", params: { tenant: slug } },
+    }));
+  const clients = async (tenant: string): Promise<Match[]> =>
+    (await api.listClients(tenant, { ...options, prefix: text }).page()).data.map(({ client_id: id }) => ({
+      group: "Open client",
+      title: id,
+      icon: Cpu,
+      link: { to: "/tenants/$tenant/client", params: { tenant }, search: { id } },
+    }));
+  const credentials = async (tenant: string): Promise<Match[]> =>
+    (await api.listCredentials(tenant, { ...options, prefix: text }).page()).data.map(({ username }) => ({
+      group: "Open credential",
+      title: username,
+      icon: KeyRound,
+      link: { to: "/tenants/$tenant/credentials", params: { tenant }, search: { credential: username } },
+    }));
+  const lists = await Promise.allSettled([
+    tenants(),
+    ...(tenant && text ? [clients(tenant), credentials(tenant)] : []),
+  ]);
+  if (lists[0].status === "rejected" && lists.every(({ status }) => status === "rejected")) throw lists[0].reason;
+  return lists.flatMap((list) => (list.status === "fulfilled" ? list.value : []));
+}

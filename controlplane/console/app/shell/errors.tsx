@@ -1,0 +1,50 @@
+import type { ErrorComponentProps } from "@tanstack/react-router";
+import { Bug, Signpost } from "lucide-react";
+import type { ReactNode } from "react";
+import { describeFailure } from "../api/failure";
+import type { Read } from "../api/read";
+import { Button, ButtonLink } from "../ui/Button";
+import { Empty } from "../ui/Empty";
+import { Failed } from "../ui/Loaded";
+import { Logo } from "../ui/Logo";
+import { Page, useDocumentTitle } from "../ui/Page";
+
+function HomeLink(): ReactNode {
+  return <ButtonLink link={{ to: "/" }}>Go to the start page</ButtonLink>;
+}
+
+/** Fills the screen if the caller, the tenant or the organization of a page cannot be read. */
+export function FailedScreen({ read }: { read: Read<unknown> }): ReactNode {
+  const { title, kind } = describeFailure(read.error);
+  useDocumentTitle(title);
+  return (
+    <main className="flex min-h-dvh flex-col items-center bg-canvas pt-[18vh]">
+      <h1>
+        <Logo />
+      </h1>
+      <Failed error={read.error} onRetry={read.refetch} />
+      {kind !== "failed" && <HomeLink />}
+    </main>
+  );
+}
+
+export function NotFound(): ReactNode {
+  return (
+    <Page title="Page not found">
+      <Empty icon={Signpost} title="No page has this address" action={<HomeLink />}>
+        Check the address for a typing error.
+      </Empty>
+    </Page>
+  );
+}
+
+/** After an upgrade of the server, a tab that is still open cannot load further pages. Reloading mends that too. */
+export function Crashed({ error }: ErrorComponentProps): ReactNode {
+  return (
+    <Page title="This page could not be shown">
+      <Empty icon={Bug} title="Reload the console" action={<Button onClick={() => location.reload()}>Reload</Button>}>
+        The server may have been upgraded. If this happens again, report this text: {describeFailure(error).detail}
+      </Empty>
+    </Page>
+  );
+}

@@ -1,0 +1,109 @@
+import { Terminal } from "lucide-react";
+import { createContext, type ReactNode, type SubmitEvent, useContext, useEffect, useRef, useState } from "react";
+import { curlCommand } from "../api/curl";
+import { describeFailure, fieldErrors } from "../api/failure";
+import { showToast } from "../api/toasts";
+import { useWrite, type WriteOptions } from "../api/write";
+import { sentence } from "../format/text";
+import { Button, type ButtonLook } from "./Button";
+import { copyText } from "./Copy";
+import { Notice } from "./Notice";
+
+interface FormState {
+  error: unknown;
+  /** The pointers of the fields that are shown. An error of another member stands below the fields. */
+  pointers: Set<string>;
+}
+
+const FormContext = createContext<FormState | undefined>(undefined);
+
+function isWithin(pointer: string, field: string): boolean {
+  return pointer === field || pointer.startsWith(`${field}/`);
+}
+
+/** What the last request has found wrong with a member of its body, such as `/username`, or with a part of it. */
+export function useFieldError(pointer: string | undefined): string | undefined {
+  const form = useContext(FormContext);
+  const pointers = form?.pointers;
+  useEffect(() => {
+    if (pointer === undefined) return;
+    pointers?.add(pointer);
+    return () => void pointers?.delete(pointer);
+  }, [pointers, pointer]);
+  const errors = fieldErrors(form?.error).filter((error) => pointer !== undefined && isWithin(error.pointer, pointer));
+  return errors.map(({ detail }) => sentence(detail)).join(" ") || undefined;
+}
+
+interface Props<R> extends WriteOptions<R>, Pick<ButtonLook, "variant" | "needs"> {
+  /** The text of the button that sends it. */
+  submit: string;
+  /** Throws `InvalidField` if the form may not be sent yet. "Copy as curl" does not call it. */
+  check?: () => void;
+  onCancel?: () => void;
+  /** It is a form that only a browser can send, such as the sign-in: its one button is as wide as the form. */
+  isForBrowser?: boolean;
+  children: ReactNode;
+}
+
+/** Fields and the request that they make. Each error stands at the field whose `pointer` it has. */
+export function Form<R>(props: Props<R>): ReactNode {
+  const { send, check, submit, variant = "primary", needs, onCancel, isForBrowser = false, children } = props;
+  const write = useWrite<R>({
+    ...props,
+    send: (api) => {
+      check?.();
+      return send(api);
+    },
+  });
+  const [pointers] = useState(() => new Set<string>());
+  const element = useRef<HTMLFormElement>(null);
+  useEffect(() => {
+    if (write.error) element.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus();
+  }, [write.error]);
+  const onSubmit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    event.stopPropagation();
+    if (!write.isPending) write.mutate();
+  };
+  return (
+    <form ref={element} className="flex flex-col gap-4" onSubmit={onSubmit}>
+      <FormContext value={{ error: write.error, pointers }}>{children}</FormContext>
+      {write.error && <FormFailure error={write.error} pointers={pointers} />}
+      <div className="flex flex-wrap items-center gap-2 pt-1">
+        <Button type="submit" {...{ variant, needs }} isBusy={write.isPending} className={isForBrowser ? "grow" : ""}>
+          {submit}
+        </Button>
+        {onCancel && <Button onClick={onCancel}>Cancel</Button>}
+        {!isForBrowser && <CurlButton send={send} />}
+      </div>
+    </form>
+  );
+}
+
+function FormFailure({ error, pointers }: FormState): ReactNode {
+  const errors = fieldErrors(error);
+  const elsewhere = errors.filter(({ pointer }) => ![...pointers].some((field) => isWithin(pointer, field)));
+  if (errors.length > 0 && elsewhere.length === 0) return null;
+  const { title, detail, advice, requestId } = describeFailure(error);
+  return (
+    <Notice tone="bad" title={title}>
+      {detail} {advice} {requestId && `The id of the request is ${requestId}.`}
+    </Notice>
+  );
+}
+
+function CurlButton({ send }: Pick<WriteOptions<unknown>, "send">): ReactNode {
+  const copy = async (): Promise<void> => {
+    try {
+      const isCopied = await copyText(await curlCommand(location.origin, send));
+      if (isCopied) showToast("good", "The command is copied. It takes an API key from TESSERA_API_KEY.");
+    } catch (error) {
+      showToast("warn", describeFailure(error).detail);
+    }
+  };
+  return (
+    <Button variant="quiet" isSmall icon={Terminal} className="ml-auto" onClick={copy}>
+      Copy as curl
+    </Button>
+  );
+}

@@ -1,0 +1,19 @@
+import { Pause, Play } from "lucide-react";
+import { type ReactNode, useEffect } from "react";
+import { paused, useIsPaused } from "../api/pause";
+import { Button } from "./Button";
+
+/** Pauses all that changes by itself. The pause ends with the page, since the next one may have no such button. */
+export function PauseButton(): ReactNode {
+  const isPaused = useIsPaused();
+  useEffect(() => () => paused.set(false), []);
+  return (
+    <Button
+      variant={isPaused ? "secondary" : "quiet"}
+      icon={isPaused ? Play : Pause}
+      onClick={() => paused.set(!isPaused)}
+    >
+      {isPaused ? "Resume updates" : "Pause updates"}
+    </Button>
+  );
+}

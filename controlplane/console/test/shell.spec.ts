@@ -1,0 +1,54 @@
+import { expectAccessible } from "./support/checks";
+import { expect, test } from "./support/fixtures";
+
+test("Ctrl-K leads to a page and to a client, by keyboard alone", async ({ page, customer, connect }) => {
+  await connect(await customer.addCredential("agent"), "007");
+  await page.goto(customer.path("limits"));
+  await expect(page.getByRole("heading", { level: 1 })).toBeVisible();
+
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("bans");
+  await page.keyboard.press("Enter");
+  await expect(page).toHaveURL(customer.path("bans"));
+  await expect(page.getByRole("main")).toBeFocused();
+
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("00");
+  await expect(page.getByRole("option", { name: "007 Open client" })).toBeVisible();
+  await expectAccessible(page);
+  await page.keyboard.press("Enter");
+  await expect(page).toHaveURL(customer.path("client?id=007"));
+});
+
+test("a page of another customer is not found, and the platform's pages are refused", async ({
+  page,
+  customer,
+  ready,
+}) => {
+  await page.goto(`/console/tenants/${ready.tenant}/clients`);
+  await expect(page.getByRole("alert")).toContainText("This was not found");
+  await page.getByRole("link", { name: "Go to the start page" }).click();
+  await expect(page).toHaveURL(new RegExp(customer.tenant));
+
+  await page.goto("/console/platform/users");
+  await expect(page.getByText("Your role does not allow this")).toBeVisible();
+});
+
+test("a session that has ended leads to the sign-in page, which remembers the address", async ({
+  page,
+  customer,
+  context,
+}) => {
+  await page.goto(customer.path("limits"));
+  await expect(page.getByRole("heading", { level: 1 })).toBeVisible();
+  await context.clearCookies();
+  await page.keyboard.press("Control+k");
+  await expect(page).toHaveURL(`/console/login?next=${encodeURIComponent(`/tenants/${customer.tenant}/limits`)}`);
+});
+
+test("signing out ends the session", async ({ page, customer }) => {
+  await page.goto(customer.path("limits"));
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await expect(page).toHaveURL("/console/login");
+  expect((await page.request.get("/v1/me")).status()).toBe(401);
+});
