@@ -1,5 +1,6 @@
 import { Terminal } from "lucide-react";
 import { createContext, type ReactNode, type SubmitEvent, useContext, useEffect, useRef, useState } from "react";
+import type { Tessera } from "tessera-sdk";
 import { curlCommand } from "../api/curl";
 import { describeFailure, fieldErrors } from "../api/failure";
 import { showToast } from "../api/toasts";
@@ -13,6 +14,7 @@ interface FormState {
   error: unknown;
   /** The pointers of the fields that are shown. An error of another member stands below the fields. */
   pointers: Set<string>;
+  clearError: () => void;
 }
 
 const FormContext = createContext<FormState | undefined>(undefined);
@@ -23,6 +25,12 @@ function isWithin(pointer: string, field: string): boolean {
 
 /** What the last request has found wrong with a member of its body, such as `/username`, or with a part of it. */
 export function useFieldError(pointer: string | undefined): string | undefined {
+  const errors = useFieldErrors(pointer);
+  return errors.map(({ detail }) => sentence(detail)).join(" ") || undefined;
+}
+
+/** The same with the pointer of each error, for a field that says in which of its parts the error is. */
+export function useFieldErrors(pointer: string | undefined): ReturnType<typeof fieldErrors> {
   const form = useContext(FormContext);
   const pointers = form?.pointers;
   useEffect(() => {
@@ -30,15 +38,22 @@ export function useFieldError(pointer: string | undefined): string | undefined {
     pointers?.add(pointer);
     return () => void pointers?.delete(pointer);
   }, [pointers, pointer]);
-  const errors = fieldErrors(form?.error).filter((error) => pointer !== undefined && isWithin(error.pointer, pointer));
-  return errors.map(({ detail }) => sentence(detail)).join(" ") || undefined;
+  return fieldErrors(form?.error).filter((error) => pointer !== undefined && isWithin(error.pointer, pointer));
+}
+
+/** A list of fields calls the result when it loses an item. An error would otherwise stand at the next one. */
+export function useClearError(): () => void {
+  const form = useContext(FormContext);
+  return () => {
+    if (form?.error) form.clearError();
+  };
 }
 
 interface Props<R> extends WriteOptions<R>, Pick<ButtonLook, "variant" | "needs"> {
   /** The text of the button that sends it. */
   submit: string;
-  /** Throws `InvalidField` if the form may not be sent yet. "Copy as curl" does not call it. */
-  check?: () => void;
+  /** Throws `InvalidField` if the form may not be sent yet, and is awaited. "Copy as curl" does not call it. */
+  check?: (api: Tessera) => unknown;
   onCancel?: () => void;
   /** It is a form that only a browser can send, such as the sign-in: its one button is as wide as the form. */
   isForBrowser?: boolean;
@@ -50,8 +65,8 @@ export function Form<R>(props: Props<R>): ReactNode {
   const { send, check, submit, variant = "primary", needs, onCancel, isForBrowser = false, children } = props;
   const write = useWrite<R>({
     ...props,
-    send: (api) => {
-      check?.();
+    send: async (api) => {
+      await check?.(api);
       return send(api);
     },
   });
@@ -67,7 +82,7 @@ export function Form<R>(props: Props<R>): ReactNode {
   };
   return (
     <form ref={element} className="flex flex-col gap-4" onSubmit={onSubmit}>
-      <FormContext value={{ error: write.error, pointers }}>{children}</FormContext>
+      <FormContext value={{ error: write.error, pointers, clearError: write.reset }}>{children}</FormContext>
       {write.error && <FormFailure error={write.error} pointers={pointers} />}
       <div className="flex flex-wrap items-center gap-2 pt-1">
         <Button type="submit" {...{ variant, needs }} isBusy={write.isPending} className={isForBrowser ? "grow" : ""}>
@@ -80,7 +95,7 @@ export function Form<R>(props: Props<R>): ReactNode {
   );
 }
 
-function FormFailure({ error, pointers }: FormState): ReactNode {
+function FormFailure({ error, pointers }: Omit<FormState, "clearError">): ReactNode {
   const errors = fieldErrors(error);
   const elsewhere = errors.filter(({ pointer }) => ![...pointers].some((field) => isWithin(pointer, field)));
   if (errors.length > 0 && elsewhere.length === 0) return null;

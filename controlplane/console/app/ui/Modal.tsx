@@ -30,14 +30,14 @@ export function Modal({ label, className, onClose, closesEasily = false, childre
   }, [id]);
   // React also passes the events of a modal to the modal that has opened it.
   const isOwn = (event: SyntheticEvent): boolean => event.target === event.currentTarget;
-  const hasForm = (): boolean => element.current?.querySelector("form") != null;
+  const canLoseSomething = (): boolean => element.current?.querySelector("form, [data-shown-once]") != null;
   return createPortal(
     <dialog
       ref={element}
       aria-label={label}
       className={`flex-col bg-surface text-ink shadow-2xl open:flex ${className}`}
       onClose={(event) => isOwn(event) && !event.currentTarget.open && onClose()}
-      onPointerDown={(event) => isOwn(event) && (closesEasily || !hasForm()) && onClose()}
+      onPointerDown={(event) => isOwn(event) && (closesEasily || !canLoseSomething()) && onClose()}
     >
       {children}
       <Toasts modal={id} />

@@ -5,7 +5,7 @@ import { Notice } from "./Notice";
 /** A secret that the API shows only in the response that creates it. `what` is such as "the secret" or "the link". */
 export function SecretOnce({ secret, what }: { secret: string; what: string }): ReactNode {
   return (
-    <div className="flex flex-col gap-3">
+    <div data-shown-once className="flex flex-col gap-3">
       <Notice tone="warn">Copy {what} now. It is not shown again.</Notice>
       <CodeBlock text={secret} what={what} wraps />
     </div>
