@@ -847,14 +847,61 @@ const (
 	InvoiceStatusClosed  InvoiceStatus = "closed"
 )
 
-// Link is a link that can be used once, by posting its token to its URL. It is shown only here.
+// Link is a link that can be used once. It is shown only here.
 type Link struct {
 	// Until when it can be used.
 	ExpiresAt time.Time `json:"expires_at"`
-	// `tsl_…`
+	// `tsl_…`. A program posts it to `/v1/login/link`.
 	Token Secret `json:"token"`
-	// Where to post it.
+	// The page of the console at which a person uses it. It holds the token, so keep it as secret.
 	URL string `json:"url"`
+}
+
+// LinkDescription says what a link is for, and what its use needs.
+type LinkDescription struct {
+	// Whether an account has that address. The link of a sign-up is then refused: its user signs in instead.
+	AccountExists bool `json:"account_exists"`
+	// The mail address of the person who is to use it.
+	Email string `json:"email"`
+	// Until when it can be used.
+	ExpiresAt time.Time `json:"expires_at"`
+	// What using it does.
+	Kind LinkKind `json:"kind"`
+	// What this caller must send with the token.
+	Needs LinkNeed `json:"needs"`
+	// The organization that an invitation leads into, or that a sign-up creates. Otherwise null.
+	OrganizationName string `json:"organization_name,omitzero"`
+	// The role that an invitation gives, in the organization or in the platform. Otherwise null.
+	Role string `json:"role,omitzero"`
+}
+
+// LinkKind says what using a link does. Read a value that you do not know as `unknown`.
+type LinkKind string
+
+// The values of [LinkKind]. A newer server may send others.
+const (
+	LinkKindInvitation    LinkKind = "invitation"
+	LinkKindPasswordReset LinkKind = "password_reset"
+	LinkKindSignUp        LinkKind = "sign_up"
+	LinkKindSignIn        LinkKind = "sign_in"
+	LinkKindUnknown       LinkKind = "unknown"
+)
+
+// LinkNeed says what the use of a link needs beside its token. Read a value that you do not know as `unknown`.
+type LinkNeed string
+
+// The values of [LinkNeed]. A newer server may send others.
+const (
+	LinkNeedNothing         LinkNeed = "nothing"
+	LinkNeedNewPassword     LinkNeed = "new_password"
+	LinkNeedCurrentPassword LinkNeed = "current_password"
+	LinkNeedUnknown         LinkNeed = "unknown"
+)
+
+// LinkToken is the body of POST /v1/login/link/describe.
+type LinkToken struct {
+	// The token of the link: `tsl_…`.
+	Token Secret `json:"token"`
 }
 
 // LinkUse is the body of POST /v1/login/link.
@@ -862,7 +909,7 @@ type LinkUse struct {
 	// The name of a new user; the part of the address before the `@` unless given.
 	Name *string `json:"name,omitzero"`
 	// The password to set. An invitation of an existing account sets none: it needs the password of that account, or its
-	// cookie.
+	// cookie. A link that only signs in needs none.
 	Password *Secret `json:"password,omitzero"`
 	// The token of the link: `tsl_…`.
 	Token Secret `json:"token"`
@@ -1850,6 +1897,18 @@ const (
 	RetainAvailableYes RetainAvailable = "yes"
 	RetainAvailableNo  RetainAvailable = "no"
 )
+
+// RetainedLevel is one level in the tree of a tenant's retained topics.
+type RetainedLevel struct {
+	// Whether there are levels below it. List them with `topic` and a `/` as `topic_prefix`.
+	HasChildren bool `json:"has_children"`
+	// Whether that topic has a retained message.
+	HasMessage bool `json:"has_message"`
+	// The text of the level. It may be empty, as between the slashes of `a//b`.
+	Name string `json:"name"`
+	// The topic that ends with this level.
+	Topic string `json:"topic"`
+}
 
 // RetainedMessagePut is the body of PUT /v1/tenants/{tenant}/retained/message.
 type RetainedMessagePut struct {

@@ -2416,11 +2416,14 @@ type ListOrganizationsParams struct {
 	Limit int
 	// The `next_cursor` of the page before.
 	Cursor string
+	// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+	Q string
 }
 
 func (p ListOrganizationsParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
+	setUnlessZero(r.query, "q", p.Q)
 	return r.requireOperation("ListOrganizations")
 }
 
@@ -2972,6 +2975,40 @@ func (p GetRetainedMessageParams) apply(r *request) error {
 	return r.requireOperation("GetRetainedMessage")
 }
 
+// ListRetainedLevels lists the levels that follow a prefix in the topics of a tenant's retained messages.
+//
+// Shorter levels come first, and those that begin with `$` are among them. The number of topics below a level does not
+// slow the list down. A page may be empty and yet have a `next_cursor`.
+//
+// It calls GET /v1/tenants/{tenant}/retained/levels. Options: [ListRetainedLevelsParams].
+//
+//   - tenant: Its id or slug.
+func (c *Client) ListRetainedLevels(ctx context.Context, tenant string, opts ...Option) List[RetainedLevel] {
+	return newList[RetainedLevel](ctx, c.transport, request{
+		operation: "ListRetainedLevels",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "retained", "levels"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListRetainedLevelsParams is the [Option] with the optional parameters of [Client.ListRetainedLevels].
+type ListRetainedLevelsParams struct {
+	// The levels before them, each with its `/`, such as `v1/sensor-7/`. Without it, the first levels are listed.
+	TopicPrefix string
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListRetainedLevelsParams) apply(r *request) error {
+	setUnlessZero(r.query, "topic_prefix", p.TopicPrefix)
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListRetainedLevels")
+}
+
 // ListRetainedMessages lists a tenant's retained messages, each with the first 1 KiB of its payload.
 //
 // Topics are sorted level by level, shorter levels first, so all topics below a level follow each other. A page ends
@@ -3054,6 +3091,22 @@ func (c *Client) BeginOIDCSignIn(ctx context.Context, body OIDCBegin, opts ...Op
 		operation: "BeginOIDCSignIn",
 		method:    http.MethodPost,
 		path:      []string{"v1", "login", "oidc"},
+		body:      body,
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
+// DescribeLink tells what a link is for and what its use needs, without using it up.
+//
+// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too
+// old gets 410.
+//
+// It calls POST /v1/login/link/describe. Options: [IdempotencyKey].
+func (c *Client) DescribeLink(ctx context.Context, body LinkToken, opts ...Option) (*LinkDescription, error) {
+	return call[LinkDescription](ctx, c.transport, request{
+		operation: "DescribeLink",
+		method:    http.MethodPost,
+		path:      []string{"v1", "login", "link", "describe"},
 		body:      body,
 		traits:    repeatable | takesIdempotencyKey,
 	}, opts)
@@ -3153,7 +3206,7 @@ func (c *Client) SignUp(ctx context.Context, body SignUp, opts ...Option) error 
 	}, opts)
 }
 
-// UseLink uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+// UseLink uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
 //
 // It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too
 // old gets 410. A request that is refused does not use the link up.
@@ -3718,7 +3771,8 @@ func (p GetTenantUsageCSVParams) apply(r *request) error {
 
 // CreatePasswordResetLink creates a link with which a user sets a new password, and shows it here only.
 //
-// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind, and
+// those that sign in.
 //
 // It calls POST /v1/platform/users/{user}/reset-link. Options: [WaitApplied], [IdempotencyKey].
 //
@@ -3743,6 +3797,23 @@ func (c *Client) CreatePlatformInvitation(ctx context.Context, body PlatformInvi
 		method:    http.MethodPost,
 		path:      []string{"v1", "platform", "invitations"},
 		body:      body,
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
+}
+
+// CreateSignInLink creates a link that signs a user in without a password, and shows it here only.
+//
+// Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one
+// replaces the oldest.
+//
+// It calls POST /v1/platform/users/{user}/sign-in-link. Options: [WaitApplied], [IdempotencyKey].
+//
+//   - user: The user's id or mail address.
+func (c *Client) CreateSignInLink(ctx context.Context, user string, opts ...Option) (*Link, error) {
+	return call[Link](ctx, c.transport, request{
+		operation: "CreateSignInLink",
+		method:    http.MethodPost,
+		path:      []string{"v1", "platform", "users", user, "sign-in-link"},
 		traits:    repeatable | takesWait | takesIdempotencyKey,
 	}, opts)
 }
@@ -3901,11 +3972,14 @@ type ListUsersParams struct {
 	Limit int
 	// The `next_cursor` of the page before.
 	Cursor string
+	// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+	Q string
 }
 
 func (p ListUsersParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
+	setUnlessZero(r.query, "q", p.Q)
 	return r.requireOperation("ListUsers")
 }
 

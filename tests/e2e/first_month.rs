@@ -160,7 +160,9 @@ async fn expect_notice(mailbox: &mut Mailbox, share: &str, spent: &str) {
     loop {
         let mail = mailbox.next_to(ADA).await;
         if mail.subject == subject {
-            assert!(mail.text.contains(spent), "{}", mail.text);
+            for part in [spent, "/console/organizations/orchard/billing"] {
+                assert!(mail.text.contains(part), "{}", mail.text);
+            }
             return;
         }
     }

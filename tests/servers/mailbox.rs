@@ -121,8 +121,8 @@ impl ReceivedMail {
     pub(crate) fn token(&self) -> &str {
         let token = self
             .text
-            .split_whitespace()
-            .find(|word| word.starts_with("tsl_"));
+            .lines()
+            .find_map(|line| Some(line.split_once("/console/link#token=")?.1));
         token.unwrap_or_else(|| panic!("no link in {}", self.text))
     }
 }

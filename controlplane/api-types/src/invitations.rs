@@ -5,9 +5,10 @@ use tessera_tenancy::LinkId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+use crate::links::Link;
 use crate::members::MemberRole;
 use crate::named::EmailAddress;
-use crate::users::{Link, PlatformRole};
+use crate::users::PlatformRole;
 
 /// An invitation that was neither used nor withdrawn.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

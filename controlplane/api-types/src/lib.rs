@@ -72,6 +72,7 @@ pub mod health;
 pub mod identity_providers;
 pub mod invitations;
 pub mod invoices;
+pub mod links;
 pub mod logins;
 pub mod members;
 pub mod messages;
@@ -130,6 +131,7 @@ pub use identity_providers::{
 };
 pub use invitations::{Invitation, InvitationCreate, PlatformInvitationCreate};
 pub use invoices::{Invoice, InvoiceLine, InvoiceStatus};
+pub use links::{Link, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse};
 pub use logins::{
     AcceptedCertificate, CreatedCredential, CredentialChange, CredentialDetails, CredentialImport,
     ImportResult, ImportedCredential, ImportedCredentials, LivePassword, NewCredential, SecretForm,
@@ -173,8 +175,8 @@ pub use secret::Secret;
 pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};
 pub use spend_limits::{SpendAction, SpendLimit, SpendLimitPut};
 pub use stored::{
-    DroppedMessages, PurgeResult, QueuedMessage, Receiver, Receivers, RetainedMessagePut,
-    RetainedPurge, StoredMessage,
+    DroppedMessages, PurgeResult, QueuedMessage, Receiver, Receivers, RetainedLevel,
+    RetainedMessagePut, RetainedPurge, StoredMessage,
 };
 pub use tenant_details::{
     NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails,
@@ -186,7 +188,7 @@ pub use tokens::{NewToken, Token};
 pub use traces::TraceRecord;
 pub use usage::Usage;
 pub use users::{
-    Link, LinkUse, Me, MePatch, Membership, PasswordResetRequest, PlatformRole, SignIn, User,
-    UserPatch, UserSession,
+    Me, MePatch, Membership, PasswordResetRequest, PlatformRole, SignIn, User, UserPatch,
+    UserSession,
 };
 pub use whoami::{Whoami, WhoamiTenant};

@@ -90,6 +90,21 @@ impl StoredMessage {
     }
 }
 
+/// One level in the tree of a tenant's retained topics.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+#[schema(examples(json!({"name": "sensor-7", "topic": "v1/sensor-7", "has_message": false, "has_children": true})))]
+pub struct RetainedLevel {
+    /// The text of the level. It may be empty, as between the slashes of `a//b`.
+    pub name: String,
+    /// The topic that ends with this level.
+    pub topic: String,
+    /// Whether that topic has a retained message.
+    pub has_message: bool,
+    /// Whether there are levels below it. List them with `topic` and a `/` as `topic_prefix`.
+    pub has_children: bool,
+}
+
 /// `PUT /v1/tenants/{tenant}/retained/message`
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -182,38 +182,6 @@ pub struct PasswordResetRequest {
     pub email: String,
 }
 
-/// `POST /v1/login/link`
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({"token": "tsl_…", "password": "correct horse battery"})))]
-#[non_exhaustive]
-pub struct LinkUse {
-    /// The token of the link: `tsl_…`.
-    pub token: Secret,
-    /// The password to set. An invitation of an existing account sets none: it needs the password of that account, or
-    /// its cookie.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<UserPassword>)]
-    pub password: Option<Secret>,
-    /// The name of a new user; the part of the address before the `@` unless given.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<DisplayName>)]
-    pub name: Option<String>,
-}
-
-/// A link that can be used once, by posting its token to its URL. It is shown only here.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct Link {
-    /// `tsl_…`
-    pub token: Secret,
-    /// Where to post it.
-    pub url: String,
-    /// Until when it can be used.
-    #[serde(with = "time::serde::rfc3339")]
-    pub expires_at: OffsetDateTime,
-}
-
 impl User {
     /// A user without a password or a role, whose address is not verified.
     pub const fn new(
@@ -307,28 +275,6 @@ impl PasswordResetRequest {
     pub fn new(email: impl Into<String>) -> Self {
         Self {
             email: email.into(),
-        }
-    }
-}
-
-impl LinkUse {
-    /// The use of a link, without a password or a name.
-    pub const fn new(token: Secret) -> Self {
-        Self {
-            token,
-            password: None,
-            name: None,
-        }
-    }
-}
-
-impl Link {
-    /// A link with this token.
-    pub const fn new(token: Secret, url: String, expires_at: OffsetDateTime) -> Self {
-        Self {
-            token,
-            url,
-            expires_at,
         }
     }
 }

@@ -55,16 +55,19 @@ pub struct Control {
     smtp_server: Option<SmtpServer>,
 }
 
-/// Runs a control plane until `shutdown`: migrates the database, calls `on_ready`, then serves.
+/// Runs a control plane until `shutdown`: migrates the database, calls `on_ready`, then serves. `add_pages` puts what else the ports
+/// serve in front of the API. So this crate is not compiled again when the console changes.
 ///
 /// The futures are boxed, so that the control plane is compiled in this crate and with its options, not in the caller's.
 pub fn run(
     options: ControlOptions,
+    add_pages: Box<dyn FnOnce(Router) -> Router>,
     on_ready: fn(),
     shutdown: BoxFuture<'static, ()>,
 ) -> LocalBoxFuture<'static, anyhow::Result<()>> {
     Box::pin(async move {
-        let control = Control::start(options).await?;
+        let mut control = Control::start(options).await?;
+        control.router = add_pages(control.router);
         tracing::info!(address = %control.local_addr()?, "the control plane serves");
         on_ready();
         control.serve(shutdown).await;

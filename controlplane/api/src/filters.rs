@@ -1,4 +1,4 @@
-//! Reads the parameters that filter the lists of credentials and clients.
+//! Reads the parameters that filter lists.
 
 use tessera_api_types::ErrorCode;
 use tessera_domain::labels::LabelFilter;
@@ -26,6 +26,16 @@ pub(crate) fn label(given: Option<&str>) -> Result<Option<LabelFilter>, ApiError
             fault.detail
         ))
     })
+}
+
+/// Checks the parameter `q`.
+pub(crate) fn check_search_text(text: &str, len_max: usize) -> Result<(), ApiError> {
+    if text.chars().count() > len_max || text.contains('\0') {
+        return Err(invalid(format!(
+            "`q` must have at most {len_max} characters, and no U+0000"
+        )));
+    }
+    Ok(())
 }
 
 fn invalid(detail: String) -> ApiError {

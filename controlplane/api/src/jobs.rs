@@ -68,7 +68,7 @@ impl Job {
             Self::EndOverrides => end_overrides(tx).await,
             Self::PurgeDeletedTenants => tx.purge_deleted_tenant().await,
             Self::Prune => tx.prune().await,
-            Self::EnforceSpendLimits => enforce_spend_limits(tx, &app.mailer).await,
+            Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => tx.close_invoices().await,
         }
     }

@@ -44,7 +44,12 @@ pub(crate) fn require_public_url(app: &App) -> Result<&PublicUrl, ApiError> {
 /// A link as the caller who has made it is shown it.
 pub(crate) fn shown(public_url: &PublicUrl, link: &IssuedLink) -> Link {
     let token = Secret::new(link.token.expose().to_owned());
-    Link::new(token, format!("{public_url}{PATH}"), link.row.expires_at)
+    Link::new(token, url_of(public_url, link), link.row.expires_at)
+}
+
+/// The page of the console that uses a link. Browsers never send a fragment, so the token reaches no log of a proxy.
+fn url_of(public_url: &PublicUrl, link: &IssuedLink) -> String {
+    format!("{public_url}/console/link#token={}", link.token.expose())
 }
 
 /// The part of a mail that says how to use a link. The password in its command is too short on purpose: nobody gets it by
@@ -52,12 +57,14 @@ pub(crate) fn shown(public_url: &PublicUrl, link: &IssuedLink) -> Link {
 pub(crate) fn instructions(public_url: &PublicUrl, link: &IssuedLink) -> String {
     let (token, until) = (link.token.expose(), link.row.expires_at.to_utc());
     format!(
-        "This token can be used once, until {} {:02}:{:02} UTC. Show it to nobody.\n\n\
-         {token}\n\n\
-         Post it with a password of at least 12 characters in place of the dots:\n\n\
+        "Open this link:\n\n\
+         {}\n\n\
+         It can be used once, until {} {:02}:{:02} UTC. Show it to nobody.\n\n\
+         Without a browser, post its token with a password of at least 12 characters in place of the dots:\n\n\
          curl {public_url}{PATH} -H 'Origin: {public_url}' --json '{{\"token\": \"{token}\", \"password\": \"...\"}}'\n\n\
          Or use the command line, which asks for the password:\n\n\
          tessera sign-in --api-url {public_url} --link {token}\n",
+        url_of(public_url, link),
         until.date(),
         until.hour(),
         until.minute()

@@ -4,11 +4,13 @@ use serde::Deserialize;
 use tessera_api_types::headers::{PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX};
 use tessera_api_types::{ErrorCode, Page};
 use tessera_domain::ListName;
+use tessera_domain::user::EMAIL_LEN_MAX;
 use time::OffsetDateTime;
 use utoipa::IntoParams;
 
 use crate::app::App;
 use crate::error::ApiError;
+use crate::filters::check_search_text;
 
 /// Which page of a list.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -20,6 +22,38 @@ pub(crate) struct ListParams {
     pub(crate) limit: Option<u32>,
     /// The `next_cursor` of the page before.
     pub(crate) cursor: Option<String>,
+}
+
+/// Which page of a search for organizations or users.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SearchParams {
+    /// Items at most: 1 to 500, 50 unless given.
+    limit: Option<u32>,
+    /// The `next_cursor` of the page before.
+    cursor: Option<String>,
+    /// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+    #[param(value_type = String, required = false, max_length = 254, pattern = "^[^\\u0000]*$")]
+    q: Option<String>,
+}
+
+impl SearchParams {
+    /// The page of the list that `name` names, and the text to search for. That is empty if there is none.
+    pub(crate) fn read<'a>(
+        self,
+        app: &'a App,
+        name: &str,
+    ) -> Result<(Paging<'a>, String), ApiError> {
+        let Self { limit, cursor, q } = self;
+        let text = q.unwrap_or_default();
+        check_search_text(&text, EMAIL_LEN_MAX)?;
+        let name = match text.as_str() {
+            "" => name.to_owned(),
+            text => format!("{name} with {text}"),
+        };
+        Ok((Paging::new(app, name, ListParams { limit, cursor })?, text))
+    }
 }
 
 /// One page that is being read: where it starts and how much it holds.

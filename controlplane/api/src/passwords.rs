@@ -93,7 +93,7 @@ pub(crate) async fn revoke_former(
     except: Option<UserSessionId>,
 ) -> Result<(), ApiError> {
     tx.delete_user_sessions(user.id, except).await?;
-    tx.delete_reset_links(user.id).await?;
+    tx.delete_account_links(user.id, 0).await?;
     let failures = Counter::of_account(app, &user.email);
     Ok(tx
         .delete_attempts(failures.kind, failures.subject.as_bytes())

@@ -5,23 +5,24 @@ use tessera_domain::billing::SpendAction;
 use tessera_store::billing::{BillingSubject, SpendNotice};
 use tessera_store::{OrganizationRef, StoreError, TenantRef, Tx};
 
+use crate::app::App;
 use crate::audit::{Audit, Auditor};
-use crate::mail::{Mail, Mailer};
+use crate::mail::Mail;
 
 /// The operation of a notice in the audit log.
 const OPERATION: &str = "spend_limit_reached";
 
 /// Checks some limits, and stops or resumes some tenants. Returns whether more may be left to do.
-pub(crate) async fn enforce_spend_limits(tx: &mut Tx, mailer: &Mailer) -> Result<bool, StoreError> {
+pub(crate) async fn enforce_spend_limits(tx: &mut Tx, app: &App) -> Result<bool, StoreError> {
     let checks = tx.check_spend_limits().await?;
     for notice in &checks.notices {
-        send(tx, mailer, notice).await?;
+        send(tx, app, notice).await?;
     }
     Ok(tx.apply_pending_stops().await? || checks.has_more)
 }
 
 /// Writes the notice to the audit log, and queues an event for each tenant and a mail for each owner.
-async fn send(tx: &mut Tx, mailer: &Mailer, notice: &SpendNotice) -> Result<(), StoreError> {
+async fn send(tx: &mut Tx, app: &App, notice: &SpendNotice) -> Result<(), StoreError> {
     let SpendNotice { row, percent } = notice;
     let currency = tx.currency().await?.unwrap_or_default();
     let audit = Audit::named("spend-limit").after(&json!({
@@ -50,14 +51,23 @@ async fn send(tx: &mut Tx, mailer: &Mailer, notice: &SpendNotice) -> Result<(), 
     let Some(organization) = row.subject.organization() else {
         return Ok(());
     };
+    let mut text = text(notice, &whose, &currency);
+    if let Some(url) = &app.public_url
+        && let Some(found) = tx.organization(&OrganizationRef::Id(organization)).await?
+    {
+        text = format!(
+            "{text}\nSee the usage, or change the limit:\n\n{url}/console/organizations/{}/billing\n",
+            found.slug
+        );
+    }
     for owner in tx.owner_addresses(organization).await? {
         let mail = Mail {
             to: owner.to_string(),
             subject: format!("The {whose} has reached {percent}% of its spend limit"),
-            text: text(notice, &whose, &currency),
+            text: text.clone(),
             keep_for: Mail::KEEP_FOR,
         };
-        mailer.queue(tx, mail).await?;
+        app.mailer.queue(tx, mail).await?;
     }
     Ok(())
 }

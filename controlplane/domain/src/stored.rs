@@ -15,6 +15,15 @@ pub fn check_topic(text: &str) -> Result<(), String> {
         .map_err(|error| error.to_string())
 }
 
+/// Checks the beginning of a topic: whole levels, each with its `/`. The error says what is wrong with it.
+pub fn check_topic_prefix(text: &str) -> Result<(), String> {
+    match text.chars().next_back() {
+        None => Ok(()),
+        Some('/') => check_topic(text),
+        Some(_) => Err("must be empty or end with /".to_owned()),
+    }
+}
+
 /// Checks a topic filter that is not shared. The error says what is wrong with it.
 pub fn check_filter(text: &str) -> Result<(), String> {
     check_len(text, LISTED_FILTER_LEN_MAX)?;

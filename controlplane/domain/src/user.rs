@@ -37,8 +37,8 @@ pub const SESSION_AGE_MAX: Duration = DAY.saturating_mul(30);
 /// The same for a user with a role of the platform.
 pub const PLATFORM_SESSION_AGE_MAX: Duration = HOUR.saturating_mul(12);
 
-/// How long a link to reset a password lasts.
-pub const RESET_LINK_LIFETIME: Duration = HOUR;
+/// How long a link lasts that opens an account: to reset its password, or to sign in.
+pub const ACCOUNT_LINK_LIFETIME: Duration = HOUR;
 /// How long a link to sign up lasts.
 pub const SIGN_UP_LINK_LIFETIME: Duration = DAY;
 /// How long an invitation lasts.

@@ -1,8 +1,8 @@
-//! Links that can be used once: invitations, password resets and sign-ups. One that has expired is found by nothing.
+//! Links that can be used once: invitations, password resets, sign-ups and sign-ins. One that has expired is found by nothing.
 
 use std::time::Duration;
 
-use tessera_domain::user::{INVITATION_LIFETIME, RESET_LINK_LIFETIME, SIGN_UP_LINK_LIFETIME};
+use tessera_domain::user::{ACCOUNT_LINK_LIFETIME, INVITATION_LIFETIME, SIGN_UP_LINK_LIFETIME};
 use tessera_domain::{EmailAddress, MemberRole, Role};
 use tessera_tenancy::{KeyId, LinkId, OrganizationId, SecretDigest, UserId};
 use time::OffsetDateTime;
@@ -21,6 +21,8 @@ pub enum LinkPurpose {
     Invitation(InvitedRole),
     /// Sets the password of this user.
     PasswordReset(UserId),
+    /// Signs this user in.
+    SignIn(UserId),
     /// Creates an account and an organization.
     SignUp {
         /// The name of that organization.
@@ -85,6 +87,7 @@ pub struct LinkRow {
 struct Row {
     link_id: Vec<u8>,
     digest: Vec<u8>,
+    purpose: String,
     email: String,
     user_id: Option<Vec<u8>>,
     organization_id: Option<Vec<u8>>,
@@ -102,7 +105,7 @@ impl LinkPurpose {
     pub const fn lifetime(&self) -> Duration {
         match self {
             Self::Invitation(_) => INVITATION_LIFETIME,
-            Self::PasswordReset(_) => RESET_LINK_LIFETIME,
+            Self::PasswordReset(_) | Self::SignIn(_) => ACCOUNT_LINK_LIFETIME,
             Self::SignUp { .. } => SIGN_UP_LINK_LIFETIME,
         }
     }
@@ -111,7 +114,7 @@ impl LinkPurpose {
     pub const fn invited_role(&self) -> Option<InvitedRole> {
         match self {
             Self::Invitation(role) => Some(*role),
-            Self::PasswordReset(_) | Self::SignUp { .. } => None,
+            Self::PasswordReset(_) | Self::SignIn(_) | Self::SignUp { .. } => None,
         }
     }
 }
@@ -146,6 +149,7 @@ impl Tx {
         let (purpose, user, organization_name) = match &request.purpose {
             LinkPurpose::Invitation(_) => ("invitation", None, None),
             LinkPurpose::PasswordReset(user) => ("password_reset", Some(user), None),
+            LinkPurpose::SignIn(user) => ("sign_in", Some(user), None),
             LinkPurpose::SignUp { organization_name } => {
                 ("sign_up", None, Some(organization_name.as_str()))
             }
@@ -158,7 +162,7 @@ impl Tx {
             r#"insert into links (link_id, key_id, digest, purpose, email, is_mailed, user_id, organization_id, role,
                 organization_name, created_by, is_from_platform, expires_at)
             values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, now() + make_interval(secs => $13))
-            returning link_id, digest, email, user_id, organization_id, role, organization_name, is_mailed,
+            returning link_id, digest, purpose, email, user_id, organization_id, role, organization_name, is_mailed,
                 is_from_platform, revision, created_at, expires_at"#,
             id.as_bytes(),
             key_id.as_str(),
@@ -183,7 +187,7 @@ impl Tx {
     pub async fn link_by_key_id(&mut self, key_id: KeyId) -> Result<Option<LinkRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select link_id, digest, email, user_id, organization_id, role, organization_name, is_mailed,
+            r#"select link_id, digest, purpose, email, user_id, organization_id, role, organization_name, is_mailed,
                 is_from_platform, revision, created_at, expires_at
             from links where key_id = $1 and expires_at > now()"#,
             key_id.as_str()
@@ -201,7 +205,7 @@ impl Tx {
     ) -> Result<Vec<LinkRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select link_id, digest, email, user_id, organization_id, role, organization_name, is_mailed,
+            r#"select link_id, digest, purpose, email, user_id, organization_id, role, organization_name, is_mailed,
                 is_from_platform, revision, created_at, expires_at
             from links where (organization_id = $1 or ($1 is null and organization_id is null))
                 and purpose = 'invitation' and expires_at > now()
@@ -231,9 +235,18 @@ impl Tx {
         Ok(self.run(statement).await? == 1)
     }
 
-    /// Deletes the links that reset the password of this user.
-    pub async fn delete_reset_links(&mut self, user: UserId) -> Result<(), StoreError> {
-        let statement = sqlx::query!("delete from links where user_id = $1", user.as_bytes());
+    /// Deletes the links that open the account of this user, by a new password or without any. The newest `kept` stay.
+    pub async fn delete_account_links(
+        &mut self,
+        user: UserId,
+        kept: u32,
+    ) -> Result<(), StoreError> {
+        let statement = sqlx::query!(
+            r#"delete from links where link_id in (
+                select link_id from links where user_id = $1 order by revision desc offset $2)"#,
+            user.as_bytes(),
+            i64::from(kept)
+        );
         self.run(statement).await.map(drop)
     }
 
@@ -252,7 +265,7 @@ impl Tx {
         self.run(statement).await.map(drop)
     }
 
-    /// Deletes every link that a user has made, or that resets the user's password.
+    /// Deletes every link that a user has made, or that opens the user's account.
     pub async fn delete_links_of(&mut self, user: UserId) -> Result<(), StoreError> {
         let statement = sqlx::query!(
             "delete from links where created_by = $1 or user_id = $1",
@@ -285,7 +298,11 @@ impl TryFrom<Row> for LinkRow {
                 None => InvitedRole::Platform(parsed(&role, "role")?),
             }),
             (None, Some(user), None) => {
-                LinkPurpose::PasswordReset(UserId::from_bytes(id_bytes(&user)?))
+                let user = UserId::from_bytes(id_bytes(&user)?);
+                match row.purpose.as_str() {
+                    "sign_in" => LinkPurpose::SignIn(user),
+                    _ => LinkPurpose::PasswordReset(user),
+                }
             }
             (None, None, Some(organization_name)) => LinkPurpose::SignUp { organization_name },
             _ => return Err(StoreError::Corrupt("purpose of a link")),

@@ -134,12 +134,14 @@ impl Tx {
         row.map(OrganizationRow::try_from).transpose()
     }
 
-    /// At most `limit` organizations whose slug comes after `after`, by slug; only those of `among`, if it is given.
+    /// At most `limit` organizations whose slug comes after `after`, by slug; only those of `among`, if it is given. Their
+    /// slug or name contains `text`, in upper or lower case.
     pub async fn organizations(
         &mut self,
         after: &str,
         limit: u32,
         among: Option<&[OrganizationId]>,
+        text: &str,
     ) -> Result<Vec<OrganizationRow>, StoreError> {
         self.plan_for_given_values().await?;
         let among = among.map(id_list);
@@ -147,10 +149,12 @@ impl Tx {
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
             from organizations where slug > $1 and ($3::bytea[] is null or organization_id = any($3))
+                and (strpos(slug, lower($4)) > 0 or strpos(lower(name), lower($4)) > 0)
             order by slug limit $2"#,
             after,
             i64::from(limit),
-            among.as_deref()
+            among.as_deref(),
+            text
         )
         .fetch_all(&mut *self.sql)
         .await?;

@@ -119,14 +119,22 @@ impl Tx {
         row.map(UserRow::try_from).transpose()
     }
 
-    /// At most `limit` users whose address comes after `after`, by address.
-    pub async fn users(&mut self, after: &str, limit: u32) -> Result<Vec<UserRow>, StoreError> {
+    /// At most `limit` users whose address comes after `after`, by address. Their address or name contains `text`, in upper or
+    /// lower case.
+    pub async fn users(
+        &mut self,
+        after: &str,
+        limit: u32,
+        text: &str,
+    ) -> Result<Vec<UserRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
             r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at
-            from users where email > $1 order by email limit $2"#,
+            from users where email > $1 and (strpos(email, lower($3)) > 0 or strpos(lower(name), lower($3)) > 0)
+            order by email limit $2"#,
             after,
-            i64::from(limit)
+            i64::from(limit),
+            text
         )
         .fetch_all(&mut *self.sql)
         .await?;

@@ -33,6 +33,15 @@ pub enum StoredRequest {
         /// How many at most.
         limit: u32,
     },
+    /// Tell the next levels that follow a prefix in the topics of retained messages: [`StoredResponse::RetainedLevels`].
+    ListRetainedLevels {
+        /// Whole levels, each with its `/`. Empty for the first levels.
+        prefix: String,
+        /// The `next` of the page before.
+        from: Option<String>,
+        /// How many at most.
+        limit: u32,
+    },
     /// Tell the retained message of one topic: [`StoredResponse::Retained`], with this message or without any.
     GetRetained {
         /// The topic.
@@ -89,6 +98,13 @@ pub enum StoredResponse {
         /// The topic at which the next page begins.
         next: Option<String>,
     },
+    /// Levels of topics, shorter ones first.
+    RetainedLevels {
+        /// There may be none, although there is a next page.
+        levels: Vec<TopicLevel>,
+        /// The level at which the next page begins.
+        next: Option<String>,
+    },
     /// Topics were cleared, or counted.
     Purged {
         /// How many.
@@ -121,6 +137,17 @@ pub enum StoredResponse {
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
+}
+
+/// One level in the tree of a tenant's retained topics.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TopicLevel {
+    /// The text of the level. It may be empty.
+    pub name: String,
+    /// The topic that ends with this level has a message.
+    pub has_message: bool,
+    /// Longer topics have messages.
+    pub has_children: bool,
 }
 
 /// A stored message with a part of its payload.
@@ -290,6 +317,7 @@ mod tests {
     fn the_wire_forms_about_stored_messages_are_golden() {
         for request in [
             r#"{"kind":"list_retained","filter":"f","from":"t","limit":5}"#,
+            r#"{"kind":"list_retained_levels","prefix":"a/","from":"b","limit":5}"#,
             r#"{"kind":"get_retained","topic":"t","offset":5}"#,
             r#"{"kind":"purge_retained","filter":"f","from":null,"dry_run":true}"#,
             r#"{"kind":"list_queue","client_id":"c","from":3,"limit":5}"#,
@@ -304,6 +332,7 @@ mod tests {
         let list = r#"{"online":1,"offline":2,"first":[{"client_id":"c","online":true,"qos":1,"direct":false,"groups":["$share/g/t"]}]}"#;
         for response in [
             &format!(r#"{{"kind":"retained","messages":[{message}],"next":"u"}}"#),
+            r#"{"kind":"retained_levels","levels":[{"name":"b","has_message":true,"has_children":false}],"next":"c"}"#,
             r#"{"kind":"purged","count":2,"next":null}"#,
             &format!(r#"{{"kind":"queue","messages":[[7,{message}]],"next":8}}"#),
             r#"{"kind":"dropped","dropped":1,"remaining":2,"more":false}"#,

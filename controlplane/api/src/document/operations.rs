@@ -156,6 +156,7 @@ fn schema_of(name: &str) -> Option<Value> {
         "type" => json!({"type": "string", "enum": LOG_EVENT_TYPES}),
         "order" => json!({"type": "string", "enum": ["oldest", "newest"]}),
         "topic" => text_schema(r"[^+#\x00]+", TOPIC_LEN_MAX, "v1/sensor-7/state"),
+        "topic_prefix" => text_schema(r"([^+#\x00]*/)?", TOPIC_LEN_MAX, "v1/"),
         "purge" => json!({"type": "string", "enum": ["messages"]}),
         "secret_form" => json!({"type": "string", "enum": ["long", "short"]}),
         "wait" => json!({"type": "string", "enum": ["applied"]}),

@@ -338,7 +338,7 @@ impl Inviter {
             subject: format!("Invitation to {into}"),
             text: format!(
                 "{inviter} invites you to {into} at {public_url}, with the role {}.\n\n{}\n\
-                 If you have an account there already, post the password that it has.\n",
+                 If you have an account there already, use the password that it has.\n",
                 role.as_str(),
                 links::instructions(public_url, link)
             ),

@@ -14,7 +14,7 @@ use utoipa_axum::routes;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
-use crate::list::{ListParams, Paging};
+use crate::list::SearchParams;
 use crate::outcome::Outcome;
 use crate::random::random_bytes;
 use crate::read::{Read, with_etag};
@@ -60,17 +60,17 @@ async fn create_organization(
 }
 
 /// Lists the organizations that the caller may see, by slug.
-#[utoipa::path(get, path = "/v1/organizations", tag = "organizations", params(ListParams),
+#[utoipa::path(get, path = "/v1/organizations", tag = "organizations", params(SearchParams),
     responses((status = 200, body = Page<OrganizationDetails>, description = "A page")))]
 async fn list_organizations(
     read: Read,
-    Params(params): Params<ListParams>,
+    Params(params): Params<SearchParams>,
 ) -> Result<Response, ApiError> {
     let mut tx = read.begin_visible(Scope::OrganizationsRead).await?;
-    let paging = Paging::new(&read.app, "organizations".into(), params)?;
+    let (paging, text) = params.read(&read.app, "organizations")?;
     let own = read.caller.reach.organizations();
     let rows = tx
-        .organizations(&paging.after, paging.rows(), own.as_deref())
+        .organizations(&paging.after, paging.rows(), own.as_deref(), &text)
         .await?;
     tx.commit().await?;
     let page = paging.page(

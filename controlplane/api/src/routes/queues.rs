@@ -117,6 +117,7 @@ fn refusal(response: &StoredResponse, client_id: &str) -> ApiError {
             ApiError::new(ErrorCode::UpgradeNeeded, detail)
         }
         StoredResponse::Retained { .. }
+        | StoredResponse::RetainedLevels { .. }
         | StoredResponse::Purged { .. }
         | StoredResponse::Queue { .. }
         | StoredResponse::Dropped { .. }

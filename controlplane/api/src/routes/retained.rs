@@ -5,9 +5,9 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{
-    NewMessage, Page, PurgeResult, RetainedMessagePut, RetainedPurge, StoredMessage,
+    NewMessage, Page, PurgeResult, RetainedLevel, RetainedMessagePut, RetainedPurge, StoredMessage,
 };
-use tessera_domain::stored::{check_filter, check_topic};
+use tessera_domain::stored::{check_filter, check_topic, check_topic_prefix};
 use tessera_domain::{Scope, Violation};
 use tessera_tenancy::stored::{MessageExcerpt, StoredRequest, StoredResponse};
 use tessera_tenancy::{TenantId, encode_hex};
@@ -34,6 +34,7 @@ const BEYOND_PAYLOAD: u32 = u32::MAX;
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_retained_messages))
+        .routes(routes!(list_retained_levels))
         .routes(routes!(
             get_retained_message,
             put_retained_message,
@@ -50,6 +51,19 @@ pub(crate) fn resource() -> Resource {
 struct RetainedListParams {
     /// Only those whose topic matches this filter; `#` unless given, which leaves out topics that begin with `$`.
     filter: Option<String>,
+    /// Items at most: 1 to 500, 50 unless given.
+    limit: Option<u32>,
+    /// The `next_cursor` of the page before.
+    cursor: Option<String>,
+}
+
+/// Which levels.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct LevelListParams {
+    /// The levels before them, each with its `/`, such as `v1/sensor-7/`. Without it, the first levels are listed.
+    topic_prefix: Option<String>,
     /// Items at most: 1 to 500, 50 unless given.
     limit: Option<u32>,
     /// The `next_cursor` of the page before.
@@ -109,6 +123,47 @@ async fn list_retained_messages(
     };
     let page = paging.page_with_next(messages.into_iter().map(shape).collect(), next);
     Ok(Json(page).into_response())
+}
+
+/// Lists the levels that follow a prefix in the topics of a tenant's retained messages.
+///
+/// Shorter levels come first, and those that begin with `$` are among them. The number of topics below a level does not slow the
+/// list down. A page may be empty and yet have a `next_cursor`.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/retained/levels", tag = "retained",
+    params(("tenant" = String, Path, description = "Its id or slug"), LevelListParams),
+    responses((status = 200, body = Page<RetainedLevel>, description = "A page")))]
+async fn list_retained_levels(
+    read: Read,
+    At(tenant): At<String>,
+    Params(params): Params<LevelListParams>,
+) -> Result<Response, ApiError> {
+    let tenant = read.begin_reading_payloads(&tenant).await?;
+    let (prefix, limit, cursor) = (
+        params.topic_prefix.unwrap_or_default(),
+        params.limit,
+        params.cursor,
+    );
+    check_parameter("topic_prefix", check_topic_prefix(&prefix))?;
+    let list = format!("retained levels of {tenant} after {prefix}");
+    let paging = Paging::new(&read.app, list, ListParams { limit, cursor })?;
+    let request = StoredRequest::ListRetainedLevels {
+        prefix: prefix.clone(),
+        from: paging.start(),
+        limit: paging.limit(),
+    };
+    let StoredResponse::RetainedLevels { levels, next } =
+        read.app.read_stored(tenant, request).await?
+    else {
+        return Err(no_response());
+    };
+    let levels = levels.into_iter().map(|level| {
+        let mut shown = RetainedLevel::default();
+        shown.topic = format!("{prefix}{}", level.name);
+        (shown.name, shown.has_message, shown.has_children) =
+            (level.name, level.has_message, level.has_children);
+        shown
+    });
+    Ok(Json(paging.page_with_next(levels.collect(), next)).into_response())
 }
 
 /// Gets the retained message of a topic, with up to 256 KiB of its payload.

@@ -28,7 +28,8 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(sign_in))
         .routes(routes!(sign_out))
         .routes(routes!(request_password_reset))
-        .routes(routes!(link::use_link));
+        .routes(routes!(link::use_link))
+        .routes(routes!(link::describe_link));
     Resource::new(operations)
 }
 

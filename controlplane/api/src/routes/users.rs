@@ -3,9 +3,10 @@
 use axum::response::{IntoResponse, Json, Response};
 use serde_json::json;
 use tessera_api_types::{ErrorCode, Link, Page, User, UserPatch};
-use tessera_domain::user::EMAIL_LEN_MAX;
+use tessera_domain::user::{EMAIL_LEN_MAX, SESSIONS_MAX};
 use tessera_domain::{Role, Scope};
 use tessera_store::{LinkCreator, LinkPurpose, LinkRequest, Tx, UserRow};
+use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -14,7 +15,7 @@ use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
 use crate::links;
-use crate::list::{ListParams, Paging};
+use crate::list::SearchParams;
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::resource::Resource;
@@ -25,18 +26,22 @@ pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_users))
         .routes(routes!(get_user, update_user))
-        .routes(routes!(create_password_reset_link));
+        .routes(routes!(create_password_reset_link))
+        .routes(routes!(create_sign_in_link));
     let name = json!({"type": "string", "minLength": 3, "maxLength": EMAIL_LEN_MAX, "examples": ["ada@example.com"]});
     Resource::new(operations).with_path_part("user", name)
 }
 
 /// Lists all users, by mail address.
-#[utoipa::path(get, path = "/v1/platform/users", tag = "users", params(ListParams),
+#[utoipa::path(get, path = "/v1/platform/users", tag = "users", params(SearchParams),
     responses((status = 200, body = Page<User>, description = "A page")))]
-async fn list_users(read: Read, Params(params): Params<ListParams>) -> Result<Response, ApiError> {
+async fn list_users(
+    read: Read,
+    Params(params): Params<SearchParams>,
+) -> Result<Response, ApiError> {
     let mut tx = read.begin(Scope::UsersRead).await?;
-    let paging = Paging::new(&read.app, "users".into(), params)?;
-    let rows = tx.users(&paging.after, paging.rows()).await?;
+    let (paging, text) = params.read(&read.app, "users")?;
+    let rows = tx.users(&paging.after, paging.rows(), &text).await?;
     tx.commit().await?;
     let page = paging.page(rows, |row| row.email.to_string(), |row| shape::user(&row));
     Ok(Json(page).into_response())
@@ -98,7 +103,8 @@ async fn update_user(
 
 /// Creates a link with which a user sets a new password, and shows it here only.
 ///
-/// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+/// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind, and those
+/// that sign in.
 #[utoipa::path(post, path = "/v1/platform/users/{user}/reset-link", tag = "users",
     params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
     responses((status = 200, body = Link, description = "The link")))]
@@ -107,19 +113,45 @@ async fn create_password_reset_link(
     At(name): At<String>,
     body: NoBody,
 ) -> Result<Response, ApiError> {
+    create_account_link(write, name, &body, LinkPurpose::PasswordReset, 0).await
+}
+
+/// Creates a link that signs a user in without a password, and shows it here only.
+///
+/// Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one replaces the
+/// oldest.
+#[utoipa::path(post, path = "/v1/platform/users/{user}/sign-in-link", tag = "users",
+    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
+    responses((status = 200, body = Link, description = "The link")))]
+async fn create_sign_in_link(
+    write: Write,
+    At(name): At<String>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    create_account_link(write, name, &body, LinkPurpose::SignIn, SESSIONS_MAX - 1).await
+}
+
+/// Creates a link that opens a user's account. Of the user's other such links, only the newest `others_kept` stay.
+async fn create_account_link(
+    write: Write,
+    name: String,
+    body: &NoBody,
+    purpose: fn(UserId) -> LinkPurpose,
+    others_kept: u32,
+) -> Result<Response, ApiError> {
     let (app, caller) = (write.app.clone(), write.caller.clone());
     write
-        .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
+        .on_platform(Scope::UsersWrite, &body.bytes, move |tx| {
             Box::pin(async move {
                 // The account may have any role, now or later.
                 require_authority_over(&caller, Role::PlatformAdmin)?;
                 let (user, public_url) =
                     (locked(tx, &name).await?, links::require_public_url(&app)?);
-                tx.delete_reset_links(user.id).await?;
+                tx.delete_account_links(user.id, others_kept).await?;
                 let audit = Audit::of("users", &user.email);
                 let request = LinkRequest {
                     email: user.email,
-                    purpose: LinkPurpose::PasswordReset(user.id),
+                    purpose: purpose(user.id),
                     is_mailed: false,
                     created_by: Some(LinkCreator {
                         user: caller.user().ok(),

@@ -193,3 +193,61 @@ async fn the_clients_that_nodes_find_are_one_list() {
     let filtered = rig.get(&format!("{CLIENTS}?prefix=p"));
     filtered.refused(409, "upgrade_needed").await;
 }
+
+#[tokio::test]
+async fn organizations_and_users_are_found_by_a_part_of_their_names() {
+    let rig = Rig::start().await;
+    for (slug, name) in [
+        ("north", "Polar 100%"),
+        ("south", "Antipole"),
+        ("west", "Sunset"),
+    ] {
+        rig.post("/v1/organizations", &json!({"slug": slug, "name": name}))
+            .expect(201)
+            .await;
+    }
+    let ada = rig.user("ada@example.com").await;
+    rig.user("bob@example.org").await;
+    let rename = rig.call(reqwest::Method::PATCH, "/v1/me").by(&ada.cookie);
+    rename.json(&json!({"name": "Lovelace"})).expect(200).await;
+    for (list, member, text, expected) in [
+        ("organizations", "slug", "TH", "north south"),
+        ("organizations", "slug", "pol", "north south"),
+        ("organizations", "slug", "%25", "north"),
+        ("organizations", "slug", "", "north south west"),
+        ("platform/users", "email", "loveL", "ada@example.com"),
+        ("platform/users", "email", ".ORG", "bob@example.org"),
+        ("platform/users", "email", "_", ""),
+    ] {
+        let page = rig
+            .get(&format!("/v1/{list}?q={text}"))
+            .expect(200)
+            .await
+            .json();
+        let found: Vec<_> = page["data"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|row| row[member].as_str().unwrap())
+            .collect();
+        assert_eq!(found.join(" "), expected, "{list}?q={text}");
+    }
+    let first = rig.get("/v1/organizations?q=th&limit=1").expect(200).await;
+    let next = |text| {
+        rig.get(&format!(
+            "/v1/organizations?q={text}&cursor={}",
+            first.field("/next_cursor")
+        ))
+    };
+    assert_eq!(next("th").expect(200).await.field("/data/0/slug"), "south");
+    next("we").refused(400, "invalid_cursor").await;
+    for text in ["%00".to_owned(), "a".repeat(255)] {
+        rig.get(&format!("/v1/platform/users?q={text}"))
+            .refused(400, "invalid_parameter")
+            .await;
+    }
+    let own = rig
+        .call(reqwest::Method::GET, "/v1/organizations?q=th")
+        .by(&ada.cookie);
+    assert_eq!(own.expect(200).await.json()["data"], json!([]));
+}

@@ -37,6 +37,14 @@ async fn a_newcomer_gets_an_account_and_an_organization_when_the_address_is_prov
     rig.get("/v1/platform/users/ada@example.com")
         .refused(404, "not_found")
         .await;
+    let described = rig
+        .visit("/v1/login/link/describe", &json!({"token": mail.token()}))
+        .expect(200)
+        .await;
+    assert_eq!(
+        ["/kind", "/organization_name", "/needs"].map(|member| described.field(member)),
+        ["sign_up", "Acme Corp", "new_password"]
+    );
     let me = use_link(&rig, mail.token()).expect(200).await;
     use_link(&rig, mail.token())
         .refused(410, "link_expired")

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use serde_json::{Value, json};
 use tessera_tenancy::stored::{
     MessageExcerpt, NodeReceivers, Receiver, ReceiverList, ShownBytes, ShownProperties,
-    StoredRequest, StoredResponse,
+    StoredRequest, StoredResponse, TopicLevel,
 };
 use tessera_tenancy::{NodeRequest, NodeRequestKind, NodeResponse, PublishOutcome};
 
@@ -40,6 +40,14 @@ pub(crate) fn respond(request: &StoredRequest) -> NodeResponse {
     let response = match request {
         StoredRequest::ListRetained { from, .. } => StoredResponse::Retained {
             messages: vec![excerpt("t")],
+            next: next(from),
+        },
+        StoredRequest::ListRetainedLevels { from, .. } => StoredResponse::RetainedLevels {
+            levels: vec![TopicLevel {
+                name: "b".to_owned(),
+                has_message: true,
+                has_children: false,
+            }],
             next: next(from),
         },
         StoredRequest::GetRetained { topic, .. } => {
@@ -140,6 +148,24 @@ async fn retained_messages_are_read_in_pages_and_the_first_read_is_audited() {
         .refused(400, "invalid_cursor")
         .await;
 
+    let levels = format!("{T}/retained/levels?topic_prefix=a/");
+    let first = rig.get(&levels).expect(200).await;
+    assert_eq!(
+        first.json()["data"],
+        json!([{"name": "b", "topic": "a/b", "has_message": true, "has_children": false}])
+    );
+    let cursor = first.field("/next_cursor");
+    rig.get(&format!("{levels}&cursor={cursor}"))
+        .expect(200)
+        .await;
+    assert_eq!(
+        setup.asked()["request"],
+        json!({"kind": "list_retained_levels", "prefix": "a/", "from": "next/水", "limit": 50})
+    );
+    rig.get(&format!("{T}/retained/levels?cursor={cursor}"))
+        .refused(400, "invalid_cursor")
+        .await;
+
     let message = format!("{T}/retained/message");
     rig.get(&format!("{message}?topic={ODD}&offset=5"))
         .expect(200)
@@ -157,6 +183,9 @@ async fn retained_messages_are_read_in_pages_and_the_first_read_is_audited() {
         "retained?filter=a%23",
         "retained?filter=$share/g/a",
         "retained?limit=501",
+        "retained/levels?topic_prefix=a",
+        "retained/levels?topic_prefix=%2B/",
+        "retained/levels?topic_prefix=%00/",
         "retained/message",
         "retained/message?topic=a/%2B",
         "retained/message?topic=a%00",

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 use tessera_mqtt::{Message, TopicFilter, TopicName};
-use tessera_retain::{BrowseRequest, BrowsedPage, PutOutcome, PutRequest, RetainBounds};
+use tessera_retain::{BrowseRequest, BrowsedPage, LevelPage, PutOutcome, PutRequest, RetainBounds};
 use tessera_tenancy::stored::{
     LISTED_PAYLOAD_BYTES_MAX, PAGE_BYTES_MAX, PAYLOAD_PART_BYTES_MAX, REMOVED_MAX, StoredResponse,
     count_within,
@@ -39,6 +39,22 @@ impl Frontend {
             payload: 0..LISTED_PAYLOAD_BYTES_MAX,
         };
         self.show_retained(tenant, request).await
+    }
+
+    pub(super) async fn list_retained_levels(
+        &self,
+        tenant: TenantId,
+        prefix: &str,
+        from: &str,
+        limit: usize,
+    ) -> Result<StoredResponse, RequestError> {
+        let (retain, now_ms) = (&self.state.retain, self.state.environment.now_ms());
+        retain.catch_up(tenant).await?;
+        let LevelPage { mut levels, next } =
+            retain.levels(tenant, prefix, from, limit, now_ms).await?;
+        let left_out = levels.split_off(count_within(&levels, PAGE_BYTES_MAX));
+        let next = left_out.into_iter().next().map(|first| first.name).or(next);
+        Ok(StoredResponse::RetainedLevels { levels, next })
     }
 
     pub(super) async fn get_retained(

@@ -27,6 +27,15 @@ impl Frontend {
                 self.list_retained(tenant, filter, topic_of(from)?, messages(limit))
                     .await
             }
+            StoredRequest::ListRetainedLevels {
+                prefix,
+                from,
+                limit,
+            } => {
+                let from = from.unwrap_or_default();
+                self.list_retained_levels(tenant, &prefix, &from, messages(limit))
+                    .await
+            }
             StoredRequest::GetRetained { topic, offset } => {
                 let topic = TopicName::try_from(topic.as_str())?;
                 self.get_retained(tenant, &topic, offset as usize).await

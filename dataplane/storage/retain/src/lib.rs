@@ -3,7 +3,7 @@
 //! # Where to find what
 //! - [`Retain`]: the service. [`Retain::submit_put`] sets or clears the message of a topic.
 //!   [`Retain::matching`] reads the messages that a filter matches. [`Retain::browse`] reads them for
-//!   the REST API. [`Retain::expire`] is a step of background work.
+//!   the REST API, and [`Retain::levels`] lists their topics as a tree. [`Retain::expire`] is a step of background work.
 //! - `keys`, `path`: keys of rows, and how a topic becomes one, with tables. `body`: a stored
 //!   message. `publisher`: which QoS 2 publishes were applied.
 //! - `command`: what the log carries. `apply`: what each command does.
@@ -56,6 +56,6 @@ pub use message::{
     TenantFigures,
 };
 pub use service::{
-    BrowseRequest, BrowsedPage, Retain, RetainedPage, RetainedPages, with_times_shifted,
+    BrowseRequest, BrowsedPage, LevelPage, Retain, RetainedPage, RetainedPages, with_times_shifted,
 };
 pub use tessera_store_base::{PublishOrigin, SessionIncarnation};

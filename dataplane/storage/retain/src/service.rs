@@ -4,6 +4,7 @@ mod backup;
 mod browse;
 mod erase;
 mod expire;
+mod levels;
 
 use std::fmt;
 use std::sync::Arc;
@@ -30,6 +31,7 @@ use crate::search::Search;
 
 pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
 pub use browse::{BrowseRequest, BrowsedPage};
+pub use levels::LevelPage;
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;

@@ -1150,14 +1150,14 @@ class ImportedCredentials(TypedDict):
 
 
 class Link(TypedDict):
-    """A link that can be used once, by posting its token to its URL. It is shown only here."""
+    """A link that can be used once. It is shown only here."""
 
     expires_at: str
     """Until when it can be used."""
     token: Secret
-    """`tsl_…`"""
+    """`tsl_…`. A program posts it to `/v1/login/link`."""
     url: str
-    """Where to post it."""
+    """The page of the console at which a person uses it. It holds the token, so keep it as secret."""
 
 
 class Invitation(TypedDict):
@@ -1297,6 +1297,40 @@ LabelName: TypeAlias = str
 """The name of a label: a-z, 0-9 and . _ -, a letter first."""
 
 
+LinkKind: TypeAlias = Literal["invitation", "password_reset", "sign_up", "sign_in", "unknown"]
+"""What using a link does. Read a value that you do not know as `unknown`."""
+
+
+LinkNeed: TypeAlias = Literal["nothing", "new_password", "current_password", "unknown"]
+"""What the use of a link needs beside its token. Read a value that you do not know as `unknown`."""
+
+
+class LinkDescription(TypedDict):
+    """What a link is for, and what its use needs."""
+
+    account_exists: bool
+    """Whether an account has that address. The link of a sign-up is then refused: its user signs in instead."""
+    email: str
+    """The mail address of the person who is to use it."""
+    expires_at: str
+    """Until when it can be used."""
+    kind: LinkKind
+    """What using it does."""
+    needs: LinkNeed
+    """What this caller must send with the token."""
+    organization_name: NotRequired[str | None]
+    """The organization that an invitation leads into, or that a sign-up creates. Otherwise null."""
+    role: NotRequired[str | None]
+    """The role that an invitation gives, in the organization or in the platform. Otherwise null."""
+
+
+class LinkToken(TypedDict):
+    """`POST /v1/login/link/describe`"""
+
+    token: Secret
+    """The token of the link: `tsl_…`."""
+
+
 UserPassword: TypeAlias = str
 """The password of a user, without invisible characters."""
 
@@ -1308,7 +1342,7 @@ class LinkUse(TypedDict):
     """The name of a new user; the part of the address before the `@` unless given."""
     password: NotRequired[UserPassword | None]
     """The password to set. An invitation of an existing account sets none: it needs the password of that
-    account, or its cookie.
+    account, or its cookie. A link that only signs in needs none.
     """
     token: Secret
     """The token of the link: `tsl_…`."""
@@ -2332,6 +2366,19 @@ RetainAvailable: TypeAlias = Literal["yes", "no"]
 """Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
 acknowledged and dropped).
 """
+
+
+class RetainedLevel(TypedDict):
+    """One level in the tree of a tenant's retained topics."""
+
+    has_children: bool
+    """Whether there are levels below it. List them with `topic` and a `/` as `topic_prefix`."""
+    has_message: bool
+    """Whether that topic has a retained message."""
+    name: str
+    """The text of the level. It may be empty, as between the slashes of `a//b`."""
+    topic: str
+    """The topic that ends with this level."""
 
 
 class RetainedMessagePut(TypedDict):

@@ -1043,14 +1043,44 @@ export type Labels = Record<string, LabelValue>;
 /** The caller's own marks, by name. */
 export type LabelsPatch = Record<string, LabelValue | null>;
 
-/** A link that can be used once, by posting its token to its URL. It is shown only here. */
+/** A link that can be used once. It is shown only here. */
 export interface Link {
   /** Until when it can be used. */
   expires_at: string;
-  /** `tsl_…` */
+  /** `tsl_…`. A program posts it to `/v1/login/link`. */
   token: Secret;
-  /** Where to post it. */
+  /** The page of the console at which a person uses it. It holds the token, so keep it as secret. */
   url: string;
+}
+
+/** What a link is for, and what its use needs. */
+export interface LinkDescription {
+  /** Whether an account has that address. The link of a sign-up is then refused: its user signs in instead. */
+  account_exists: boolean;
+  /** The mail address of the person who is to use it. */
+  email: string;
+  /** Until when it can be used. */
+  expires_at: string;
+  /** What using it does. */
+  kind: LinkKind;
+  /** What this caller must send with the token. */
+  needs: LinkNeed;
+  /** The organization that an invitation leads into, or that a sign-up creates. Otherwise null. */
+  organization_name?: string | null | undefined;
+  /** The role that an invitation gives, in the organization or in the platform. Otherwise null. */
+  role?: string | null | undefined;
+}
+
+/** What using a link does. Read a value that you do not know as `unknown`. */
+export type LinkKind = "invitation" | "password_reset" | "sign_up" | "sign_in" | "unknown";
+
+/** What the use of a link needs beside its token. Read a value that you do not know as `unknown`. */
+export type LinkNeed = "nothing" | "new_password" | "current_password" | "unknown";
+
+/** `POST /v1/login/link/describe` */
+export interface LinkToken {
+  /** The token of the link: `tsl_…`. */
+  token: Secret;
 }
 
 /** `POST /v1/login/link` */
@@ -1059,7 +1089,7 @@ export interface LinkUse {
   name?: DisplayName | null | undefined;
   /**
    * The password to set. An invitation of an existing account sets none: it needs the password of that account, or
-   * its cookie.
+   * its cookie. A link that only signs in needs none.
    */
   password?: UserPassword | null | undefined;
   /** The token of the link: `tsl_…`. */
@@ -2172,6 +2202,18 @@ export type ResponseMatch = "correlation" | "any";
  * acknowledged and dropped).
  */
 export type RetainAvailable = "yes" | "no";
+
+/** One level in the tree of a tenant's retained topics. */
+export interface RetainedLevel {
+  /** Whether there are levels below it. List them with `topic` and a `/` as `topic_prefix`. */
+  has_children: boolean;
+  /** Whether that topic has a retained message. */
+  has_message: boolean;
+  /** The text of the level. It may be empty, as between the slashes of `a//b`. */
+  name: string;
+  /** The topic that ends with this level. */
+  topic: string;
+}
 
 /** `PUT /v1/tenants/{tenant}/retained/message` */
 export interface RetainedMessagePut {

@@ -36,7 +36,7 @@ export class Operations {
   }
 
   /**
-   * Uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+   * Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
    *
    * It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is
    * too old gets 410. A request that is refused does not use the link up.
@@ -53,6 +53,26 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.versioned(call);
+  }
+
+  /**
+   * Tells what a link is for and what its use needs, without using it up.
+   *
+   * It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is
+   * too old gets 410.
+   *
+   * `POST /v1/login/link/describe`
+   */
+  describeLink(body: models.LinkToken, options: DescribeLinkParams = {}): Promise<Result<models.LinkDescription>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "link", "describe"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -305,7 +325,7 @@ export class Operations {
     const call: Call = {
       method: "GET",
       path: ["v1", "organizations"],
-      query: { limit: options.limit, cursor: options.cursor },
+      query: { limit: options.limit, cursor: options.cursor, q: options.q },
       isRepeatable: true,
       signal: options.signal,
     };
@@ -1791,7 +1811,7 @@ export class Operations {
     const call: Call = {
       method: "GET",
       path: ["v1", "platform", "users"],
-      query: { limit: options.limit, cursor: options.cursor },
+      query: { limit: options.limit, cursor: options.cursor, q: options.q },
       isRepeatable: true,
       signal: options.signal,
     };
@@ -1840,7 +1860,8 @@ export class Operations {
   /**
    * Creates a link with which a user sets a new password, and shows it here only.
    *
-   * Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+   * Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind,
+   * and those that sign in.
    *
    * `POST /v1/platform/users/{user}/reset-link`
    *
@@ -1850,6 +1871,28 @@ export class Operations {
     const call: Call = {
       method: "POST",
       path: ["v1", "platform", "users", user, "reset-link"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Creates a link that signs a user in without a password, and shows it here only.
+   *
+   * Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further
+   * one replaces the oldest.
+   *
+   * `POST /v1/platform/users/{user}/sign-in-link`
+   *
+   * @param user The user's id or mail address.
+   */
+  createSignInLink(user: string, options: CreateSignInLinkParams = {}): Promise<Result<models.Link>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "users", user, "sign-in-link"],
       query: { wait: options.wait },
       idempotencyKey: options.idempotencyKey,
       isRepeatable: true,
@@ -3905,6 +3948,27 @@ export class Operations {
   }
 
   /**
+   * Lists the levels that follow a prefix in the topics of a tenant's retained messages.
+   *
+   * Shorter levels come first, and those that begin with `$` are among them. The number of topics below a level
+   * does not slow the list down. A page may be empty and yet have a `next_cursor`.
+   *
+   * `GET /v1/tenants/{tenant}/retained/levels`
+   *
+   * @param tenant Its id or slug.
+   */
+  listRetainedLevels(tenant: string, options: ListRetainedLevelsParams = {}): Pager<models.RetainedLevel> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "retained", "levels"],
+      query: { topic_prefix: options.topicPrefix, limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
    * Removes the retained message of a topic.
    *
    * An empty message is published with RETAIN, so subscribers learn of it. 404 if the topic has no retained
@@ -4304,6 +4368,12 @@ export interface UseLinkParams extends CallOptions {
   idempotencyKey?: string | undefined;
 }
 
+/** The options of {@link Operations.describeLink}. */
+export interface DescribeLinkParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
 /** The options of {@link Operations.beginOidcSignIn}. */
 export interface BeginOidcSignInParams extends CallOptions {
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
@@ -4378,6 +4448,8 @@ export interface ListOrganizationsParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */
   cursor?: string | undefined;
+  /** Only those that have this text, in upper or lower case, in their name or in their slug or mail address. */
+  q?: string | undefined;
 }
 
 /** The options of {@link Operations.createOrganization}. */
@@ -4916,6 +4988,8 @@ export interface ListUsersParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */
   cursor?: string | undefined;
+  /** Only those that have this text, in upper or lower case, in their name or in their slug or mail address. */
+  q?: string | undefined;
 }
 
 /** The options of {@link Operations.updateUser}. */
@@ -4928,6 +5002,14 @@ export interface UpdateUserParams extends CallOptions {
 
 /** The options of {@link Operations.createPasswordResetLink}. */
 export interface CreatePasswordResetLinkParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.createSignInLink}. */
+export interface CreateSignInLinkParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
@@ -5488,6 +5570,16 @@ export interface ResumeTenantParams extends CallOptions {
 export interface ListRetainedMessagesParams extends CallOptions {
   /** Only those whose topic matches this filter; `#` unless given, which leaves out topics that begin with `$`. */
   filter?: string | undefined;
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.listRetainedLevels}. */
+export interface ListRetainedLevelsParams extends CallOptions {
+  /** The levels before them, each with its `/`, such as `v1/sensor-7/`. Without it, the first levels are listed. */
+  topicPrefix?: string | undefined;
   /** Items at most: 1 to 500, 50 unless given. */
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */

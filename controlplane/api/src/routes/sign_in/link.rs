@@ -1,12 +1,15 @@
-//! `/v1/login/link`: uses a link up.
+//! `/v1/login/link`: describes a link, or uses it up.
 //!
 //! The inviter may have seen the link of an invitation, and has chosen its address freely. So an invitation never opens an
 //! account that exists: that takes the account's own password or cookie. And only a link that was mailed verifies the
 //! address.
 
-use tessera_api_types::{ErrorCode, LinkUse, Me, Secret};
+use axum::Json;
+use tessera_api_types::{
+    ErrorCode, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse, Me, Secret,
+};
 use tessera_domain::{Role, Violation};
-use tessera_store::{InvitedRole, LinkPurpose, LinkRow, Tx, UserNew, UserRow};
+use tessera_store::{InvitedRole, LinkPurpose, LinkRow, OrganizationRef, Tx, UserNew, UserRow};
 use tessera_tenancy::{GeneratedSecret, PasswordHash, SecretKind, UserId};
 
 use crate::audit::Audit;
@@ -20,7 +23,40 @@ use crate::sign_up;
 use crate::user_session::{SignedIn, session_ended};
 use crate::visitor::{OpenedSession, Visitor};
 
-/// Uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+/// Tells what a link is for and what its use needs, without using it up.
+///
+/// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too old
+/// gets 410.
+#[utoipa::path(post, path = "/v1/login/link/describe", tag = "sign-in", security(()), request_body = LinkToken,
+    responses((status = 200, body = LinkDescription, description = "The link can be used")))]
+pub(super) async fn describe_link(
+    visitor: Visitor,
+    body: Body<LinkToken>,
+) -> Result<Json<LinkDescription>, ApiError> {
+    let (link, account) = find(&visitor, &body.value.token).await?;
+    let (kind, needs) = match (&link.purpose, &account) {
+        (LinkPurpose::SignIn(_), _) => (LinkKind::SignIn, LinkNeed::Nothing),
+        (LinkPurpose::PasswordReset(_), _) => (LinkKind::PasswordReset, LinkNeed::NewPassword),
+        (LinkPurpose::SignUp { .. }, None) => (LinkKind::SignUp, LinkNeed::NewPassword),
+        (LinkPurpose::SignUp { .. }, Some(_)) => (LinkKind::SignUp, LinkNeed::Nothing),
+        (LinkPurpose::Invitation(_), None) => (LinkKind::Invitation, LinkNeed::NewPassword),
+        (LinkPurpose::Invitation(_), Some(account)) => match session_of(&visitor, account).await? {
+            Some(_) => (LinkKind::Invitation, LinkNeed::Nothing),
+            None => (LinkKind::Invitation, LinkNeed::CurrentPassword),
+        },
+    };
+    let mut shown = LinkDescription::new(kind, link.email.to_string(), needs, link.expires_at);
+    shown.organization_name = organization_name(&visitor, &link.purpose).await?;
+    shown.role = link
+        .purpose
+        .invited_role()
+        .map(|role| role.as_str().to_owned());
+    // An inviter who has the token learns this from `use_link` too. Nothing else is told of the account.
+    shown.account_exists = account.is_some();
+    Ok(Json(shown))
+}
+
+/// Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
 ///
 /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too old
 /// gets 410. A request that is refused does not use the link up.
@@ -34,6 +70,7 @@ pub(super) async fn use_link(
     let body = body.value;
     let (link, account) = find(&visitor, &body.token).await?;
     let proof = match (&link.purpose, account) {
+        (LinkPurpose::SignIn(user), _) => Proof::Link(*user),
         (LinkPurpose::PasswordReset(user), _) => {
             Proof::Reset(*user, new_password(&visitor, &body).await?)
         }
@@ -64,6 +101,8 @@ pub(super) async fn use_link(
 enum Proof {
     /// There is no such account yet.
     NewAccount(UserNew),
+    /// The link is for signing in.
+    Link(UserId),
     /// The link is for setting its password.
     Reset(UserId, PasswordHash),
     /// The visitor knows its password.
@@ -98,6 +137,29 @@ async fn find(visitor: &Visitor, token: &Secret) -> Result<(LinkRow, Option<User
         .await
 }
 
+async fn organization_name(
+    visitor: &Visitor,
+    purpose: &LinkPurpose,
+) -> Result<Option<String>, ApiError> {
+    if let LinkPurpose::SignUp { organization_name } = purpose {
+        return Ok(Some(organization_name.clone()));
+    }
+    let Some(id) = purpose.invited_role().and_then(InvitedRole::organization) else {
+        return Ok(None);
+    };
+    let found = visitor.transaction(move |tx| {
+        Box::pin(async move { Ok(tx.organization(&OrganizationRef::Id(id)).await?) })
+    });
+    Ok(Some(found.await?.ok_or_else(expired)?.name))
+}
+
+/// The visitor's session, if it is one of this account and may act for all of it.
+async fn session_of(visitor: &Visitor, account: &UserRow) -> Result<Option<SignedIn>, ApiError> {
+    let is_its_own =
+        |session: &SignedIn| session.user.id == account.id && session.only_organization.is_none();
+    Ok(visitor.signed_in().await?.filter(is_its_own))
+}
+
 async fn new_password(visitor: &Visitor, body: &LinkUse) -> Result<PasswordHash, ApiError> {
     let missing = || {
         Violation::new(
@@ -115,9 +177,7 @@ async fn prove_account(
     account: &UserRow,
     body: &LinkUse,
 ) -> Result<Proof, ApiError> {
-    let is_its_own =
-        |session: &SignedIn| session.user.id == account.id && session.only_organization.is_none();
-    if let Some(signed_in) = visitor.signed_in().await?.filter(is_its_own) {
+    if let Some(signed_in) = session_of(visitor, account).await? {
         return Ok(Proof::Session(signed_in));
     }
     let password = body.password.as_ref().ok_or_else(account_exists)?;
@@ -133,7 +193,9 @@ async fn apply(
 ) -> Result<OpenedSession, ApiError> {
     let (before, session) = match &proof {
         Proof::NewAccount(new) => (create_account(tx, visitor, link, new).await?, None),
-        Proof::Reset(user, _) => (tx.lock_user(*user).await?.ok_or_else(expired)?, None),
+        Proof::Link(user) | Proof::Reset(user, _) => {
+            (tx.lock_user(*user).await?.ok_or_else(expired)?, None)
+        }
         Proof::Password(checked) => (
             passwords::lock_checked(tx, checked)
                 .await?
@@ -160,7 +222,7 @@ async fn apply(
         LinkPurpose::PasswordReset(_) if !before.is_email_verified => {
             tx.delete_identities(user.id).await?;
         }
-        LinkPurpose::PasswordReset(_) => {}
+        LinkPurpose::PasswordReset(_) | LinkPurpose::SignIn(_) => {}
     }
     // After the organization is locked: whoever removes a member deletes links in this order too.
     use_up(tx, link).await?;

@@ -11,6 +11,7 @@ use tessera_tenancy::names::LABEL_LEN_MAX;
 
 use crate::error::ApiError;
 use crate::extract::Params;
+use crate::filters::check_search_text;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::shape;
@@ -85,10 +86,7 @@ impl TenantListParams {
 }
 
 fn slug_part(text: &str) -> Result<String, ApiError> {
-    if text.chars().count() > LABEL_LEN_MAX || text.contains('\0') {
-        let detail = format!("`q` must have at most {LABEL_LEN_MAX} characters, and no U+0000");
-        return Err(ApiError::new(ErrorCode::InvalidParameter, detail));
-    }
+    check_search_text(text, LABEL_LEN_MAX)?;
     Ok(text.to_ascii_lowercase())
 }
 

@@ -17,10 +17,11 @@ use crate::oidc::{CLIENT_SECRET, Setup};
 use crate::people_rig::PASSWORD;
 
 /// The operations that are no GET and write no entry, each with the reason.
-const EXEMPT: [(&str, &str); 7] = [
+const EXEMPT: [(&str, &str); 8] = [
     ("explain_delivery", "changes nothing"),
     ("preview_policy", "changes nothing"),
     ("test_policy", "changes nothing"),
+    ("describe_link", "changes nothing"),
     ("create_verification_code", "changes nothing"),
     (
         "begin_oidc_sign_in",
@@ -178,11 +179,14 @@ async fn members(t: &mut Trial<'_>) {
     let new = json!({"email": "bob@example.com", "role": "viewer"});
     let invited = t.write("create_invitation", &format!("{O}/invitations"), new, &["O +invitations/bob"]).await;
     let link = json!({"token": invited.field("/link/token"), "password": t.secret("the password of Bob")});
+    let token = json!({"token": link["token"]});
+    t.check("describe_link", t.rig.visit("/v1/login/link/describe", &token), &[]).await;
     t.check("use_link", t.rig.visit("/v1/login/link", &link), &["P +users/bob", "O +members/bob", "P =sessions/"]).await;
     let (member, user) = (format!("{O}/members/bob@example.com"), format!("{P}/users/bob@example.com"));
     t.write("update_member", &member, json!({"role": "admin"}), &["O ~members/bob"]).await;
     t.write("delete_member", &member, NONE, &["O -members/bob"]).await;
     t.write("create_password_reset_link", &format!("{user}/reset-link"), NONE, &["P =users/bob"]).await;
+    t.write("create_sign_in_link", &format!("{user}/sign-in-link"), NONE, &["P =users/bob"]).await;
     t.write("update_user", &user, json!({"blocked": true}), &["P ~users/bob"]).await;
 }
 

@@ -207,6 +207,7 @@ async fn a_narrow_or_expiring_key_makes_nobody_an_administrator() {
             ),
             (Method::PATCH, user(&staff.id), json!({"blocked": true})),
             (Method::POST, user(&ada.id) + "/reset-link", json!({})),
+            (Method::POST, user(&ada.id) + "/sign-in-link", json!({})),
             (
                 Method::POST,
                 "/v1/platform/invitations".to_owned(),

@@ -1,7 +1,7 @@
 //! What a link gives, and what it never gives to an inviter who was shown it.
 
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     NEW_PASSWORD, at_once, has_ended, invitation, invite, let_pass, me, reset_link, send, sign_in,
@@ -9,8 +9,35 @@ use super::{
 };
 use crate::mailbox::Mailbox;
 use crate::people_rig::PASSWORD;
-use crate::rig::{Rig, mail_options};
+use crate::rig::{Call, Rig, mail_options};
 use crate::row_security::count;
+
+const PAGE: &str = "https://cloud.example.com/console/link#token=";
+
+fn describe(rig: &Rig, token: &str) -> Call {
+    rig.visit("/v1/login/link/describe", &json!({"token": token}))
+}
+
+/// The members of a link's description, as a visitor with this cookie gets it.
+async fn described(rig: &Rig, token: &str, cookie: &str) -> Value {
+    let shown = describe(rig, token)
+        .header("cookie", cookie)
+        .expect(200)
+        .await
+        .json();
+    let members = [
+        "kind",
+        "email",
+        "organization_name",
+        "role",
+        "account_exists",
+        "needs",
+    ];
+    members
+        .into_iter()
+        .map(|member| shown[member].clone())
+        .collect()
+}
 
 #[tokio::test]
 async fn a_link_creates_one_account_once_and_only_in_time() {
@@ -21,11 +48,19 @@ async fn a_link_creates_one_account_once_and_only_in_time() {
         .post("/v1/platform/invitations", &admin)
         .expect(201)
         .await;
-    assert_eq!(
-        invited.field("/link/url"),
-        "https://cloud.example.com/v1/login/link"
-    );
     let token = invited.field("/link/token");
+    assert_eq!(invited.field("/link/url"), format!("{PAGE}{token}"));
+    assert_eq!(
+        described(&rig, &token, "").await,
+        json!([
+            "invitation",
+            "ada@example.com",
+            null,
+            "platform-admin",
+            false,
+            "new_password"
+        ])
+    );
     for password in [None, Some("too short")] {
         use_link(&rig, &token, password)
             .refused(422, "validation_failed")
@@ -46,6 +81,17 @@ async fn a_link_creates_one_account_once_and_only_in_time() {
     let in_time = invitation(&rig, &ada.cookie(), "bob@example.com", "viewer").await;
     let late = invitation(&rig, &ada.cookie(), "carl@example.com", "viewer").await;
     let reset = reset_link(&rig, "ada@example.com").await;
+    assert_eq!(
+        described(&rig, &reset, "").await,
+        json!([
+            "password_reset",
+            "ada@example.com",
+            null,
+            null,
+            true,
+            "new_password"
+        ])
+    );
     let_pass(&rig, "1 hour").await;
     for token in [
         &replaced,
@@ -54,6 +100,7 @@ async fn a_link_creates_one_account_once_and_only_in_time() {
         &in_time[..in_time.len() - 1],
         "\0",
     ] {
+        describe(&rig, token).refused(410, "link_expired").await;
         use_link(&rig, token, Some(PASSWORD))
             .refused(410, "link_expired")
             .await;
@@ -110,6 +157,15 @@ async fn a_link_that_the_inviter_was_shown_opens_no_existing_account() {
     sql(&rig, "update users set is_email_verified = false").await;
     let before = me(&rig, &ada.cookie).expect(200).await.json();
     let token = invitation(&rig, &inviter.cookie, &ada.email, "viewer").await;
+    for (cookie, needs) in [
+        (&inviter.cookie, "current_password"),
+        (&ada.cookie, "nothing"),
+    ] {
+        assert_eq!(
+            described(&rig, &token, cookie).await,
+            json!(["invitation", ada.email, "corp", "viewer", true, needs])
+        );
+    }
     for password in [None, Some(NEW_PASSWORD)] {
         let using = use_link(&rig, &token, password).header("cookie", &inviter.cookie);
         let refused = using.refused(401, "unauthenticated").await;
@@ -150,6 +206,67 @@ async fn a_link_that_the_inviter_was_shown_opens_no_existing_account() {
 }
 
 #[tokio::test]
+async fn a_sign_in_link_opens_its_account_once_and_changes_nothing_of_it() {
+    let rig = Rig::start().await;
+    let ada = rig.user("ada@example.com").await;
+    let before = me(&rig, &ada.cookie).expect(200).await.json();
+    let new_link = async || {
+        let made = rig.post(
+            "/v1/platform/users/ada@example.com/sign-in-link",
+            &json!({}),
+        );
+        made.expect(200).await.field("/token")
+    };
+    let mut tokens = Vec::new();
+    for _ in 0..21 {
+        tokens.push(new_link().await);
+    }
+    use_link(&rig, &tokens[0], None)
+        .refused(410, "link_expired")
+        .await;
+    assert_eq!(
+        described(&rig, &tokens[1], "").await,
+        json!(["sign_in", ada.email, null, null, true, "nothing"])
+    );
+    assert_eq!(
+        at_once([(); 2].map(|()| use_link(&rig, &tokens[1], None))).await,
+        [200, 410]
+    );
+    let_pass(&rig, "50 minutes").await;
+    let signed_in = use_link(&rig, &tokens[2], Some(NEW_PASSWORD))
+        .expect(200)
+        .await;
+    assert_eq!(
+        me(&rig, &signed_in.cookie()).expect(200).await.json(),
+        before
+    );
+    assert!(!has_ended(&rig, &ada.cookie).await);
+    let_pass(&rig, "10 minutes").await;
+    use_link(&rig, &tokens[3], None)
+        .refused(410, "link_expired")
+        .await;
+
+    // A new password and a block each end the links that were made before.
+    let new_password = json!({"password": NEW_PASSWORD, "current_password": PASSWORD});
+    let user = format!("/v1/platform/users/{}", ada.id);
+    for (caller, path, patch) in [
+        (&ada.cookie, "/v1/me", new_password),
+        (&rig.admin, user.as_str(), json!({"blocked": true})),
+    ] {
+        let token = new_link().await;
+        send(&rig, caller, Method::PATCH, path, &patch)
+            .expect(200)
+            .await;
+        use_link(&rig, &token, None)
+            .refused(410, "link_expired")
+            .await;
+    }
+    use_link(&rig, &new_link().await, None)
+        .refused(401, "unauthenticated")
+        .await;
+}
+
+#[tokio::test]
 async fn a_mailed_link_is_never_shown_and_verifies_the_address() {
     let mut mailbox = Mailbox::start().await;
     let rig = Rig::start_with_options(|options| options.mail = Some(mail_options(&mailbox))).await;
@@ -175,6 +292,10 @@ async fn a_mailed_link_is_never_shown_and_verifies_the_address() {
             .contains("curl https://cloud.example.com/v1/login/link"),
         "{}",
         mail.text
+    );
+    assert_eq!(
+        mail.text.lines().nth(4),
+        Some(&*format!("{PAGE}{}", mail.token()))
     );
     let bob = use_link(&rig, mail.token(), Some(PASSWORD))
         .expect(200)

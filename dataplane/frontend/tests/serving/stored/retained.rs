@@ -128,6 +128,64 @@ async fn pages_keep_subtrees_together_and_miss_nothing_while_topics_change() {
     assert_eq!(get(&harness, "a/x", 0).await, None);
 }
 
+/// Each level with `*` if it has a message, and `/` if it has children.
+async fn levels(
+    harness: &Harness,
+    prefix: &str,
+    from: Option<&str>,
+    limit: u32,
+) -> (Vec<String>, Option<String>) {
+    let (prefix, from) = (prefix.to_owned(), from.map(str::to_owned));
+    let request = StoredRequest::ListRetainedLevels {
+        prefix,
+        from,
+        limit,
+    };
+    let StoredResponse::RetainedLevels { levels, next } = ask(&harness.frontend, request).await
+    else {
+        panic!("the response has levels")
+    };
+    let shown = levels.into_iter().map(|level| {
+        let (message, children) = (
+            usize::from(level.has_message),
+            usize::from(level.has_children),
+        );
+        level.name + &"*".repeat(message) + &"/".repeat(children)
+    });
+    (shown.collect(), next)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_of_levels_skips_all_topics_below_them() {
+    let harness = Harness::start().await;
+    let long = format!("b/{}", "x".repeat(300));
+    let topics = ["/x", "a", "b/", "b//y", "b/水", &long, "c", "$own/z"].map(small);
+    let many = (0..600).map(|number| small(&format!("a/{number}")));
+    let expired = Message {
+        expiry_seconds: Some(0),
+        ..small("expired")
+    };
+    store(&harness, ACME, topics.into_iter().chain(many)).await;
+    store(&harness, ACME, [expired]).await;
+    store(&harness, BETA, [small("a/other"), small("d")]).await;
+
+    let (first, next) = levels(&harness, "", None, 3).await;
+    assert_eq!(first, ["/", "a*/", "b/"]);
+    let (rest, next) = levels(&harness, "", next.as_deref(), 3).await;
+    assert_eq!(rest, ["c*", "$own/"]);
+    assert_eq!(next, None);
+    assert_eq!(levels(&harness, "/", None, 9).await.0, ["x*"]);
+    assert_eq!(
+        levels(&harness, "b/", None, 9).await.0,
+        ["*/", "水*", &format!("{}*", &long[2..])]
+    );
+    assert_eq!(levels(&harness, "b//", None, 9).await.0, ["y*"]);
+    assert_eq!(levels(&harness, "c/", None, 9).await, (Vec::new(), None));
+    let (first, next) = levels(&harness, "a/", None, 500).await;
+    assert_eq!((first.len(), next.as_deref()), (500, Some("500")));
+    assert_eq!(levels(&harness, "a/", Some("500"), 500).await.0.len(), 100);
+}
+
 fn all(filter: &str) -> StoredRequest {
     StoredRequest::ListRetained {
         filter: filter.to_owned(),

@@ -34,7 +34,7 @@ class Operations:
         return self._transport.send(call, read_versioned)
 
     def use_link(self, *, idempotency_key: str | None = None, **body: Unpack[models.LinkUse]) -> Versioned[models.Me]:
-        """Uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+        """Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
 
         It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn
         or is too old gets 410. A request that is refused does not use the link up.
@@ -47,6 +47,32 @@ class Operations:
         """
         call = Call("POST", ("v1", "login", "link"), idempotency_key=idempotency_key, body=body, is_repeatable=False)
         return self._transport.send(call, read_versioned)
+
+    def describe_link(
+        self,
+        *,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.LinkToken],
+    ) -> Response[models.LinkDescription]:
+        """Tells what a link is for and what its use needs, without using it up.
+
+        It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn
+        or is too old gets 410.
+
+        `POST /v1/login/link/describe`
+
+        Args:
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `LinkToken`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "login", "link", "describe"),
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
 
     def begin_oidc_sign_in(
         self,
@@ -260,6 +286,7 @@ class Operations:
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        q: str | None = None,
     ) -> Pager[models.Organization, models.Page[models.Organization]]:
         """Lists the organizations that the caller may see, by slug.
 
@@ -268,8 +295,14 @@ class Operations:
         Args:
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
+            q: Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
         """
-        call = Call("GET", ("v1", "organizations"), query={"limit": limit, "cursor": cursor}, is_repeatable=True)
+        call = Call(
+            "GET",
+            ("v1", "organizations"),
+            query={"limit": limit, "cursor": cursor, "q": q},
+            is_repeatable=True,
+        )
         return Pager(self._transport, call)
 
     def create_organization(
@@ -1926,6 +1959,7 @@ class Operations:
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        q: str | None = None,
     ) -> Pager[models.User, models.Page[models.User]]:
         """Lists all users, by mail address.
 
@@ -1934,8 +1968,14 @@ class Operations:
         Args:
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
+            q: Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
         """
-        call = Call("GET", ("v1", "platform", "users"), query={"limit": limit, "cursor": cursor}, is_repeatable=True)
+        call = Call(
+            "GET",
+            ("v1", "platform", "users"),
+            query={"limit": limit, "cursor": cursor, "q": q},
+            is_repeatable=True,
+        )
         return Pager(self._transport, call)
 
     def get_user(self, user: str, /) -> Versioned[models.User]:
@@ -1991,7 +2031,7 @@ class Operations:
         """Creates a link with which a user sets a new password, and shows it here only.
 
         Whoever has the link can take the account over for an hour. It replaces the user's other links of this
-        kind.
+        kind, and those that sign in.
 
         `POST /v1/platform/users/{user}/reset-link`
 
@@ -2003,6 +2043,35 @@ class Operations:
         call = Call(
             "POST",
             ("v1", "platform", "users", user, "reset-link"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
+    def create_sign_in_link(
+        self,
+        user: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+    ) -> Response[models.Link]:
+        """Creates a link that signs a user in without a password, and shows it here only.
+
+        Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a
+        further one replaces the oldest.
+
+        `POST /v1/platform/users/{user}/sign-in-link`
+
+        Args:
+            user: The user's id or mail address.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "platform", "users", user, "sign-in-link"),
             query={"wait": wait},
             idempotency_key=idempotency_key,
             is_repeatable=True,
@@ -4254,6 +4323,37 @@ class Operations:
             "GET",
             ("v1", "tenants", tenant, "retained"),
             query={"filter": filter, "limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def list_retained_levels(
+        self,
+        tenant: str,
+        /,
+        *,
+        topic_prefix: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.RetainedLevel, models.Page[models.RetainedLevel]]:
+        """Lists the levels that follow a prefix in the topics of a tenant's retained messages.
+
+        Shorter levels come first, and those that begin with `$` are among them. The number of topics below a
+        level does not slow the list down. A page may be empty and yet have a `next_cursor`.
+
+        `GET /v1/tenants/{tenant}/retained/levels`
+
+        Args:
+            tenant: Its id or slug.
+            topic_prefix: The levels before them, each with its `/`, such as `v1/sensor-7/`. Without it, the first
+                levels are listed.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "retained", "levels"),
+            query={"topic_prefix": topic_prefix, "limit": limit, "cursor": cursor},
             is_repeatable=True,
         )
         return Pager(self._transport, call)

@@ -107,6 +107,13 @@ impl Api<'_> {
 #[derive(Debug)]
 pub enum ListOrganizations {}
 
+impl Listing<types::OrganizationDetails, ListOrganizations> {
+    /// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+    pub fn q(self, q: &str) -> Self {
+        self.with("q", q)
+    }
+}
+
 /// The operation [`Api::create_organization`].
 #[derive(Debug)]
 pub enum CreateOrganization {}

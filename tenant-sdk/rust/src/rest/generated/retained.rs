@@ -28,6 +28,22 @@ impl Api<'_> {
         Listing::new(self.client, path)
     }
 
+    /// Lists the levels that follow a prefix in the topics of a tenant's retained messages.
+    ///
+    /// Shorter levels come first, and those that begin with `$` are among them. The number of topics below a level does not
+    /// slow the list down. A page may be empty and yet have a `next_cursor`.
+    ///
+    /// `GET /v1/tenants/{tenant}/retained/levels`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn list_retained_levels(
+        self,
+        tenant: &str,
+    ) -> Listing<types::RetainedLevel, ListRetainedLevels> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "retained", "levels"]);
+        Listing::new(self.client, path)
+    }
+
     /// Removes the retained message of a topic.
     ///
     /// An empty message is published with RETAIN, so subscribers learn of it. 404 if the topic has no retained message.
@@ -110,6 +126,17 @@ impl Listing<types::StoredMessage, ListRetainedMessages> {
     /// Only those whose topic matches this filter; `#` unless given, which leaves out topics that begin with `$`.
     pub fn filter(self, filter: &str) -> Self {
         self.with("filter", filter)
+    }
+}
+
+/// The operation [`Api::list_retained_levels`].
+#[derive(Debug)]
+pub enum ListRetainedLevels {}
+
+impl Listing<types::RetainedLevel, ListRetainedLevels> {
+    /// The levels before them, each with its `/`, such as `v1/sensor-7/`. Without it, the first levels are listed.
+    pub fn topic_prefix(self, topic_prefix: &str) -> Self {
+        self.with("topic_prefix", topic_prefix)
     }
 }
 

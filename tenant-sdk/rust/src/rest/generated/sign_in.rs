@@ -23,7 +23,7 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::versioned).body(body)
     }
 
-    /// Uses the link of an invitation, a password reset or a sign-up, and signs its user in.
+    /// Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
     ///
     /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too
     /// old gets 410. A request that is refused does not use the link up.
@@ -34,6 +34,20 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::versioned)
             .body(body)
             .at_most_once()
+    }
+
+    /// Tells what a link is for and what its use needs, without using it up.
+    ///
+    /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too
+    /// old gets 410.
+    ///
+    /// `POST /v1/login/link/describe`
+    pub fn describe_link(
+        self,
+        body: &types::LinkToken,
+    ) -> Call<types::LinkDescription, DescribeLink> {
+        let path = PathAndQuery::new(&["v1", "login", "link", "describe"]);
+        Call::new(self.client, Method::POST, path, Response::json).body(body)
     }
 
     /// Begins a sign-in at an identity provider.
@@ -125,6 +139,12 @@ impl TakesIdempotencyKey for SignIn {}
 pub enum UseLink {}
 
 impl TakesIdempotencyKey for UseLink {}
+
+/// The operation [`Api::describe_link`].
+#[derive(Debug)]
+pub enum DescribeLink {}
+
+impl TakesIdempotencyKey for DescribeLink {}
 
 /// The operation [`Api::begin_oidc_sign_in`].
 #[derive(Debug)]

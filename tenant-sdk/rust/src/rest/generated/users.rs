@@ -172,7 +172,8 @@ impl Api<'_> {
 
     /// Creates a link with which a user sets a new password, and shows it here only.
     ///
-    /// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind.
+    /// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind, and
+    /// those that sign in.
     ///
     /// `POST /v1/platform/users/{user}/reset-link`
     ///
@@ -182,6 +183,19 @@ impl Api<'_> {
         user: &str,
     ) -> Call<types::Link, CreatePasswordResetLink> {
         let path = PathAndQuery::new(&["v1", "platform", "users", user, "reset-link"]);
+        Call::new(self.client, Method::POST, path, Response::json)
+    }
+
+    /// Creates a link that signs a user in without a password, and shows it here only.
+    ///
+    /// Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one
+    /// replaces the oldest.
+    ///
+    /// `POST /v1/platform/users/{user}/sign-in-link`
+    ///
+    /// - `user`: The user's id or mail address.
+    pub fn create_sign_in_link(self, user: &str) -> Call<types::Link, CreateSignInLink> {
+        let path = PathAndQuery::new(&["v1", "platform", "users", user, "sign-in-link"]);
         Call::new(self.client, Method::POST, path, Response::json)
     }
 }
@@ -245,6 +259,13 @@ impl TakesIfMatch for PutSignUpSettings {}
 #[derive(Debug)]
 pub enum ListUsers {}
 
+impl Listing<types::User, ListUsers> {
+    /// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+    pub fn q(self, q: &str) -> Self {
+        self.with("q", q)
+    }
+}
+
 /// The operation [`Api::get_user`].
 #[derive(Debug)]
 pub enum GetUser {}
@@ -262,3 +283,10 @@ pub enum CreatePasswordResetLink {}
 
 impl TakesWait for CreatePasswordResetLink {}
 impl TakesIdempotencyKey for CreatePasswordResetLink {}
+
+/// The operation [`Api::create_sign_in_link`].
+#[derive(Debug)]
+pub enum CreateSignInLink {}
+
+impl TakesWait for CreateSignInLink {}
+impl TakesIdempotencyKey for CreateSignInLink {}
