@@ -8,6 +8,7 @@ use tessera_api::{
     CertificateFiles, ControlOptions, MailOptions, PublicUrl, TENANT_IN_HOST, TlsOptions,
 };
 use tessera_api_types::{Endpoint, Secret};
+use tessera_console::{Console, WebSocketAddress};
 use tessera_node::IpNet;
 use tessera_sdk::mqtt::ServerUrl;
 
@@ -20,7 +21,7 @@ pub struct ControlArgs {
     /// The folder with push.key and server.key, if the options for these files are not given.
     #[arg(long, value_name = "FOLDER", required_unless_present_all = ["push_key_file", "server_key_file"])]
     data_dir: Option<PathBuf>,
-    /// The address of the API. Nodes connect to it too.
+    /// The address of the API and the console. Nodes connect to it too.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7880")]
     listen: SocketAddr,
     /// The address of the API over TLS. --listen stays open for plain HTTP: let it name a loopback address.
@@ -54,8 +55,8 @@ pub struct ControlArgs {
     /// Every tenant can then have requests sent there. May be given several times. The nodes need the same list.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     egress_allow: Vec<IpNet>,
-    /// The address at which people reach the API, such as `https://cloud.example.com`. Without it, nobody can sign in, and
-    /// only API keys work.
+    /// The address at which people reach the API and the console, such as `https://cloud.example.com`. Without it, nobody can
+    /// sign in, and only API keys work.
     #[arg(long, value_name = "URL")]
     public_url: Option<PublicUrl>,
     /// The network of a proxy in front of the API, such as 10.2.0.0/24. Only such a proxy is believed when it names a caller's
@@ -94,6 +95,8 @@ impl ControlArgs {
                 .mail_from
                 .unwrap_or_else(|| default_sender(self.public_url.as_ref())),
         });
+        let websockets: Vec<_> = self.device_url.iter().filter_map(websocket).collect();
+        let console = Console::new(&websockets);
         let options = ControlOptions {
             listen: self.listen,
             tls: tls.map(|(listen, (chain, key))| TlsOptions {
@@ -110,8 +113,17 @@ impl ControlArgs {
             mail,
             allowed_networks: self.egress_allow.into_iter().collect(),
         };
-        tessera_api::run(options, notify_ready, Box::pin(shutdown)).await
+        let add_console = Box::new(|api| console.in_front_of(api));
+        tessera_api::run(options, add_console, notify_ready, Box::pin(shutdown)).await
     }
+}
+
+fn websocket(endpoint: &Endpoint) -> Option<WebSocketAddress> {
+    endpoint.url.starts_with("ws").then(|| WebSocketAddress {
+        has_tls: endpoint.url.starts_with("wss"),
+        host: endpoint.host.clone(),
+        port: endpoint.port,
+    })
 }
 
 fn default_sender(public_url: Option<&PublicUrl>) -> String {

@@ -5,8 +5,9 @@
 //!   folder, its files, and the ports.
 //! - [`postgres`]: the private database.
 //! - [`launch`], [`child`], [`process`], [`backoff`], [`supervise`]: start, restart and stop the child processes.
-//! - [`seed`]: creates tenants, secrets and a user through the API. [`ready`]: the file for scripts. [`banner`]: the text for
+//! - [`seed`]: creates tenants, secrets and users through the API. [`ready`]: the file for scripts. [`banner`]: the text for
 //!   people.
+//! - [`demo`]: the simulated devices of `--demo`.
 //! - [`session`]: runs these steps in order.
 //!
 //! # Invariants
@@ -21,6 +22,7 @@ mod backoff;
 mod banner;
 mod certificates;
 mod child;
+mod demo;
 mod ephemeral;
 mod folder;
 mod keys;
@@ -94,6 +96,10 @@ pub struct DevArgs {
     /// of them is killed. Default: as many as at the last start, or 1.
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u8).range(1..=9))]
     nodes: Option<u8>,
+    /// Runs about 30 simulated devices in the tenant `demo`, which send, sleep and fail a little. It also gives the plan `dev`
+    /// prices, and switches the tenant's event log on.
+    #[arg(long)]
+    demo: bool,
     /// How often nodes report what tenants have used: every 1 to 60 seconds. Outside of `tessera dev`, the default is 60.
     #[arg(long, value_name = "SECONDS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=60))]
     usage_interval_seconds: u8,

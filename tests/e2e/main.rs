@@ -14,6 +14,7 @@ mod command_line;
 mod control_planes;
 mod database;
 mod deletion;
+mod demo;
 mod dev;
 mod devices;
 mod doctor;

@@ -8,7 +8,7 @@ use crate::repository::{assert_none, folder_of, packages};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 10] = [
-    &["tenancy", "pem", "ports", "outage", "no-schema"],
+    &["tenancy", "pem", "ports", "outage", "no-schema", "console"],
     &["egress", "http-server", "login-methods", "mqtt", "shard"],
     &[
         "session",
@@ -42,6 +42,7 @@ const FOLDERS: [(&str, &[&str]); 9] = [
         &[
             "controlplane/api",
             "controlplane/api-types",
+            "controlplane/console",
             "dataplane/node",
             "tenant-sdk/rust",
         ],
@@ -66,7 +67,7 @@ const HOMES: [(&str, &[&str]); 11] = [
     ("openraft", &["shard"]),
     ("redb", &["shard"]),
     ("sqlx", &["store"]),
-    ("axum", &["api", "http-server", "node"]),
+    ("axum", &["api", "console", "http-server", "node"]),
     ("governor", &["limits"]),
     ("prometheus", &["api", "node"]),
     (

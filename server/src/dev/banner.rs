@@ -7,14 +7,14 @@ use std::time::Duration;
 use tessera_tenancy::LimitCode;
 
 use super::seed::ORGANIZATION;
-use super::seed::user::User;
+use super::seed::user::Users;
 use tessera_api_types::context::{Context, Login, OtherPorts, TenantContext};
 
 /// The values that the banner shows.
 #[derive(Debug)]
 pub(crate) struct Banner<'a> {
     pub(crate) context: &'a Context,
-    pub(crate) user: &'a User,
+    pub(crate) users: &'a Users,
     /// The data folder, as the user wrote it.
     pub(crate) data: &'a Path,
     /// The command that starts this program from the working folder.
@@ -55,6 +55,8 @@ impl Banner<'_> {
         self.write_first_message(out)?;
         self.write_limits(out)?;
         self.write_sign_in(out)?;
+        // It is last, because the beginning of the banner may have left the screen.
+        self.write_console(out)?;
         writeln!(
             out,
             "  Logs are in {}/logs. Ctrl-C stops everything.",
@@ -73,6 +75,7 @@ impl Banner<'_> {
             platform_api_key,
             tenants,
         } = self.context;
+        writeln!(out, "  Console       {api_url}/console/")?;
         writeln!(out, "  API           {api_url}/v1")?;
         if let Some(url) = api_tls_url {
             writeln!(out, "  API, TLS      {url}/v1")?;
@@ -224,9 +227,22 @@ impl Banner<'_> {
         writeln!(out, "    {tessera} quota{option} reset {slug} {quota}\n")
     }
 
+    fn write_console(&self, out: &mut String) -> std::fmt::Result {
+        let (tessera, option) = (self.tessera, self.context_option);
+        writeln!(
+            out,
+            "  Open the console:\n\n    {}\n",
+            self.users.console_link
+        )?;
+        writeln!(
+            out,
+            "  This link signs you in once, within an hour. For a new one: {tessera} console{option}"
+        )
+    }
+
     fn write_sign_in(&self, out: &mut String) -> std::fmt::Result {
         let (tessera, option) = (self.tessera, self.context_option);
-        let (email, password) = (self.user.email, self.user.password.expose());
+        let (email, password) = (self.users.owner.email, self.users.owner.password.expose());
         writeln!(
             out,
             "  Sign in as the owner of the organization {ORGANIZATION}, which has both tenants. `logout` goes back to the platform key:"
@@ -271,7 +287,7 @@ mod tests {
         let context = tessera_api_types::context::example();
         let text = Banner {
             context: &context,
-            user: &User::new(tessera_api_types::Secret::new("0123".into())),
+            users: &crate::dev::seed::user::example(),
             data: Path::new(".tessera/dev"),
             tessera: "target/release/tessera",
             context_option: "",
@@ -292,6 +308,8 @@ mod tests {
             "    curl -s http://127.0.0.1:7880/v1/tenants/demo/quotas -H 'Authorization: Bearer tsk_demo'",
             "    target/release/tessera quota set tiny publishes_per_second=5000",
             "    TESSERA_USER_PASSWORD=0123 target/release/tessera login demo@example.com",
+            "    http://127.0.0.1:7880/console/link#token=tsl_x",
+            "  This link signs you in once, within an hour. For a new one: target/release/tessera console",
         ] {
             assert!(
                 text.lines().any(|found| found == line),

@@ -8,7 +8,7 @@ use tessera_api_types::Secret;
 
 use super::private_file;
 use super::seed::ORGANIZATION;
-use super::seed::user::User;
+use super::seed::user::Users;
 use tessera_api_types::context::{Context, Login, OtherPorts};
 
 /// The content of the ready file. Scripts rely on its members: new ones may be added, existing ones never change.
@@ -30,8 +30,9 @@ pub(crate) struct Ready {
     platform_api_key: Secret,
     /// The slug of the organization that owns the tenants.
     organization: &'static str,
-    /// Its owner.
-    user: User,
+    #[serde(flatten)]
+    users: Users,
+    console_url: String,
     /// The ports for MQTT over plain TCP of all nodes, in the order of `node_pids`.
     mqtt_ports: Vec<u16>,
     /// Where the first node takes messages over HTTP.
@@ -61,7 +62,7 @@ impl Ready {
     /// Creates the content for the first tenant of the context. Returns `None` if there is no tenant.
     pub(crate) fn new(
         context: &Context,
-        user: &User,
+        users: &Users,
         ws_ports: Vec<u16>,
         pids: Pids,
     ) -> Option<Self> {
@@ -79,7 +80,8 @@ impl Ready {
             tenant_api_key: tenant.api_key.clone(),
             platform_api_key: context.platform_api_key.clone(),
             organization: ORGANIZATION,
-            user: user.clone(),
+            users: users.clone(),
+            console_url: format!("{}/console/", context.api_url),
             mqtt_ports: context.mqtt_ports().collect(),
             http_url: ports.map(|ports| url("http", ports.ws_port)),
             https_url: ports.map(|ports| url("https", ports.wss_port)),
@@ -143,11 +145,10 @@ mod tests {
             control: 2,
             postgres: None,
         };
-        let user = User::new(Secret::new("0123".into()));
         file.write(
             &Ready::new(
                 &tessera_api_types::context::example(),
-                &user,
+                &crate::dev::seed::user::example(),
                 vec![8083],
                 pids,
             )
@@ -177,6 +178,9 @@ mod tests {
             "platform_api_key": "tsk_platform",
             "organization": "demo",
             "user": {"email": "demo@example.com", "password": "0123"},
+            "admin": {"email": "demo-admin@example.com", "password": "4567"},
+            "console_url": "http://127.0.0.1:7880/console/",
+            "console_link": "http://127.0.0.1:7880/console/link#token=tsl_x",
             "mqtt_ports": [1883],
             "http_url": "http://127.0.0.1:8083",
             "https_url": "https://127.0.0.1:8084",

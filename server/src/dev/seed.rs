@@ -1,5 +1,5 @@
 //! Creates the first data of a new installation through the public API: an organization, a tenant with high limits, a
-//! tenant with low limits, their credentials, an API key, and a [`user`].
+//! tenant with low limits, their credentials, an API key, and two [`user`]s.
 //!
 //! Later starts keep this data. If a start was killed after it created a secret and before it stored it, the next start
 //! replaces the secret.
@@ -82,6 +82,14 @@ impl SeedError {
 fn api(doing: impl Into<String>) -> impl FnOnce(Error) -> SeedError {
     let doing = doing.into();
     move |source| SeedError::Api { doing, source }
+}
+
+/// `None` if the API has no such resource.
+pub(super) fn if_found<T>(response: Result<T, Error>) -> Result<Option<T>, Error> {
+    match response {
+        Err(error) if error.code() == Some(ErrorCode::NotFound) => Ok(None),
+        other => other.map(Some),
+    }
 }
 
 /// Creates the tenants and their secrets, and adds them to `context`. Secrets in `previous` that are still valid are kept.
@@ -201,11 +209,9 @@ async fn seed_tenant(
 }
 
 async fn credential(tenant: &TenantClient, device: &str) -> Result<Option<Credential>, SeedError> {
-    match tenant.credential(device).await {
-        Ok(found) => Ok(Some(found.value)),
-        Err(error) if error.code() == Some(ErrorCode::NotFound) => Ok(None),
-        Err(error) => Err(api(format!("reading credential {device}"))(error)),
-    }
+    let found = if_found(tenant.credential(device).await);
+    let found = found.map_err(api(format!("reading credential {device}")))?;
+    Ok(found.map(|found| found.value))
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -236,7 +242,7 @@ fn is_secret_of(secret: &Secret, credential: &Credential) -> bool {
         .any(|secret| Some(secret.key_id) == key_id)
 }
 
-fn key_id(kind: SecretKind, secret: &Secret) -> Option<KeyId> {
+pub(super) fn key_id(kind: SecretKind, secret: &Secret) -> Option<KeyId> {
     GeneratedSecret::parse(kind, secret.expose())
         .ok()
         .map(|secret| secret.key_id())

@@ -15,12 +15,13 @@ use anyhow::{Context as _, bail};
 use tessera_api_types::Secret;
 use tessera_sdk::rest::{Client, RetryPolicy};
 use tokio::sync::{mpsc, watch};
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
 use super::banner::{Banner, path_from, shell_word};
 use super::certificates::{self, CertificateFiles};
 use super::child::Program;
+use super::demo;
 use super::folder::DataFolder;
 use super::keys::{self, Keys};
 use super::launch::{Launch, Ports};
@@ -28,7 +29,7 @@ use super::ports::ChosenPorts;
 use super::postgres;
 use super::process::{ProcessFile, Role};
 use super::ready::{Pids, Ready, ReadyFile};
-use super::seed::user::{User, ensure_user};
+use super::seed::user::{Users, ensure_users};
 use super::seed::{self, SeedError};
 use super::signals::Signals;
 use super::state::State;
@@ -63,6 +64,8 @@ pub(crate) struct Session<'a> {
     pids: BTreeMap<Role, u32>,
     steps: Vec<(String, Duration)>,
     sockets: Option<PathBuf>,
+    /// The devices of `--demo`. They outlive the nodes, so that their wills are published.
+    demo_devices: JoinSet<()>,
 }
 
 struct Supervised {
@@ -91,6 +94,7 @@ impl<'a> Session<'a> {
             pids: BTreeMap::new(),
             steps: Vec::new(),
             sockets: None,
+            demo_devices: JoinSet::new(),
             args,
             data_dir,
             folder,
@@ -102,7 +106,7 @@ impl<'a> Session<'a> {
     /// Starts everything and keeps it running. Returns when a signal stops `dev`, or with an error that a restart of a
     /// process cannot solve.
     pub(crate) async fn run(&mut self, signals: &mut Signals) -> anyhow::Result<()> {
-        let (context, user, probes) = tokio::select! {
+        let (context, users, probes) = tokio::select! {
             started = self.start_all() => started?,
             () = signals.next() => return Ok(()),
         };
@@ -116,7 +120,7 @@ impl<'a> Session<'a> {
                     self.handle_event(event)?;
                 },
                 () = all_ready(&probes), if !is_ready_file_current && are_all_ready.is_some() => {
-                    self.write_ready_file(&context, &user)?;
+                    self.write_ready_file(&context, &users)?;
                     is_ready_file_current = true;
                     say("everything is ready again");
                 }
@@ -160,7 +164,7 @@ impl<'a> Session<'a> {
         removed
     }
 
-    async fn start_all(&mut self) -> anyhow::Result<(Context, User, Vec<Client>)> {
+    async fn start_all(&mut self) -> anyhow::Result<(Context, Users, Vec<Client>)> {
         let start_time = Instant::now();
         self.end_remaining().await?;
         let ports = self.chosen_ports.choose_all(self.args, &mut self.state)?;
@@ -190,14 +194,17 @@ impl<'a> Session<'a> {
             further => format!("{} nodes, one cluster", 1 + further),
         };
         self.step(&what, started);
-        let (context, user) = self.seed(ports, &platform).await?;
-        self.write_ready_file(&context, &user)?;
-        self.print_banner(&context, &user, start_time.elapsed());
+        let (context, users) = self.seed(ports, &platform).await?;
+        if self.args.demo {
+            self.start_demo(&platform, &context).await?;
+        }
+        self.write_ready_file(&context, &users)?;
+        self.print_banner(&context, &users, start_time.elapsed());
         let mut probes = vec![control];
         for url in self.admin_urls(ports) {
             probes.push(probe(&url)?);
         }
-        Ok((context, user, probes))
+        Ok((context, users, probes))
     }
 
     async fn end_remaining(&mut self) -> anyhow::Result<()> {
@@ -252,7 +259,7 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    async fn seed(&mut self, ports: Ports, platform: &Client) -> anyhow::Result<(Context, User)> {
+    async fn seed(&mut self, ports: Ports, platform: &Client) -> anyhow::Result<(Context, Users)> {
         let start_time = Instant::now();
         let mut context = Context {
             api_url: ports.api_url(),
@@ -279,12 +286,23 @@ impl<'a> Session<'a> {
         }
         let revision = seeded?;
         let visitor = Client::builder(ports.api_url()).build()?;
-        let user = ensure_user(platform, &visitor, &self.folder.key("user.key")).await?;
+        let users = ensure_users(platform, &visitor, &self.folder).await?;
         let nodes = self.node_roles().count();
         let applied = seed::until_applied(platform, revision, nodes).await?;
         let what = format!("tenants and secrets, applied on {applied} of {nodes} nodes");
         self.step(&what, start_time);
-        Ok((context, user))
+        Ok((context, users))
+    }
+
+    async fn start_demo(&mut self, platform: &Client, context: &Context) -> anyhow::Result<()> {
+        let start_time = Instant::now();
+        let secrets = self.folder.key("demo.json");
+        self.demo_devices = demo::start(platform, context, &secrets)
+            .await
+            .context("starting the demo")?;
+        let what = format!("{} simulated devices and backends", self.demo_devices.len());
+        self.step(&what, start_time);
+        Ok(())
     }
 
     fn launch(&self, ports: Ports) -> Launch<'_> {
@@ -350,10 +368,10 @@ impl<'a> Session<'a> {
         })
     }
 
-    fn write_ready_file(&self, context: &Context, user: &User) -> anyhow::Result<()> {
+    fn write_ready_file(&self, context: &Context, users: &Users) -> anyhow::Result<()> {
         let ready = self
             .all_pids()
-            .and_then(|pids| Ready::new(context, user, self.ws_ports(), pids));
+            .and_then(|pids| Ready::new(context, users, self.ws_ports(), pids));
         // If a process has ended in the meantime, the file is written after its restart.
         ready
             .map_or(Ok(()), |ready| self.ready_file.write(&ready))
@@ -364,11 +382,11 @@ impl<'a> Session<'a> {
         self.steps.push((what.to_owned(), start_time.elapsed()));
     }
 
-    fn print_banner(&self, context: &Context, user: &User, total: Duration) {
+    fn print_banner(&self, context: &Context, users: &Users, total: Duration) {
         let here = std::env::current_dir().unwrap_or_default();
         let banner = Banner {
             context,
-            user,
+            users,
             data: &self.data_dir,
             tessera: &path_from(&self.executable, &here),
             context_option: &self.context_option(&here),

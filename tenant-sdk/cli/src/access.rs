@@ -8,6 +8,7 @@ use anyhow::{Context as _, bail};
 use tessera_api_types::Secret;
 use tessera_sdk::rest::Client;
 
+use crate::exit::WrongArgument;
 use crate::output::Format;
 use crate::session_file::{Session, SessionFile};
 use crate::trust::{TrustArgs, host_of, warn_of_plain_text};
@@ -106,6 +107,23 @@ impl AccessArgs {
             );
         }
         self.build(&url, caller, context.as_ref())
+    }
+
+    /// A client with the platform key of `tessera dev`, unless a key is given. It ignores the user's session.
+    pub(crate) fn client_of_dev(&self) -> anyhow::Result<Client> {
+        let context = self.context.read()?;
+        let context =
+            context.filter(|context| self.api_url.as_ref().is_none_or(|url| is_of(url, context)));
+        let elsewhere =
+            "give the ADDRESS of a user: only an installation of `tessera dev` has a default one";
+        let context = context.ok_or_else(|| WrongArgument(elsewhere.to_owned()))?;
+        let (url, caller) = resolve(
+            self.api_url.clone(),
+            self.api_key.clone(),
+            Some(&context),
+            None,
+        )?;
+        self.build(&url, caller, Some(&context))
     }
 
     /// A client for operations that are open to everybody. It has the user's session, if there is one.

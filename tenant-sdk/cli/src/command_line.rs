@@ -13,6 +13,7 @@ use crate::commands::ban::BanArgs;
 use crate::commands::client::ClientArgs;
 use crate::commands::cluster::ClusterArgs;
 use crate::commands::connect_attempts::ConnectAttemptsArgs;
+use crate::commands::console::ConsoleArgs;
 use crate::commands::credential::CredentialArgs;
 use crate::commands::doctor::DoctorArgs;
 use crate::commands::events::EventsArgs;
@@ -60,6 +61,8 @@ enum Command {
     /// Starts a complete installation on this machine, for development.
     #[cfg(feature = "server")]
     Dev(Box<tessera_server::DevArgs>),
+    /// Prints a link that signs in to the web console. It needs the rights of a platform administrator.
+    Console(ConsoleArgs),
     /// Tenants. Each has its own MQTT clients and topics.
     Tenant(TenantArgs),
     /// Credentials of devices.
@@ -172,6 +175,7 @@ impl CommandLine {
 
     pub(crate) fn run(self) -> anyhow::Result<()> {
         match self.command {
+            Command::Console(args) => on_this_thread(args.run()),
             Command::Tenant(args) => on_this_thread(args.run()),
             Command::Credential(args) => on_this_thread(args.run()),
             Command::Import(args) => on_this_thread(args.run()),

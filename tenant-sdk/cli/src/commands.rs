@@ -7,6 +7,7 @@ pub(crate) mod ban;
 pub(crate) mod client;
 pub(crate) mod cluster;
 pub(crate) mod connect_attempts;
+pub(crate) mod console;
 pub(crate) mod credential;
 pub(crate) mod doctor;
 pub(crate) mod events;

@@ -133,19 +133,19 @@ impl MemberArgs {
 /// Prints a new invitation, with its token unless that was mailed.
 pub(super) fn show_invitation(format: Format, invitation: &Invitation) -> anyhow::Result<()> {
     print(format, invitation, || {
-        let token = invitation.link.as_ref().map(|link| link.token.expose());
-        let mut table = Table::new(&["address", "role", "token"]);
+        let url = invitation.link.as_ref().map(|link| link.url.as_str());
+        let mut table = Table::new(&["address", "role", "link"]);
         table.row([
             invitation.email.clone(),
             invitation.role.clone(),
-            token.unwrap_or("sent by mail").to_owned(),
+            url.unwrap_or("sent by mail").to_owned(),
         ]);
         table
     })?;
     if let Some(link) = &invitation.link {
-        let api_url = link.url.split("/v1/").next().unwrap_or_default();
+        let api_url = link.url.split("/console/").next().unwrap_or_default();
         note(&format!(
-            "Pass the token on now: it cannot be shown again. It is used with `tessera sign-in --api-url {api_url} --link TOKEN`."
+            "Pass the link on now: it cannot be shown again. It works in a browser, and with `tessera sign-in --api-url {api_url} --link LINK`."
         ));
     }
     Ok(())

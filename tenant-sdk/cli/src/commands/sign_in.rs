@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
-use tessera_api_types::{ErrorCode, LinkUse, Secret, SignIn};
+use tessera_api_types::{ErrorCode, LinkKind, LinkToken, LinkUse, Secret, SignIn};
+use tessera_sdk::rest::Client;
 
 use super::login_args::secret_in;
 use crate::access::AccessArgs;
@@ -22,7 +23,7 @@ pub(crate) struct SignInArgs {
         conflicts_with = "link"
     )]
     email: Option<String>,
-    /// The token of an invitation, a sign-up or a password reset: tsl_…. A new account or a reset gets the password that you give.
+    /// A link that you were given, or only its token: tsl_…. A new account or a reset gets the password that you give.
     #[arg(
         long,
         value_name = "TOKEN",
@@ -43,21 +44,26 @@ pub(crate) struct SignInArgs {
     access: AccessArgs,
 }
 
+/// With what a user signs in.
+enum Proof {
+    Link(LinkUse),
+    Password(SignIn),
+}
+
 impl SignInArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.access.client_without_key()?;
-        let password = self.password()?;
+        let proof = match &self.link {
+            Some(link) => Proof::Link(self.use_of(&client, link).await?),
+            None => Proof::Password(SignIn::new(
+                self.email.clone().unwrap_or_default(),
+                self.password()?,
+            )),
+        };
         let file = self.access.session_file.create()?;
-        let signed_in = match self.link {
-            Some(token) => {
-                let mut link = LinkUse::new(Secret::new(token));
-                (link.password, link.name) = (Some(password), self.name);
-                client.api().use_link(&link).with_session().await
-            }
-            None => {
-                let sign_in = SignIn::new(self.email.unwrap_or_default(), password);
-                client.api().sign_in(&sign_in).with_session().await
-            }
+        let signed_in = match proof {
+            Proof::Link(link) => client.api().use_link(&link).with_session().await,
+            Proof::Password(sign_in) => client.api().sign_in(&sign_in).with_session().await,
         };
         let (me, cookie) = signed_in.context("signing in")?;
         let api_url = client.address().to_owned();
@@ -67,6 +73,21 @@ impl SignInArgs {
             note("commands use the API key instead, as long as it is set");
         }
         Ok(())
+    }
+
+    async fn use_of(&self, client: &Client, link: &str) -> anyhow::Result<LinkUse> {
+        let token = link
+            .split_once("#token=")
+            .map_or(link, |(_page, token)| token);
+        let mut link = LinkUse::new(Secret::new(token.to_owned()));
+        let described = client
+            .api()
+            .describe_link(&LinkToken::new(link.token.clone()))
+            .await;
+        if described.context("signing in")?.kind != LinkKind::SignIn {
+            (link.password, link.name) = (Some(self.password()?), self.name.clone());
+        }
+        Ok(link)
     }
 
     fn password(&self) -> anyhow::Result<Secret> {
