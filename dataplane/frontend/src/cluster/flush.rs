@@ -99,7 +99,8 @@ pub(super) async fn close_connection(
     let flushed = async {
         let Some(former) = former else {
             // The connection was flushed before it left, unless it belonged to an earlier session of this node.
-            return state.inbox.fence_former_sessions(tenant).await;
+            return !state.inbox.is_dropping_will(tenant, client)
+                && state.inbox.fence_former_sessions(tenant).await;
         };
         former.flushed().await;
         true

@@ -45,6 +45,7 @@ use crate::reply::Reply;
 use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
 use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
+use crate::will::WillNumber;
 
 pub use backup::{RoutesCursor, SessionRoutes};
 pub use browse::{Dropped, QueuePage};
@@ -78,6 +79,8 @@ struct Inner {
     shared_members: Arc<SharedMembers>,
     client_locks: ClientLocks,
     transient_epoch: AtomicU64,
+    /// The wills of connections whose detach is not answered yet, and what happens to them.
+    detaching: Mutex<BTreeMap<SessionKey, (WillNumber, WillEnd)>>,
     /// Clients that may be online in the shard although they have no connection here, and what
     /// happens to their wills.
     abandoned: Mutex<BTreeMap<SessionKey, WillEnd>>,
@@ -138,6 +141,7 @@ impl Inbox {
             shared_members: memory.shared_members,
             client_locks: ClientLocks::default(),
             transient_epoch: AtomicU64::new(1),
+            detaching: Mutex::default(),
             abandoned: Mutex::default(),
             going_offline: Mutex::default(),
             due: memory.due,

@@ -1,9 +1,13 @@
 //! Clients that may be online in the shard although they have no connection here: their attach was
 //! cancelled, or their detach has failed. Background work sets them offline.
+//!
+//! Until the shard has the end of a connection, only this node knows what happens to its will. So
+//! each command that may arrive instead of the detach asks [`Inbox::unreported_end`].
 
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
+use tessera_mqtt::ClientId;
 use tessera_shard::ReadError;
 use tessera_tenancy::TenantId;
 use tokio::time::timeout;
@@ -15,6 +19,7 @@ use crate::owners::SessionKey;
 use crate::query;
 use crate::scan::FoundOnline;
 use crate::session::{Expired, SessionRef, WillEnd};
+use crate::will::WillNumber;
 
 /// Abandoned clients that memory keeps. If there are more, a full scan finds them.
 const ABANDONED_MAX: usize = 65_536;
@@ -43,7 +48,63 @@ impl Drop for Abandoned<'_> {
     }
 }
 
+/// While it exists, a detach that decides about a will is under way.
+pub(super) struct Detaching<'a> {
+    inbox: &'a Inbox,
+    key: SessionKey,
+    will: WillNumber,
+}
+
+impl Drop for Detaching<'_> {
+    fn drop(&mut self) {
+        let mut detaching = self.inbox.inner.detaching.lock();
+        // The client's next connection may be detaching already.
+        if detaching
+            .get(&self.key)
+            .is_some_and(|(will, _)| *will == self.will)
+        {
+            detaching.remove(&self.key);
+        }
+    }
+}
+
 impl Inbox {
+    /// Notes how a connection has ended, if it has a will and still owns its session.
+    pub(super) fn note_detaching(
+        &self,
+        session: &SessionRef,
+        end: WillEnd,
+    ) -> Option<Detaching<'_>> {
+        let will = session.will.filter(|_| self.is_owner(session))?;
+        let key = key_of(session);
+        self.inner.detaching.lock().insert(key.clone(), (will, end));
+        Some(Detaching {
+            inbox: self,
+            key,
+            will,
+        })
+    }
+
+    /// How the client's last connection here has ended, if the shard may not know that yet.
+    pub(super) fn unreported_end(&self, key: &SessionKey) -> Option<WillEnd> {
+        // In the order in which a client passes through these maps, so that it is found while it moves.
+        if let Some((_, end)) = self.inner.detaching.lock().get(key) {
+            return Some(*end);
+        }
+        let abandoned = self.inner.abandoned.lock();
+        let going_offline = self.inner.going_offline.lock();
+        abandoned
+            .get(key)
+            .or_else(|| going_offline.get(key))
+            .copied()
+    }
+
+    /// Whether the client has left this node with a normal DISCONNECT that the shard may not have yet. An attach of
+    /// another node would count as a takeover until then, and publish the will.
+    pub fn is_dropping_will(&self, tenant: TenantId, client: &ClientId) -> bool {
+        self.unreported_end(&SessionKey::new(tenant, client)) == Some(WillEnd::Dropped)
+    }
+
     /// The shard has a later attach than that of a connection that leaves. It may be an abandoned one of this node,
     /// which was passed over because this connection was still there.
     pub(super) fn note_superseded(&self, session: &SessionRef) {
@@ -67,38 +128,38 @@ impl Inbox {
         expired: &mut Expired,
     ) -> Result<(), SessionError> {
         let step = self.take_abandoned();
-        let tenants: BTreeSet<_> = step.iter().map(|(key, _)| key.tenant()).collect();
+        let tenants: BTreeSet<_> = step.iter().map(SessionKey::tenant).collect();
         let shown = tenants.into_iter().map(async |tenant| {
             let showing = timeout(WAIT_MAX, self.show_attaches(tenant));
             (showing.await == Ok(true)).then_some(tenant)
         });
         let shown: BTreeSet<_> = join_all(shown).await.into_iter().flatten().collect();
         let (mut found, mut kept) = (Vec::new(), Vec::new());
-        for (key, will) in step {
+        for key in step {
             match shown
                 .contains(&key.tenant())
                 .then(|| self.find_online(&key))
             {
-                Some(Ok(online)) => found.extend(online.map(|online| (online, will))),
-                Some(Err(_)) | None if self.has(key.tenant()) => kept.push((key, will)),
+                Some(Ok(online)) => found.extend(online),
+                Some(Err(_)) | None if self.has(key.tenant()) => kept.push(key),
                 // The tenant has moved. The leader sets the client offline when the session of this node ends.
                 Some(Err(_)) | None => {}
             }
         }
         let outcome = self.set_all_offline(&found, expired).await;
         if outcome.is_err() {
-            kept.extend(found.into_iter().map(|(online, will)| (online.key, will)));
+            kept.extend(found.into_iter().map(|online| online.key));
         }
         let mut abandoned = self.inner.abandoned.lock();
-        for (key, will) in kept {
+        let mut taken = std::mem::take(&mut *self.inner.going_offline.lock());
+        for (key, will) in kept.iter().filter_map(|key| taken.remove_entry(key)) {
             abandoned.entry(key).or_insert(will);
         }
-        self.inner.going_offline.lock().clear();
         outcome
     }
 
     /// The clients of the next step.
-    fn take_abandoned(&self) -> Vec<(SessionKey, WillEnd)> {
+    fn take_abandoned(&self) -> Vec<SessionKey> {
         let mut abandoned = self.inner.abandoned.lock();
         let mut going_offline = self.inner.going_offline.lock();
         // If a step was cancelled, its clients are still here.
@@ -106,9 +167,8 @@ impl Inbox {
             abandoned.entry(key).or_insert(will);
         }
         let step = std::iter::from_fn(|| abandoned.pop_first());
-        let step: Vec<_> = step.take(ABANDONED_PER_STEP).collect();
-        going_offline.extend(step.iter().cloned());
-        step
+        going_offline.extend(step.take(ABANDONED_PER_STEP));
+        going_offline.keys().cloned().collect()
     }
 
     /// Waits until this node's replica shows every attach that this node has sent for the tenant, and their
@@ -138,3 +198,6 @@ impl Inbox {
         Ok(row.map(|row| online(Some(row))))
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -138,6 +138,8 @@ impl Inbox {
             .owners
             .with(tenant, client, |found| found.progress.clone())
             .flatten();
+        // It outlives `abandoned`, so that the end is known without a gap.
+        let _detaching = self.note_detaching(session, will);
         if !self.inner.owners.remove(&key, ownership) {
             return Err(SessionError::Stale);
         }
@@ -298,10 +300,7 @@ impl Inbox {
     /// it yet.
     fn ends_a_connection(&self, request: &AttachRequest) -> bool {
         let key = SessionKey::new(request.tenant, &request.client);
-        let abandoned = self.inner.abandoned.lock();
-        let going_offline = self.inner.going_offline.lock();
-        let mut unreported = [abandoned.get(&key), going_offline.get(&key)].into_iter();
-        self.has_owner(&key) || unreported.any(|will| will == Some(&WillEnd::Published))
+        self.has_owner(&key) || self.unreported_end(&key) == Some(WillEnd::Published)
     }
 
     /// The client's last attach that this node knows, if there are several nodes.

@@ -166,7 +166,7 @@ impl Inbox {
     /// Those of these clients that this node may set offline now. That is the leader's work, and a node
     /// session that has ended must be fenced first. While its clients are left, the scan is repeated:
     /// the fence may succeed, or this node may become the leader.
-    async fn gone_of(&self, online: Vec<FoundOnline>, leads: bool) -> Vec<(FoundOnline, WillEnd)> {
+    async fn gone_of(&self, online: Vec<FoundOnline>, leads: bool) -> Vec<FoundOnline> {
         let deadline = Instant::now() + WAIT_MAX;
         let (mut gone, mut fenced) = (Vec::new(), BTreeMap::new());
         for found in online.into_iter().filter(|found| self.is_gone(found)) {
@@ -182,7 +182,7 @@ impl Inbox {
                 }
             }
             if is_released {
-                gone.push((found, WillEnd::PublishedUnlessBack));
+                gone.push(found);
             }
         }
         gone
@@ -193,11 +193,11 @@ impl Inbox {
     /// client may be in the list twice.
     pub(super) async fn set_all_offline(
         &self,
-        found: &[(FoundOnline, WillEnd)],
+        found: &[FoundOnline],
         expired: &mut Expired,
     ) -> Result<(), SessionError> {
         let mut proposals = Vec::new();
-        for (FoundOnline { key, registered }, will) in found {
+        for online @ FoundOnline { key, registered } in found {
             if self.has_owner(key) {
                 continue;
             }
@@ -214,7 +214,7 @@ impl Inbox {
             let command = Command::SetOffline {
                 client,
                 registration,
-                will: *will,
+                will: self.will_end_of(online),
             };
             let (shard, scope) = (self.shard(key.tenant()), Scope::Tenant(key.tenant()));
             let proposal = shard.submit(scope, &command)?;
@@ -226,6 +226,17 @@ impl Inbox {
             note_ended(Reply::decode(&reply).as_ref(), expired);
         }
         Ok(())
+    }
+
+    /// What happens to the will of a client that is set offline. Ask just before the command is submitted: the client's
+    /// detach may have failed since it was found.
+    fn will_end_of(&self, found: &FoundOnline) -> WillEnd {
+        let own = self.own_session(found.key.tenant()).map(|own| own.node);
+        let was_here = found
+            .registered
+            .is_none_or(|row| Some(row.owner.node) == own);
+        let known = self.unreported_end(&found.key).filter(|_| was_here);
+        known.unwrap_or(WillEnd::PublishedUnlessBack)
     }
 
     /// Whether the connection of an online client is gone.
