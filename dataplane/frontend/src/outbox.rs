@@ -164,9 +164,11 @@ struct State {
     extras: Option<Box<Extras>>,
 }
 
-/// How far the connection's task has come with its end.
+/// How far the connection's task has come, from CONNECT to its end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
+    /// CONNACK is not ready, which can take seconds. A message that was encoded now could expire before it is written.
+    Connecting,
     Open,
     /// It handles no more packets of the client.
     Closed,
@@ -242,7 +244,7 @@ impl Outbox {
             signals: Signals::default(),
             held: HeldPublishers::default(),
             ended: false,
-            phase: Phase::Open,
+            phase: Phase::Connecting,
             delivered: 0,
             subscriptions: 0,
             extras: None,
@@ -315,7 +317,17 @@ impl Outbox {
         loan: Option<&Arc<LoanTerms>>,
         now: Duration,
     ) -> Delivery {
-        let mut state = self.state.lock();
+        self.deliver_locked(self.state.lock(), (message, grant), loan, now)
+    }
+
+    #[inline]
+    fn deliver_locked(
+        &self,
+        mut state: MutexGuard<'_, State>,
+        (message, grant): (&Message, &Grant<'_>),
+        loan: Option<&Arc<LoanTerms>>,
+        now: Duration,
+    ) -> Delivery {
         let delivery = self.encode_live(&mut state, (message, grant), loan, now);
         if delivery == Delivery::Written {
             self.wake_once(state);
@@ -514,6 +526,11 @@ impl Outbox {
         let mut state = self.state.lock();
         state.ended = true;
         state.outbound.take_loans()
+    }
+
+    /// CONNACK is about to be written. From now on, a stored session gets messages of QoS 0.
+    pub(crate) fn open(&self) {
+        self.state.lock().phase = Phase::Open;
     }
 
     /// The connection's task handles no more packets. The outbox accepts no more messages.

@@ -1,6 +1,7 @@
 //! Tests that make one race between nodes happen, by slowing some of their calls. The time is simulated, so each run is
 //! the same. Each test is repeated with the nodes in all orders, because it does not choose which of them lead.
 
+mod connections;
 mod exactly_once;
 mod retained;
 mod wills;

@@ -11,7 +11,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 
 use super::completions::Completions;
 use super::session::Session;
-use super::{Connection, End, WritePosition};
+use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition};
 use crate::cluster::FlushOutcome;
 use crate::outbox::EndReason;
 use crate::outbox::buffers;
@@ -48,7 +48,7 @@ impl Connection {
         let loans = session.outbox.take_loans();
         session.outbox.close();
         session.needs_flush |= matches!(end, End::Error(_))
-            || self.inbound.owes_acknowledgements()
+            || self.inbound.has_unanswered_publishes()
             || session.pending_qos0 > 0;
         if !session.needs_flush {
             session.outbox.note_flushed();
@@ -116,14 +116,16 @@ impl Connection {
     async fn complete_publishes(&mut self) {
         loop {
             self.inbound.write_acknowledgements(&mut self.unwritten);
+            let may_complete = self.session.as_ref().is_some_and(|session| {
+                session.outbox.fenced().is_none() && !session.completions.is_empty()
+            });
+            if !may_complete || !self.inbound.owes_acknowledgements() {
+                return;
+            }
+            self.write_meanwhile();
             let Some(session) = &mut self.session else {
                 return;
             };
-            let is_fenced = session.outbox.fenced().is_some();
-            if is_fenced || !self.inbound.owes_acknowledgements() || session.completions.is_empty()
-            {
-                return;
-            }
             let completion = tokio::select! {
                 biased;
                 () = session.outbox.woken() => continue,
@@ -132,6 +134,21 @@ impl Connection {
             if let Err(end) = self.complete_one(completion) {
                 tracing::debug!(peer = %self.peer, ?end, "a publish was not stored before the close");
             }
+        }
+    }
+
+    /// Writes the messages that are encoded, because they could expire while the close waits. A large packet is not
+    /// begun: no acknowledgement could follow an unfinished one.
+    fn write_meanwhile(&mut self) {
+        if let Some(session) = &self.session
+            && self.unwritten.len() < UNWRITTEN_BYTES_MAX
+        {
+            session.outbox.take_written(&mut self.unwritten);
+        }
+        if !self.is_large_packet_due()
+            && let Err(end) = self.write()
+        {
+            tracing::debug!(peer = %self.peer, ?end, "messages not written before the close");
         }
     }
 
@@ -226,16 +243,19 @@ impl Session {
         let (needs_flush, will) = (self.needs_flush, will_end(end));
         let detaching = async {
             if needs_flush {
+                // The flush can take long. A takeover or the end of this node must not publish the will meanwhile.
+                if will == WillEnd::Dropped
+                    && let Err(error) = state.inbox.end_will(&session, will).await
+                {
+                    tracing::debug!(tenant = %tenant.id, %error, "will not dropped before the flush");
+                }
                 match state
                     .flush(&tenant, || state.inbox.is_owner(&session))
                     .await
                 {
                     FlushOutcome::Flushed => outbox.note_flushed(),
                     FlushOutcome::Replaced => {}
-                    // The client counts as online until this node's session ends. Its will must not be published then.
-                    FlushOutcome::ShuttingDown if will == WillEnd::Dropped => {
-                        return state.inbox.end_will(&session, will).await.map(|()| None);
-                    }
+                    // The client counts as online until this node's session ends.
                     FlushOutcome::ShuttingDown => return Ok(None),
                 }
             }

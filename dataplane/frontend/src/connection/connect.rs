@@ -359,7 +359,7 @@ impl Connection {
             .outbound_config(numbering_of(kind), &OUTBOX_BOUNDS);
         let outbox = Outbox::new(recipient, Outbound::new(config), Arc::clone(&tenant.counts));
         if kind != SessionKind::Transient {
-            // Stored subscriptions get QoS 0 messages from the attach on, before they are checked against the policy.
+            // Stored subscriptions get QoS 0 messages from CONNACK on, before they are checked against the policy.
             outbox.start_filtering(&self.state.login);
         }
         Arc::new(outbox)
@@ -409,6 +409,7 @@ impl Connection {
         session.outbox.with(|outbound, out| {
             outbound.resume(Sequence(attached.cursor), &released, out);
         });
+        session.outbox.open();
         self.state.wheel.watch(&session.outbox);
         self.register(&session);
         let is_stored = session.inbox.has_queue();

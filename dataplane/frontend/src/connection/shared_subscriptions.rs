@@ -11,6 +11,7 @@ use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
 use super::subscriptions::Storing;
+use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::outbox::Outbox;
 use crate::state::FrontendState;
@@ -104,11 +105,18 @@ impl Connection {
 
     /// See [`Session::store_memberships`].
     pub(super) async fn store_shared_subscriptions(&mut self) -> Result<(), End> {
-        let Some(session) = &mut self.session else {
+        let Some(mut session) = self.session.take() else {
             return Ok(());
         };
         session.shared_memberships.note_stored();
-        let stored = session.store_memberships(&self.state).await;
+        let (state, outbox) = (Arc::clone(&self.state), Arc::clone(&session.outbox));
+        let permit = WritePermit {
+            tenant: session.tenant.id,
+            outbox: &outbox,
+        };
+        let storing = session.store_memberships(&state);
+        let stored = self.writer_with(permit).write_during(storing).await;
+        self.session = Some(session);
         stored.map_err(|error| end_without_answer(&error))
     }
 }

@@ -49,11 +49,14 @@ impl Owner for Outbox {
     }
 
     fn deliver_live(&self, message: &Message, grant: &LiveGrant<'_>) -> bool {
-        if grant
-            .will
-            .is_some_and(|will| !self.admit_will(will, WillPath::Direct))
-        {
-            return true;
+        if let Some(will) = grant.will {
+            // Otherwise the will would count as delivered, and a queued copy of it would be dropped too.
+            if self.state.lock().phase == Phase::Connecting {
+                return false;
+            }
+            if !self.admit_will(will, WillPath::Direct) {
+                return true;
+            }
         }
         let grant = Grant {
             qos: tessera_mqtt::Qos::AtMostOnce,
@@ -63,6 +66,9 @@ impl Owner for Outbox {
             subscription_ids: grant.subscription_ids,
             expires_at: grant.expires_at,
         };
-        self.deliver(message, &grant, None, self.counts.clock.now()) != Delivery::Closed
+        let now = self.counts.clock.now();
+        let state = self.state.lock();
+        state.phase != Phase::Connecting
+            && self.deliver_locked(state, (message, &grant), None, now) != Delivery::Closed
     }
 }

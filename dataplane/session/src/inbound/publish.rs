@@ -92,7 +92,13 @@ impl Inbound {
 
     /// Whether a PUBACK, PUBREC or PUBCOMP is still missing for an accepted message.
     pub fn owes_acknowledgements(&self) -> bool {
-        self.state == State::Online && (self.ack_queue.len() > 0 || self.receipts.are_releasing())
+        self.state == State::Online && self.has_unanswered_publishes()
+    }
+
+    /// The same, but also after a DISCONNECT: no answer is written then, but the work for these
+    /// messages goes on.
+    pub fn has_unanswered_publishes(&self) -> bool {
+        self.ack_queue.len() > 0 || self.receipts.are_releasing()
     }
 
     /// Writes each PUBACK and PUBREC whose turn has come, in the order of the PUBLISH packets.

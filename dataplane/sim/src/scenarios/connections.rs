@@ -1,0 +1,103 @@
+//! Connections that begin or end while work of the client is still under way.
+
+use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce};
+use tessera_mqtt::{Disconnect, ReasonCode, Will};
+
+use super::*;
+use crate::limits::device::{publish, subscribe};
+
+const TOPIC: &str = "state";
+
+#[test]
+fn a_message_before_disconnect_is_not_overtaken_and_the_will_is_dropped() {
+    for is_back_elsewhere in [true, false] {
+        in_all_orders(async |tenant, [first, other, far]| {
+            let mut reader = tenant.subscriber(far, "reader", TOPIC).await?;
+            let will = Some(Will {
+                message: message(TOPIC, "offline", AtLeastOnce),
+                delay_seconds: 0,
+            });
+            let connected = tenant.connect_with(first, "writer", |connect| connect.will = will);
+            let (mut old, _) = connected.await?;
+            slow_messages(tenant, &[(first, far)]);
+            let disconnect = Packet::Disconnect(Disconnect::new(ReasonCode::Success));
+            old.send([publish(message(TOPIC, "older", AtLeastOnce)), disconnect])
+                .await?;
+            sleep(MOMENT).await;
+            let node = if is_back_elsewhere { other } else { first };
+            let mut new = tenant.connect(node, "writer").await?;
+            new.publish(message(TOPIC, "newer", AtLeastOnce)).await?;
+            assert_eq!(payloads(&mut reader, SLOW).await?, ["older", "newer"]);
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn a_message_does_not_wait_beyond_its_expiry_for_a_late_connack() {
+    in_all_orders(async |tenant, [near, far, _]| {
+        let mut writer = tenant.connect(near, "writer").await?;
+        let mut old = tenant.stored(near, "reader").await?;
+        old.subscribe(TOPIC, AtMostOnce).await?;
+        // The next connection gets its CONNACK only when this SUBSCRIBE is done.
+        let world = tenant.nodes.world;
+        slow(world, &world.env.peers, Lane::Urgent, &[(near, far)], SLOW);
+        old.send([Packet::Subscribe(subscribe(["other"], AtMostOnce)?)])
+            .await?;
+        sleep(MOMENT).await;
+        world.env.peers.set_slow_lanes([], Duration::ZERO);
+        let publishing = async {
+            sleep(MOMENT).await;
+            let expiring = Message {
+                expiry_seconds: Some(1),
+                ..message(TOPIC, "expired", AtLeastOnce)
+            };
+            writer.publish(expiring).await
+        };
+        let (new, published) = tokio::join!(tenant.stored(near, "reader"), publishing);
+        published?;
+        writer.publish(message(TOPIC, "fresh", AtLeastOnce)).await?;
+        assert_eq!(payloads(&mut new?, MOMENT).await?, ["fresh"]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_message_does_not_wait_for_the_last_acknowledgements_of_its_receiver() {
+    in_all_orders(async |tenant, [near, far, _]| {
+        let _distant = tenant.subscriber(far, "distant", "slow").await?;
+        let mut writer = tenant.connect(near, "writer").await?;
+        let mut reader = tenant.subscriber(near, "reader", TOPIC).await?;
+        slow_messages(tenant, &[(near, far)]);
+        // Only a server may send PINGRESP, so the connection is closed once the message is acknowledged.
+        reader
+            .send([publish(message("slow", "m", AtLeastOnce)), Packet::PingResp])
+            .await?;
+        sleep(MOMENT).await;
+        writer.publish(message(TOPIC, "fresh", AtLeastOnce)).await?;
+        assert_eq!(payloads(&mut reader, MOMENT).await?, ["fresh"]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_message_does_not_wait_while_a_shared_subscription_of_its_receiver_is_stored() {
+    on_nodes(1, async |nodes| {
+        let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+        let mut writer = tenant.connect(0, "writer").await?;
+        let mut reader = tenant.subscriber(0, "reader", TOPIC).await?;
+        reader.subscribe("$share/g/jobs", AtLeastOnce).await?;
+        let mut stored = tenant.stored(0, "stored").await?;
+        stored.subscribe("$share/g/jobs", AtLeastOnce).await?;
+        nodes.world.nodes[0].disk.set_slow(1_000);
+        // This message makes the reader a stored member too.
+        writer
+            .send([publish(message("jobs", "job", AtLeastOnce))])
+            .await?;
+        arrived(&mut reader, MOMENT).await?;
+        let fresh = Publish::new(message(TOPIC, "fresh", AtMostOnce), None);
+        writer.send([Packet::Publish(fresh)]).await?;
+        assert_eq!(payloads(&mut reader, MOMENT).await?, ["fresh"]);
+        Ok(())
+    });
+}
