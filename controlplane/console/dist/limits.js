@@ -1,0 +1,1 @@
+import{a as e}from"./common.js";import{ct as t}from"./libraries.js";var n=t();function r(){return n.jsx(e,{title:`LimitsPage`,children:`PLACEHOLDER`})}function i(){return n.jsx(e,{title:`TenantSettingsPage`,children:`PLACEHOLDER`})}export{r as LimitsPage,i as TenantSettingsPage};

@@ -1,0 +1,1 @@
+import{a as e}from"./common.js";import{ct as t}from"./libraries.js";var n=t();function r(){return n.jsx(e,{title:`ReceiversPage`,children:`PLACEHOLDER`})}function i(){return n.jsx(e,{title:`RetainedPage`,children:`PLACEHOLDER`})}export{r as ReceiversPage,i as RetainedPage};

@@ -1,0 +1,1 @@
+import{a as e}from"./common.js";import{ct as t}from"./libraries.js";var n=t();function r(){return n.jsx(e,{title:`WorkbenchPage`,children:`PLACEHOLDER`})}export{r as WorkbenchPage};
