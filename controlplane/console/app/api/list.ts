@@ -55,7 +55,8 @@ export function useList<T, P extends Page<T>>(
   };
 }
 
-async function readFullPage<T, P extends Page<T>>(
+/** Reads a page, and joins further ones to it while it is short. */
+export async function readFullPage<T, P extends Page<T>>(
   readPage: (cursor: string | undefined, limit: number) => Promise<P>,
   cursor: string | undefined,
 ): Promise<P> {

@@ -5,7 +5,9 @@ import { currentClient } from "./client";
 /** Items are handed over together at this interval, so that a busy stream does not render for each. */
 const BATCH_MS = 200;
 
-export type StreamState = { kind: "off" | "opening" | "open" | "ended" } | { kind: "failed"; error: unknown };
+/** `at` is when it has ended or failed. */
+export type StreamState =
+  { kind: "off" | "opening" | "open" } | { kind: "ended"; at: number } | { kind: "failed"; at: number; error: unknown };
 
 /**
  * Follows a stream while the component is shown. `onItems` must bound what it keeps.
@@ -41,8 +43,8 @@ export function useStream<T>(
       setState(last);
     };
     follow().then(
-      () => end({ kind: "ended" }),
-      (error: unknown) => end({ kind: "failed", error }),
+      () => end({ kind: "ended", at: Date.now() }),
+      (error: unknown) => end({ kind: "failed", at: Date.now(), error }),
     );
     return () => {
       clearInterval(timer);

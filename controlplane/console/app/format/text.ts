@@ -41,3 +41,16 @@ export function linesOf(text: string): string[] {
     .map((line) => line.trim())
     .filter((line) => line !== "");
 }
+
+/** A name between backticks. It may have backticks itself, so one closes it only before a space or a punctuation mark. */
+const QUOTED_NAME = /`(.+?)`(?=[\s.,:;)]|$)/g;
+
+/** The pieces of a sentence of the API, with its names apart and without their backticks. */
+export function splitAtNames(text: string): { start: number; text: string; isName: boolean }[] {
+  let end = 0;
+  return text.split(QUOTED_NAME).map((piece, index) => {
+    const start = end;
+    end += piece.length + 1;
+    return { start, text: piece, isName: index % 2 === 1 };
+  });
+}

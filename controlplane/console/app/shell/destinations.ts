@@ -1,11 +1,10 @@
 import type { LinkProps } from "@tanstack/react-router";
 import { Boxes, Building2, Cpu, KeyRound, type LucideIcon } from "lucide-react";
-import { useEffect, useState } from "react";
 import type { Tessera } from "tessera-sdk";
 import { type Caller, platformScopes } from "../api/caller";
 import { useCaller } from "../api/context";
 import { useRead } from "../api/read";
-import { TYPING_PAUSE_MS } from "../ui/SearchBox";
+import { useSettled } from "../ui/settled";
 import { ACCOUNT_TOPICS, type Area, PLATFORM_TOPICS } from "./navigation";
 
 /** So many tenants, clients or credentials are offered. */
@@ -23,11 +22,7 @@ export interface Match {
 export function useMatches(area: Area, typed: string): { matches: Match[]; isSearching: boolean } {
   const caller = useCaller();
   const text = typed.trim();
-  const [searched, setSearched] = useState(text);
-  useEffect(() => {
-    const timer = setTimeout(() => setSearched(text), TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
+  const searched = useSettled(text);
   const { tenant } = area.params;
   const read = useRead(["palette", tenant, searched], (api, signal) => search(api, tenant, searched, signal), {
     keepsFormer: true,

@@ -1,10 +1,16 @@
 import type { ReactNode } from "react";
-import { visible } from "../format/text";
+import { splitAtNames, visible } from "../format/text";
 import { Mono } from "./Mono";
 
-/** Sentences whose names and commands are in backticks, as in the API's explanations. They stay text. */
+/** Sentences of the API, which puts names between backticks. */
 export function Prose({ text }: { text: string }): ReactNode {
-  return [...text.matchAll(/`([^`]+)`|[^`]+|`/g)].map(({ 0: whole, 1: code, index }) =>
-    code ? <Mono key={index} text={code} wraps /> : visible(whole),
+  return splitAtNames(text).map(({ start, text, isName }) =>
+    isName ? (
+      <span key={start} className="rounded-sm bg-ink/6 box-decoration-clone px-1 font-normal text-ink">
+        <Mono text={text} wraps />
+      </span>
+    ) : (
+      visible(text)
+    ),
   );
 }

@@ -1,6 +1,70 @@
+import { Cpu } from "lucide-react";
 import type { ReactNode } from "react";
+import type { Client } from "tessera-sdk";
+import { useSearchParam } from "../../api/search";
+import { EventLog } from "../../parts/events/EventLog";
+import { ButtonLink } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
+import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Page } from "../../ui/Page";
+import { type Tab, Tabs } from "../../ui/Tabs";
+import { ClientActions } from "./ClientActions";
+import { ClientFacts } from "./ClientFacts";
+import { Explain } from "./explain/Explain";
+import { useTenantLink } from "./links";
+import { NeedsScope } from "./NeedsScope";
+import { Queue } from "./Queue";
+import { REFRESH_MS, useClient } from "./reads";
+import { Subscriptions } from "./Subscriptions";
+import { Trace } from "./trace/Trace";
 
 export function ClientPage(): ReactNode {
-  return <Page title="ClientPage">PLACEHOLDER</Page>;
+  const [clientId] = useSearchParam("id");
+  return clientId ? <OneClient key={clientId} clientId={clientId} /> : <NoClientNamed />;
+}
+
+function NoClientNamed(): ReactNode {
+  const linkTo = useTenantLink();
+  const action = <ButtonLink link={linkTo("clients")}>All clients</ButtonLink>;
+  return (
+    <Page title="Client">
+      <Empty icon={Cpu} title="This address names no client" action={action}>
+        Choose one from the list.
+      </Empty>
+    </Page>
+  );
+}
+
+function OneClient({ clientId }: { clientId: string }): ReactNode {
+  const linkTo = useTenantLink();
+  const read = useClient(clientId, { refreshMs: REFRESH_MS });
+  return (
+    <Page
+      title={clientId}
+      isMono
+      isLive
+      parent={{ title: "Clients", link: linkTo("clients") }}
+      actions={<ClientActions clientId={clientId} client={read.data} />}
+    >
+      <Loaded read={read} skeleton={<Skeleton className="h-40" />}>
+        {(client) => (
+          <>
+            <ClientFacts clientId={clientId} client={client} />
+            <Tabs label="Views of the client" tabs={tabsOf(clientId, client)} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function tabsOf(clientId: string, client: Client | null): Tab[] {
+  const needing = (scope: string, content: ReactNode): ReactNode => <NeedsScope scope={scope}>{content}</NeedsScope>;
+  return [
+    { id: "subscriptions", title: "Subscriptions", content: <Subscriptions client={client} /> },
+    { id: "queue", title: "Queue", content: needing("messages:read", <Queue client={client} />) },
+    { id: "events", title: "Events", content: needing("events:read", <EventLog clientId={clientId} />) },
+    { id: "trace", title: "Trace", content: needing("messages:read", <Trace subject={{ clientId }} />) },
+    { id: "explain", title: "Why not delivered?", content: <Explain clientId={clientId} /> },
+  ];
 }

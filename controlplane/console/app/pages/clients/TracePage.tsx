@@ -1,6 +1,83 @@
-import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { Play, Radar } from "lucide-react";
+import { type ReactNode, type SubmitEvent, useState } from "react";
+import { paused } from "../../api/pause";
+import { useChangeSearch, useSearchParam } from "../../api/search";
+import { Button } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
+import { SelectField, TextField } from "../../ui/fields";
+import { Card, Page } from "../../ui/Page";
+import { ClientIdField } from "./fields";
+import { NeedsScope } from "./NeedsScope";
+import { Trace } from "./trace/Trace";
+import { useAddressDraft } from "./useAddressDraft";
+
+const SUBJECTS = [
+  { value: "client_id", label: "One client" },
+  { value: "filter", label: "Topics" },
+] as const;
+
+/** What to trace. `by` is the parameter of the address that has `text`. */
+interface Wanted {
+  by: (typeof SUBJECTS)[number]["value"];
+  text: string;
+}
 
 export function TracePage(): ReactNode {
-  return <Page title="TracePage">PLACEHOLDER</Page>;
+  const [clientId = ""] = useSearchParam("client_id");
+  const [filter] = useSearchParam("filter");
+  const change = useChangeSearch();
+  const [repeats, setRepeats] = useState(0);
+  const wanted: Wanted = filter ? { by: "filter", text: filter } : { by: "client_id", text: clientId };
+  const start = ({ by, text }: Wanted): void => {
+    paused.set(false);
+    if (by === wanted.by && text === wanted.text) setRepeats(repeats + 1);
+    else change({ client_id: undefined, filter: undefined, [by]: text });
+  };
+  return (
+    <Page
+      title="Trace"
+      description="Watch packets as they pass, with the reason for each that is refused or dropped."
+      isLive={wanted.text !== ""}
+    >
+      <NeedsScope scope="messages:read">
+        <SubjectForm initial={wanted} onStart={start} />
+        {wanted.text === "" ? (
+          <Card>
+            <Empty icon={Radar} title="Choose what to trace">
+              A trace runs on all nodes for up to 10 minutes, and is stored nowhere. It shows the first 256 bytes of
+              each payload, and never a password or a token.
+            </Empty>
+          </Card>
+        ) : (
+          <Trace key={JSON.stringify([wanted, repeats])} subject={filter ? { filter } : { clientId }} />
+        )}
+      </NeedsScope>
+    </Page>
+  );
+}
+
+function SubjectForm({ initial, onStart }: { initial: Wanted; onStart: (wanted: Wanted) => void }): ReactNode {
+  const [{ by, text }, setDraft] = useAddressDraft(initial);
+  const field = { value: text, onChange: (text: string) => setDraft({ by, text }) };
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    onStart({ by, text });
+  };
+  return (
+    <form className="flex flex-wrap items-end gap-2" onSubmit={submit}>
+      <div className="w-32">
+        <SelectField label="Follow" choices={SUBJECTS} value={by} onChange={(by) => setDraft({ by, text: "" })} />
+      </div>
+      <div className="max-w-md grow basis-44">
+        {by === "filter" ? (
+          <TextField label="Topic filter" placeholder="devices/+/commands" isMono {...field} />
+        ) : (
+          <ClientIdField label="Client identifier" {...field} />
+        )}
+      </div>
+      <Button type="submit" variant="primary" icon={Play}>
+        Start trace
+      </Button>
+    </form>
+  );
 }

@@ -1,6 +1,18 @@
 import type { ReactNode } from "react";
+import { useTenant } from "../../api/context";
+import { EventLog } from "../../parts/events/EventLog";
+import { hasEventLog } from "../../parts/events/EventLogOff";
 import { Page } from "../../ui/Page";
 
 export function EventsPage(): ReactNode {
-  return <Page title="EventsPage">PLACEHOLDER</Page>;
+  const tenant = useTenant();
+  return (
+    <Page
+      title="Live events"
+      description="Clients that connect and disconnect, sessions that begin and end, and limits that come near."
+      isLive={hasEventLog(tenant)}
+    >
+      <EventLog />
+    </Page>
+  );
 }

@@ -1,0 +1,114 @@
+import { Inbox, Trash2 } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Client, QueuedMessage } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { useList } from "../../api/list";
+import { useOpenRow } from "../../api/openRow";
+import { searchLink } from "../../api/search";
+import { showToast } from "../../api/toasts";
+import { formatBytes, formatCount } from "../../format/numbers";
+import { bytesOf } from "../../parts/payload/bytes";
+import { Payload, PayloadLine } from "../../parts/payload/Payload";
+import { ConfirmButton } from "../../ui/ConfirmButton";
+import { Empty } from "../../ui/Empty";
+import { ListTable } from "../../ui/ListTable";
+import { Panel } from "../../ui/Modal";
+import { Mono } from "../../ui/Mono";
+import { Card, Section } from "../../ui/Page";
+import type { Column } from "../../ui/Table";
+import { Time } from "../../ui/Time";
+import { dropInSteps } from "./dropQueued";
+import { nameToType } from "./names";
+import { QueuedFacts } from "./QueuedFacts";
+import { REFRESH_MS } from "./reads";
+import { TabIntro } from "./TabIntro";
+
+const COLUMNS: readonly Column<QueuedMessage>[] = [
+  { title: "Topic", cell: ({ topic }) => <Mono text={topic} /> },
+  { title: "Payload", cell: (message) => <PayloadLine bytes={bytesOf(message)} size={message.size} /> },
+  { title: "Size", width: "w-22", from: "md", isNumber: true, cell: ({ size }) => formatBytes(size) },
+  { title: "QoS", width: "w-14", from: "md", isNumber: true, cell: ({ qos }) => qos },
+  { title: "Queued", width: "w-28", from: "sm", cell: ({ stored_at }) => <Time at={stored_at} /> },
+  { title: "Expires", width: "w-28", from: "lg", cell: ({ expires_at }) => <Time at={expires_at} /> },
+];
+
+export function Queue({ client }: { client: Client | null }): ReactNode {
+  if (client && client.session_expiry_seconds > 0) return <QueuedMessages client={client} />;
+  return (
+    <Card>
+      <Empty icon={Inbox} title="It has no queue">
+        Only a stored session keeps messages while its client is offline. A device asks for one with a Session Expiry
+        Interval in MQTT 5, or without a clean session in MQTT 3.
+      </Empty>
+    </Card>
+  );
+}
+
+function QueuedMessages({ client: { client_id: clientId } }: { client: Client }): ReactNode {
+  const tenant = useTenant();
+  const list = useList(
+    ["listQueuedMessagesByQuery", tenant.id, clientId],
+    (api, options) => api.listQueuedMessagesByQuery(tenant.id, clientId, options),
+    { refreshMs: REFRESH_MS },
+  );
+  const messages = list.read.data?.data ?? [];
+  const { row: message, close } = useOpenRow("message", messages, ({ sequence }) => String(sequence));
+  return (
+    <div className="flex flex-col gap-3">
+      <TabIntro action={messages.length > 0 && <DropButton clientId={clientId} />}>
+        These messages wait until the client acknowledges them, the oldest first.
+      </TabIntro>
+      <ListTable
+        label="Queue"
+        list={list}
+        columns={COLUMNS}
+        rowKey={({ sequence }) => sequence}
+        rowLink={({ sequence }) => searchLink({ message: String(sequence) })}
+        empty={
+          <Empty icon={Inbox} title="The queue is empty">
+            Messages of QoS 1 and 2 wait here while the client is offline.
+          </Empty>
+        }
+      />
+      {message && (
+        <Panel kind="Queued message" title={message.topic} onClose={close}>
+          <QueuedFacts message={message} />
+          <Section title="Payload">
+            <Payload bytes={bytesOf(message)} size={message.size} contentType={message.content_type} />
+          </Section>
+          <div>
+            <DropButton clientId={clientId} through={message.sequence} onDone={close} />
+          </div>
+        </Panel>
+      )}
+    </div>
+  );
+}
+
+interface DropProps {
+  clientId: string;
+  /** The sequence number of the last message to drop. Without it, all are dropped. */
+  through?: number;
+  onDone?: () => void;
+}
+
+function DropButton({ clientId, through, onDone }: DropProps): ReactNode {
+  const tenant = useTenant();
+  const isAll = through === undefined;
+  return (
+    <ConfirmButton
+      label={isAll ? "Drop all" : "Drop up to here"}
+      title={isAll ? "Drop all queued messages?" : "Drop this message and all older ones?"}
+      icon={Trash2}
+      needs="messages:write"
+      name={nameToType(clientId, "drop")}
+      send={(api) => dropInSteps(() => api.dropQueuedMessagesByQuery(tenant.id, clientId, { through }))}
+      onDone={(count) => {
+        showToast("good", `${formatCount(count, "message was", "messages were")} dropped.`);
+        onDone?.();
+      }}
+    >
+      The client never gets them, unless they are already on their way. Its session and its subscriptions stay.
+    </ConfirmButton>
+  );
+}

@@ -1,0 +1,21 @@
+import { Check, Clock, type LucideIcon, Minus, TriangleAlert, X } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Outcome } from "./checks";
+
+export const OUTCOME_LOOKS: Record<Outcome, { word: string; Icon: LucideIcon; mark: string }> = {
+  passes: { word: "Passed", Icon: Check, mark: "bg-good-soft text-good" },
+  stops: { word: "Failed", Icon: X, mark: "bg-bad text-on-accent" },
+  delays: { word: "Waits", Icon: Clock, mark: "bg-warn text-on-accent" },
+  warns: { word: "Take note", Icon: TriangleAlert, mark: "bg-warn text-on-accent" },
+  open: { word: "Not decided", Icon: Minus, mark: "bg-subtle text-muted" },
+};
+
+/** It only illustrates: put the outcome's word beside it. */
+export function OutcomeMark({ outcome }: { outcome: Outcome }): ReactNode {
+  const { Icon, mark } = OUTCOME_LOOKS[outcome];
+  return (
+    <span className={`flex size-5 shrink-0 items-center justify-center rounded-full ${mark}`}>
+      <Icon className="size-3" strokeWidth={3} />
+    </span>
+  );
+}

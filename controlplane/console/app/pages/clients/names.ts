@@ -1,0 +1,12 @@
+import { visible } from "../../format/text";
+
+/** What confirms a deletion: the client identifier, or `otherwise` if it has hidden characters that nobody can type. */
+export function nameToType(clientId: string, otherwise: string): string {
+  return visible(clientId) === clientId ? clientId : otherwise;
+}
+
+/** A topic that matches a subscription's filter. Each wildcard is replaced by the level `test`. */
+export function topicMatching(filter: string): string {
+  const levels = filter.replace(/^\$(o?share\/[^/]+|queue)\//, "").split("/");
+  return levels.map((level) => (level === "+" || level === "#" ? "test" : level)).join("/");
+}

@@ -1,0 +1,58 @@
+import { type ReactNode, useState } from "react";
+import type { Tessera } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { useTenant } from "../../api/context";
+import { InvalidField, unlessMissing } from "../../api/failure";
+import { useChangeSearch } from "../../api/search";
+import { useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { TextField } from "../../ui/fields";
+import { Panel } from "../../ui/Modal";
+import { WebhookFields } from "./WebhookFields";
+import { WebhookSecret } from "./WebhookSecret";
+import { draftOf, requestOf } from "./webhookDraft";
+
+const NAME = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
+
+export function NewWebhookPanel({ onClose }: { onClose: () => void }): ReactNode {
+  const tenant = useTenant();
+  const change = useChangeSearch();
+  const [name, setName] = useState("");
+  const [draft, bind] = useDraft(draftOf({ url: "" }));
+  const [secret, setSecret] = useState<string>();
+  const openWebhook = (): void => change({ new: undefined, webhook: name }, { replace: true });
+  // The request would replace a webhook of this name.
+  const check = async (api: Tessera): Promise<void> => {
+    if (!NAME.test(name)) throw new InvalidField("/name", "Use up to 63 of a-z, 0-9 and -, with a letter first.");
+    if (await unlessMissing(api.getEventWebhook(tenant.id, name)))
+      throw new InvalidField("/name", "Another webhook has this name.");
+  };
+  return (
+    <Panel title="New webhook" onClose={onClose}>
+      {secret === undefined ? (
+        <Form
+          submit="Create webhook"
+          needs="tenants:write"
+          check={check}
+          send={(api) => api.putEventWebhook(tenant.id, name, requestOf(draft), APPLIED)}
+          done="The webhook is created."
+          onDone={({ data }) => setSecret(data.secret)}
+          onCancel={onClose}
+        >
+          <TextField
+            label="Name"
+            hint="Lower-case letters, digits and hyphens. It cannot be changed."
+            placeholder="backend"
+            pointer="/name"
+            isMono
+            value={name}
+            onChange={setName}
+          />
+          <WebhookFields bind={bind} />
+        </Form>
+      ) : (
+        <WebhookSecret secret={secret} onDone={openWebhook} />
+      )}
+    </Panel>
+  );
+}

@@ -1,0 +1,32 @@
+import type { ReactNode } from "react";
+import { useTenant } from "../../api/context";
+import { useRead } from "../../api/read";
+import { Loaded } from "../../ui/Loaded";
+import { Panel } from "../../ui/Modal";
+import { Tabs } from "../../ui/Tabs";
+import { WebhookDeliveries } from "./WebhookDeliveries";
+import { WebhookSettings } from "./WebhookSettings";
+
+export function WebhookPanel({ name, onClose }: { name: string; onClose: () => void }): ReactNode {
+  const tenant = useTenant();
+  const read = useRead(
+    ["getEventWebhook", tenant.id, name],
+    (api, signal) => api.getEventWebhook(tenant.id, name, { signal }),
+    { isKept: false },
+  );
+  return (
+    <Panel kind="Webhook" title={name} onClose={onClose}>
+      <Loaded read={read}>
+        {(webhook) => (
+          <Tabs
+            label="Views of the webhook"
+            tabs={[
+              { id: "deliveries", title: "Deliveries", content: <WebhookDeliveries webhook={webhook.data} /> },
+              { id: "settings", title: "Settings", content: <WebhookSettings webhook={webhook} onDeleted={onClose} /> },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Panel>
+  );
+}

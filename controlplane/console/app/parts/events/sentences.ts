@@ -1,0 +1,89 @@
+import type { Event, EventData } from "tessera-sdk";
+import { formatCount, formatNumber } from "../../format/numbers";
+import { titleOf } from "../../format/text";
+import { formatDuration } from "../../format/time";
+import type { Tone } from "../../ui/Badge";
+import { isLoggedType, type LoggedType } from "./types";
+
+/** The Session Expiry Interval of a session that never expires. */
+export const NEVER_EXPIRES = 0xffff_ffff;
+
+const DISCONNECT_CAUSES: ReadonlyMap<string, string> = new Map([
+  ["disconnected", "the device closed the connection"],
+  ["connection_lost", "the connection was lost"],
+  ["taken_over", "another connection took its identifier"],
+  ["keep_alive_timeout", "its keep alive ran out"],
+  ["write_timeout", "it stopped reading"],
+  ["protocol_error", "it broke a rule of MQTT"],
+  ["limit_reached", "a limit was reached"],
+  ["credential_revoked", "its credential was revoked"],
+  ["token_expired", "its token expired"],
+  ["policy_denied", "its policy no longer allowed it"],
+  ["banned", "it was banned"],
+  ["ended_by_operator", "an administrator ended the connection"],
+  ["tenant_closed", "the tenant was suspended"],
+  ["server_shutdown", "its node shut down"],
+  ["server_failed", "its node failed"],
+]);
+
+const SESSION_ENDS: ReadonlyMap<string, string> = new Map([
+  ["expired", "the session expired"],
+  ["clean_start", "the device asked for a new one"],
+  ["disconnected", "the device let it end with the connection"],
+  ["deleted", "an administrator ended it"],
+]);
+
+/** A later server may send codes that are not known here. */
+function wordsFor(code: string, known: ReadonlyMap<string, string>): string {
+  return known.get(code) ?? code.replaceAll("_", " ");
+}
+
+/** Why a connection has ended, as a clause. */
+export function disconnectCause(cause: string): string {
+  return wordsFor(cause, DISCONNECT_CAUSES);
+}
+
+export interface EventSentence {
+  tone: Tone;
+  /** If the event is about a client, this goes on from its identifier. */
+  text: string;
+}
+
+const SENTENCES: Record<LoggedType, (data: EventData) => EventSentence> = {
+  "tessera.client.connected.v1": ({ address, protocol, session_present }) => ({
+    tone: "good",
+    text: `connected from ${address} with ${protocol}${session_present ? ", and resumed its session" : ""}.`,
+  }),
+  "tessera.client.disconnected.v1": ({ cause = "", ended_by }) => ({
+    tone: ended_by === "client" ? "neutral" : "warn",
+    text: `went offline: ${disconnectCause(cause)}.`,
+  }),
+  "tessera.session.begun.v1": ({ expiry_seconds = 0 }) => ({
+    tone: "neutral",
+    text:
+      expiry_seconds === NEVER_EXPIRES
+        ? "began a session that never expires."
+        : `began a session that is kept for ${formatDuration(expiry_seconds)} while it is offline.`,
+  }),
+  "tessera.session.ended.v1": ({ reason = "" }) => ({
+    tone: "neutral",
+    text: `has no stored session any more: ${wordsFor(reason, SESSION_ENDS)}.`,
+  }),
+  "tessera.limit.usage.v1": ({ limit = "", percent = 0, usage = 0, value = 0 }) => ({
+    tone: percent >= 100 ? "bad" : "warn",
+    text: `The limit “${titleOf(limit)}” reached ${percent}%: ${formatNumber(usage)} of ${formatNumber(value)}.`,
+  }),
+  "tessera.spend.reached.v1": ({ limit_of, percent, month, stopped }) => ({
+    tone: stopped ? "bad" : "warn",
+    text: `The ${limit_of} reached ${percent}% of its spend limit for ${month}.${stopped ? " The tenant was stopped." : ""}`,
+  }),
+};
+
+export function sentenceOf({ type, data, subject }: Pick<Event, "type" | "data" | "subject">): EventSentence {
+  if (isLoggedType(type)) return SENTENCES[type](data);
+  if (type === "tessera.events.dropped.v1") {
+    const events = data.count === undefined ? "Some events" : formatCount(data.count, "event");
+    return { tone: "warn", text: `${events} left the log before this page could read them.` };
+  }
+  return { tone: "neutral", text: `${subject === undefined ? "There was" : "had"} an event of the type ${type}.` };
+}
