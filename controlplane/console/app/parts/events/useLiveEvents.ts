@@ -1,11 +1,13 @@
-import { useState, useSyncExternalStore } from "react";
-import type { Event, EventStream, Tessera } from "tessera-sdk";
+import { useEffect, useState, useSyncExternalStore } from "react";
+import { ApiError, type Event, type EventStream, type Tessera } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { readFullPage } from "../../api/list";
 import { useIsPaused } from "../../api/pause";
 import { type StreamState, useStream } from "../../api/stream";
 import { withStreamed } from "./merge";
 import type { LoggedType } from "./types";
+
+const LOG_OFF_RETRY_MS = 3_000;
 
 export interface EventFilter {
   type: LoggedType | undefined;
@@ -51,5 +53,15 @@ export function useLiveEvents(filter: EventFilter): LiveEvents {
   const stream = useStream(isWatched || events === undefined ? String(attempt) : undefined, open, (streamed) =>
     setEvents((shown = []) => withStreamed(shown, streamed)),
   );
+
+  // A log that was just turned on may not have reached the nodes yet.
+  const isLogOff =
+    stream.kind === "failed" && stream.error instanceof ApiError && stream.error.code === "event_log_off";
+  useEffect(() => {
+    if (!isLogOff) return;
+    const timer = setTimeout(() => setAttempt((former) => former + 1), LOG_OFF_RETRY_MS);
+    return () => clearTimeout(timer);
+  }, [isLogOff]);
+
   return { events, stream, retry: () => setAttempt(attempt + 1) };
 }
