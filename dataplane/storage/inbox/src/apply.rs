@@ -34,7 +34,6 @@ use crate::command::Command;
 use crate::keys::is_shared_queue_name;
 use crate::owners::{Owners, SessionKey};
 use crate::reply::Reply;
-use crate::session::Owner;
 use crate::shared_members::SharedMembers;
 
 use change::Change;
@@ -58,11 +57,8 @@ pub(crate) struct Machine {
 /// can see it.
 #[derive(Default)]
 struct Pending {
-    /// Owners whose queues grew, by address, with the order in which the queues grew: they are
-    /// woken in this order.
-    owners: BTreeMap<usize, (usize, Arc<dyn Owner>)>,
-    /// Shared queues that grew.
-    shared_queues: BTreeSet<SessionKey>,
+    /// The names of the queues that each command has made grow, in the order of the commands.
+    grown_queues: Vec<(TenantId, Vec<Vec<u8>>)>,
     /// Tenants with sessions that expire, and when the first one does.
     due: BTreeMap<TenantId, u64>,
     /// Tenants with wills that wait, and when the first one is due.
@@ -112,7 +108,7 @@ impl Machine {
         }
     }
 
-    fn note(&self, tenant: TenantId, effects: &Effects) {
+    fn note(&self, tenant: TenantId, effects: Effects) {
         if let Some(due_ms) = effects.due_ms {
             note_first(&mut self.pending.lock().due, tenant, due_ms);
         }
@@ -128,21 +124,34 @@ impl Machine {
         if effects.is_loaded {
             self.pending.lock().is_loaded = true;
         }
-        if effects.grown_queues.is_empty() || self.owners.is_empty() {
+        if !effects.grown_queues.is_empty() {
+            let grown = (tenant, effects.grown_queues);
+            self.pending.lock().grown_queues.push(grown);
+        }
+    }
+
+    /// Wakes each owner once, in the order in which the queues grew, and then members of shared subscriptions.
+    ///
+    /// Owners are looked up only after the commit. One that registers between a command and its commit does not see
+    /// the new messages in its first fetch, so it must be woken too.
+    fn wake_readers(&self, grown_queues: Vec<(TenantId, Vec<Vec<u8>>)>) {
+        if self.owners.is_empty() {
             return;
         }
-        let mut pending = self.pending.lock();
-        for client in &effects.grown_queues {
-            if is_shared_queue_name(client) {
-                let share = SessionKey::of_bytes(tenant, client);
-                pending.shared_queues.insert(share);
-            } else if let Some(owner) = self.owners.owner(tenant, client) {
-                let (address, rank) = (
-                    Arc::as_ptr(&owner).cast::<()>().addr(),
-                    pending.owners.len(),
-                );
-                pending.owners.entry(address).or_insert((rank, owner));
+        let (mut woken, mut shared_queues) = (BTreeSet::new(), BTreeSet::new());
+        for (tenant, names) in grown_queues {
+            for name in &names {
+                if is_shared_queue_name(name) {
+                    shared_queues.insert(SessionKey::of_bytes(tenant, name));
+                } else if let Some(owner) = self.owners.owner(tenant, name)
+                    && woken.insert(Arc::as_ptr(&owner).cast::<()>().addr())
+                {
+                    owner.available();
+                }
             }
+        }
+        for share in &shared_queues {
+            self.shared_members.notify(share);
         }
     }
 }
@@ -162,7 +171,7 @@ impl StateMachine for Machine {
             return Ok(Reply::Malformed.encode());
         };
         let (reply, effects) = apply_command(cx, rows, tenant, &command)?;
-        self.note(tenant, &effects);
+        self.note(tenant, effects);
         Ok(reply.encode())
     }
 
@@ -183,14 +192,7 @@ impl StateMachine for Machine {
         if pending.is_loaded {
             self.full_scan_due.store(true, Ordering::Release);
         }
-        let mut owners: Vec<_> = pending.owners.into_values().collect();
-        owners.sort_unstable_by_key(|(rank, _)| *rank);
-        for (_, owner) in owners {
-            owner.available();
-        }
-        for share in &pending.shared_queues {
-            self.shared_members.notify(share);
-        }
+        self.wake_readers(pending.grown_queues);
     }
 
     /// Called after a start or a snapshot: many rows changed, and no command told what.

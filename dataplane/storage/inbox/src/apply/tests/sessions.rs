@@ -3,7 +3,7 @@
 use super::*;
 use crate::bounds::{REMOVED_ROWS_MAX, SUBSCRIPTIONS_MAX, TARGETS_MAX};
 use crate::rows::{Mark, Presence, TenantRow};
-use crate::session::{LiveGrant, SubscriptionState};
+use crate::session::{LiveGrant, Owner, SubscriptionState};
 
 #[test]
 fn another_principal_can_neither_take_nor_end_a_session() {
@@ -381,6 +381,26 @@ impl Owner for Woken {
     }
 }
 
+/// Gives the session a new owner.
+fn register(owners: &Owners, session: &Owned) -> Arc<Woken> {
+    let owner = Arc::new(Woken::default());
+    owners.insert(
+        session.tenant,
+        Arc::new(ClientId::try_from(session.client.as_str()).unwrap()),
+        Registered {
+            owner: Arc::clone(&owner) as Arc<dyn Owner>,
+            principal: OWN,
+            ownership: Ownership {
+                incarnation: SessionIncarnation(session.incarnation),
+                epoch: OwnerEpoch(session.epoch),
+            },
+            progress: None,
+            registration: None,
+        },
+    );
+    owner
+}
+
 #[test]
 fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
     let mut world = World::new();
@@ -396,21 +416,7 @@ fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
         lists,
         Arc::clone(&full_scan_due),
     );
-    let owner = Arc::new(Woken::default());
-    owners.insert(
-        tenant(1),
-        Arc::new(ClientId::try_from("a").unwrap()),
-        Registered {
-            owner: Arc::clone(&owner) as Arc<dyn Owner>,
-            principal: OWN,
-            ownership: Ownership {
-                incarnation: SessionIncarnation(a.incarnation),
-                epoch: OwnerEpoch(a.epoch),
-            },
-            progress: None,
-            registration: None,
-        },
-    );
+    let owner = register(&owners, &a);
     let body = body("m", None);
     let targets = vec![target("a", a.incarnation, Qos::AtLeastOnce)];
     let insert = Insert {
@@ -464,4 +470,43 @@ fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
     // A snapshot brings messages and ends that no command told of.
     machine.opened(&world.rows).unwrap();
     assert_eq!((woken(), full_scan_due.load(Ordering::Relaxed)), (2, true));
+}
+
+/// Such an owner has found the queue empty, and does not fetch again unless it is woken.
+#[test]
+fn an_owner_that_registers_between_an_insert_and_its_commit_is_woken() {
+    for has_former_owner in [false, true] {
+        let mut world = World::new();
+        let (a, _) = world.attach(tenant(1), "a", false);
+        let owners = Arc::new(Owners::new());
+        let machine = Machine::new(
+            Arc::clone(&owners),
+            Arc::default(),
+            <[Arc<DueTenants>; 4]>::default(),
+            Arc::default(),
+        );
+        if has_former_owner {
+            register(&owners, &a);
+        }
+        let insert = Command::Insert(Insert {
+            body: &body("m", None),
+            bounds: ROOMY,
+            origin: None,
+            targets: vec![target("a", a.incarnation, Qos::AtLeastOnce)],
+        })
+        .encode();
+        let cx = ApplyContext {
+            shard: ShardId::from_u64(1),
+            term: 1,
+            index: 9,
+            ordinal: 0,
+            time_ms: 1_000,
+        };
+        machine
+            .apply(&cx, &mut world.rows, Scope::Tenant(tenant(1)), &insert)
+            .unwrap();
+        let owner = register(&owners, &a);
+        machine.committed();
+        assert_eq!(owner.0.load(Ordering::Relaxed), 1, "{has_former_owner}");
+    }
 }
