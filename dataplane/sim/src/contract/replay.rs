@@ -388,7 +388,7 @@ impl<'a> Replay<'a> {
             return self.mark_invalid(moment, "the end of a connection without a CONNECT");
         };
         record.closed = Some((moment, end));
-        let was_connected = record.connected.is_some();
+        let (connect, was_connected) = (record.connect, record.connected.is_some());
         let at = self.analysis.at(moment);
         let state = self.client(key);
         if state.connection == Some(connection) {
@@ -398,6 +398,9 @@ impl<'a> Replay<'a> {
             }
             self.may_lose_connection(moment, at, key);
         } else if !was_connected {
+            // The server may have accepted the CONNECT at once, and so have ended the client's connection.
+            let earliest = state.since.map_or(connect, |since| since.max(connect));
+            self.may_lose_connection(moment, self.analysis.at(earliest), key);
             self.may_lose_connection(moment, at, key);
         }
     }

@@ -1,6 +1,8 @@
 //! A client with random actions. It records everything.
 
 mod connect;
+#[cfg(test)]
+mod tests;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -73,8 +75,8 @@ pub(super) struct Device<W: World> {
     /// The client sent a clean start and got no answer. It has discarded its session, so it must not resume one that
     /// the server may still have (MQTT-3.2.2-4).
     must_start_clean: bool,
-    /// When the last connection ended.
-    ended: Instant,
+    /// The earliest time at which the server may have ended the last connection. `None` while nothing can have ended it.
+    offline_since: Option<Instant>,
     /// When to do the next action.
     next: Instant,
     /// If the client does not read at the moment: when it reads again.
@@ -97,7 +99,7 @@ impl<W: World> Device<W> {
             old_has_same_session: false,
             is_persistent: false,
             must_start_clean: false,
-            ended: Instant::now(),
+            offline_since: Some(Instant::now()),
             next: Instant::now(),
             reads_again_at: None,
             idle_state: Arc::default(),
@@ -208,7 +210,7 @@ impl<W: World> Device<W> {
         }
     }
 
-    /// The client does not read from its connection for a while.
+    /// The client does not read from its connection for a while, or takes it over.
     fn stop_waiting(&self) {
         if let Some(connection) = &self.connection {
             connection.log.stop_waiting();
@@ -283,7 +285,8 @@ impl<W: World> Device<W> {
     /// Whether the session has expired. Then a CONNECT without an answer may have created a new one.
     fn has_expired(&self) -> bool {
         let expiry = Duration::from_secs(self.kind.expiry_seconds.into());
-        self.kind.is_v5() && self.connection.is_none() && self.ended.elapsed() >= expiry
+        let is_over = |since: Instant| since.elapsed() >= expiry;
+        self.kind.is_v5() && self.connection.is_none() && self.offline_since.is_some_and(is_over)
     }
 
     /// The client requested a new session and got no answer, so it discards the old one.
@@ -298,7 +301,7 @@ impl<W: World> Device<W> {
     fn end(&mut self, end: End) {
         if let Some(connection) = self.connection.take() {
             connection.log.act(Act::Closed { end });
-            self.ended = Instant::now();
+            self.offline_since.get_or_insert_with(Instant::now);
         }
         self.session.disconnected();
         let away = if self.rng.chance(200) {

@@ -297,6 +297,26 @@ fn c9_a_session_is_not_resumed_after_its_expiry() {
 }
 
 #[test]
+fn c1_a_session_may_expire_from_an_unanswered_takeover_on_and_no_earlier() {
+    for (waits, is_lost) in [(4, true), (6, false)] {
+        let report = judge(|builder| {
+            let former = builder.connect((1, 1), persistent(5), false);
+            builder.wait(60);
+            let unanswered = builder.who(1, 1);
+            builder.act(unanswered, Act::Connect(persistent(5)));
+            builder.wait(waits);
+            builder.close(unanswered, End::Abrupt);
+            builder.close(former, End::Abrupt);
+            builder.connect((1, 1), persistent(5), false);
+            builder.quiet();
+        });
+        let clauses = report.offences().map(|offence| offence.clause);
+        let expected = is_lost.then_some(Clause::AcknowledgedIsDelivered);
+        assert!(clauses.eq(expected), "{waits} s: {report}");
+    }
+}
+
+#[test]
 fn c10_the_counters_match_what_clients_see() {
     let build = |count: u64| {
         move |builder: &mut HistoryBuilder| {

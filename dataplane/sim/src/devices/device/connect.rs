@@ -1,8 +1,11 @@
 //! How a client connects: with a new session, to its old session, or taking over its own connection.
 
 use std::num::NonZeroU16;
+use std::pin::pin;
 
-use tessera_mqtt::{ClientId, ConnAck, Connect, Message, ProtocolVersion, Qos, TopicName, Will};
+use tessera_mqtt::{
+    ClientId, ConnAck, Connect, Message, Packet, ProtocolVersion, Qos, TopicName, Will,
+};
 use tokio::time::Instant;
 
 use super::{Device, RETRY};
@@ -30,7 +33,10 @@ impl<W: World> Device<W> {
         self.stop_waiting();
         let (connect, request) = self.request()?;
         let is_clean = request.clean_start;
-        if let Some(connack) = connection.connect(connect, request).await? {
+        self.offline_since.get_or_insert_with(Instant::now);
+        let connecting = connection.connect(connect, request);
+        let (connack, answers) = self.read_during(connecting).await?;
+        if let Some(connack) = connack? {
             self.connected(connection, &connack, is_clean).await?;
             return Ok(true);
         }
@@ -39,7 +45,32 @@ impl<W: World> Device<W> {
         if is_clean || self.has_expired() {
             self.discard_session();
         }
+        if self.connection.is_some() {
+            for answer in &answers {
+                self.send(answer).await?;
+            }
+            self.subscribe_permanent().await?;
+        }
         Ok(false)
+    }
+
+    /// Reads the present connection while a takeover waits for its CONNACK, because the rules assume that a packet is
+    /// recorded when it arrives. Also returns the answers to these packets, which are not sent.
+    async fn read_during<T>(
+        &mut self,
+        connecting: impl Future<Output = T>,
+    ) -> Result<(T, Vec<Packet>), DeviceError> {
+        let (mut connecting, mut answers) = (pin!(connecting), Vec::new());
+        while let Some(present) = &mut self.connection {
+            let packet = tokio::select! {
+                biased;
+                outcome = &mut connecting => return Ok((outcome, answers)),
+                packet = present.next() => packet?,
+            };
+            let Some(packet) = packet else { break };
+            answers.extend(self.session.handle_packet(&present.log, packet)?);
+        }
+        Ok((connecting.await, answers))
     }
 
     fn request(&mut self) -> Result<(Connect, contract::Connect), DeviceError> {
@@ -110,6 +141,7 @@ impl<W: World> Device<W> {
         let is_kept = self.is_persistent && !is_clean && (connack.session_present || !has_flag);
         self.is_persistent = self.kind.is_v5() && self.kind.expiry_seconds > 0 || !is_clean;
         self.must_start_clean = false;
+        self.offline_since = None;
         let connected = Act::Connected {
             session_present: has_flag.then_some(connack.session_present),
             epoch: None,
