@@ -106,6 +106,8 @@ def make_topics_valid(members: MutableMapping[str, Any]) -> None:
     for name in ["topic", "filter"]:
         if name in members:
             members[name] = "a/" + "".join(filter(str.isalnum, str(members[name])))[:100]
+    if members.get("topic_prefix"):
+        members["topic_prefix"] = "a/" + "".join(filter(str.isalnum, members["topic_prefix"]))[:100] + "/"
 
 
 def make_real(path: str, body: dict[str, Any]) -> None:

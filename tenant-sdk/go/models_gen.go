@@ -1599,6 +1599,8 @@ type PolicyTest struct {
 	ClientID *string `json:"client_id,omitzero"`
 	// The id or user name of a credential.
 	Credential *string `json:"credential,omitzero"`
+	// Statements that are not saved, in place of `policy_name`.
+	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of that of the credential. Without a credential, `username` says who asks.
 	PolicyName *string `json:"policy_name,omitzero"`
 	// The topic or, to subscribe, the topic filter. Absent for `connect`.
@@ -2018,6 +2020,9 @@ type SignInOptions struct {
 	Mail bool `json:"mail"`
 	// The first 50 providers that are bound to no organization, by name.
 	Providers []OfferedProvider `json:"providers"`
+	// The only origin from which people can sign in, such as `https://cloud.example.com`. If it is null, only API keys
+	// work.
+	PublicURL string `json:"public_url,omitzero"`
 	// Whether newcomers may sign up through these providers.
 	SignUp bool `json:"sign_up"`
 }

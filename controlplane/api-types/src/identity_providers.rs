@@ -71,6 +71,8 @@ pub struct SignInOptions {
     pub sign_up: bool,
     /// Whether mail is sent. Resetting a password and signing up without a provider need that.
     pub mail: bool,
+    /// The only origin from which people can sign in, such as `https://cloud.example.com`. If it is null, only API keys work.
+    pub public_url: Option<String>,
 }
 
 /// A provider as everybody may see it.

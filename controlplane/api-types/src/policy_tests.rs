@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::page::Applied;
-use crate::policies::{DeviceAction, PolicyRule};
+use crate::policies::{DeviceAction, PolicyRule, PolicyRules};
 
 /// `POST /v1/tenants/{tenant}/policies/test`: may a device do this?
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -18,6 +18,9 @@ pub struct PolicyTest {
     /// The name of a shared policy, in place of that of the credential. Without a credential, `username` says who asks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_name: Option<String>,
+    /// Statements that are not saved, in place of `policy_name`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub policy: Option<PolicyRules>,
     /// The user name of the device, if no credential is named.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username: Option<String>,
@@ -37,6 +40,7 @@ impl PolicyTest {
         Self {
             credential: None,
             policy_name: None,
+            policy: None,
             username: None,
             client_id: None,
             action,

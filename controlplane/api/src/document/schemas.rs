@@ -350,6 +350,9 @@ fn quotas(schema: &str, value: fn(&Value) -> Value) -> Value {
     let quota = LIMITS.iter().map(|row| {
         let mut to = named_schema(schema);
         to["properties"] = json!({"limit": {"maximum": row.value_max}});
+        if schema != OVERRIDE {
+            to["description"] = row.doc.into();
+        }
         if schema == OVERRIDE && !row.kind.is_measured() {
             to["properties"]["observe"] = json!({"enum": [false]});
         }

@@ -69,6 +69,7 @@ async fn get_sign_in_options(
     options.providers = providers.into_iter().map(offered).collect();
     options.sign_up = sign_up.rules.is_enabled;
     options.mail = app.mailer.is_on();
+    options.public_url = app.public_url.as_ref().map(ToString::to_string);
     Ok(Json(options))
 }
 

@@ -104,17 +104,13 @@ async fn asked(
             return Err(Violation::new("/username", "one_of_two", detail).into());
         }
     };
-    match (&test.policy_name, own) {
-        (None, Some(own)) => Ok((username, own)),
-        (None, None) => {
-            let detail = "is required, or `policy_name` in its place";
-            Err(Violation::new("/credential", "missing", detail).into())
-        }
-        (Some(name), _) => {
-            let policies = SharedPolicies::read(tx, tenant).await?;
-            let policy = policies.find(PolicyChoice::read(None, Some(name.clone()))?)?;
-            let statements = |id| policies.get(id).map(|shared| shared.statements.clone());
-            Ok((username, policy.resolved(statements)))
-        }
+    if test.policy.is_none() && test.policy_name.is_none() {
+        let detail = "is required, or `policy_name` or `policy` in its place";
+        let own = own.ok_or_else(|| Violation::new("/credential", "missing", detail))?;
+        return Ok((username, own));
     }
+    let choice = PolicyChoice::read(test.policy.clone(), test.policy_name.clone())?;
+    let policies = SharedPolicies::read(tx, tenant).await?;
+    let statements = |id| policies.get(id).map(|shared| shared.statements.clone());
+    Ok((username, policies.find(choice)?.resolved(statements)))
 }

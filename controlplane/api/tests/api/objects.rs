@@ -233,7 +233,14 @@ async fn a_policy_test_names_the_statement_that_decides() {
     let mut shared =
         json!({"policy_name": "main", "username": "a", "client_id": "b", "action": "publish"});
     shared["topic"] = "a/b".into();
-    assert_eq!(ask(shared).await["allowed"], true);
+    assert_eq!(ask(shared.clone()).await["allowed"], true);
+
+    let mut unsaved = test("publish", "other/sensor-7");
+    unsaved["policy"] = rules("other/{username}");
+    assert_eq!(ask(unsaved).await["allowed"], true);
+    shared["policy"] = rules("a");
+    let both = rig.post(&format!("{TENANT}/policies/test"), &shared);
+    both.refused(422, "validation_failed").await;
 }
 
 #[tokio::test]

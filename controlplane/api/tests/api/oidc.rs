@@ -42,7 +42,7 @@ async fn a_user_signs_up_and_in_and_is_never_found_by_address() {
     let offered = json!([{"name": "sso", "display_name": "sso"}]);
     assert_eq!(
         options.json(),
-        json!({"providers": offered, "sign_up": true, "mail": false})
+        json!({"providers": offered, "sign_up": true, "mail": false, "public_url": "https://cloud.example.com"})
     );
 
     let ada = setup.sign_in("sso", "ada", "").await.expect(200).await;
@@ -252,7 +252,7 @@ async fn a_bound_provider_reaches_only_its_organization() {
     let options = rig.call(Method::GET, "/v1/login/options").expect(200).await;
     assert_eq!(
         options.json(),
-        json!({"providers": [], "sign_up": false, "mail": true})
+        json!({"providers": [], "sign_up": false, "mail": true, "public_url": "https://cloud.example.com"})
     );
 
     let admin = rig.platform_user("platform-admin").await;

@@ -8,8 +8,9 @@ use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_api_types::context::Login;
 use tessera_api_types::{
-    CreatedCredential, DeviceAction, NewCredential, NewOverride, NewPlanVersion, OverridesPatch,
-    PlanMove, PolicyEffect, PolicyPut, PolicyRule, Price, Prices, Secret, TenantChange,
+    CreatedCredential, DeviceAction, ErrorCode, NewCredential, NewOverride, NewPlanVersion,
+    OverridesPatch, PlanMove, PolicyEffect, PolicyPut, PolicyRule, Price, Prices, Secret,
+    TenantChange,
 };
 use tessera_sdk::rest::{Client, Error};
 use tessera_tenancy::secret::RANDOM_LEN;
@@ -120,33 +121,23 @@ impl<'a> Setup<'a> {
         device: Device,
         known: Option<&Secret>,
     ) -> Result<Option<CreatedCredential>, Error> {
-        let (name, known) = (
-            device.username(),
-            known.and_then(|secret| key_id(SecretKind::Device, secret)),
-        );
-        let made = match if_found(self.platform.api().get_credential(self.tenant, &name).await)? {
-            Some(found)
-                if found
-                    .secrets
-                    .iter()
-                    .any(|secret| Some(secret.key_id) == known) =>
-            {
-                return Ok(None);
+        let (name, api) = (device.username(), || self.platform.api());
+        if let Some(known) = known.and_then(|secret| key_id(SecretKind::Device, secret))
+            && let Some(found) = if_found(api().get_credential(self.tenant, &name).await)?
+            && found.secrets.iter().any(|secret| secret.key_id == known)
+        {
+            return Ok(None);
+        }
+        let made = match api()
+            .create_credential(self.tenant, &credential_of(device))
+            .await
+        {
+            Err(error) if error.code() == Some(ErrorCode::UsernameTaken) => {
+                api().rotate_credential(self.tenant, &name).await
             }
-            Some(_) => {
-                self.platform
-                    .api()
-                    .rotate_credential(self.tenant, &name)
-                    .await?
-            }
-            None => {
-                self.platform
-                    .api()
-                    .create_credential(self.tenant, &credential_of(device))
-                    .await?
-            }
+            other => other,
         };
-        Ok(Some(made.value))
+        Ok(Some(made?.value))
     }
 
     async fn keep_events(&self) -> Result<(), Error> {

@@ -1884,45 +1884,91 @@ class PlanQuotas(TypedDict):
     """By name of the quota."""
 
     api_requests_per_second: NotRequired[PlanQuota]
+    """REST requests per second about the tenant, by anybody but the platform, at one control plane."""
     client_connects_per_minute: NotRequired[PlanQuota]
+    """New connections per minute with one client identifier, on one node."""
     client_deliveries_per_second: NotRequired[PlanQuota]
+    """Messages per second that are sent to one connection."""
     client_id_bytes_max: NotRequired[PlanQuota]
+    """Bytes of a client identifier."""
     client_inbound_bytes_per_second: NotRequired[PlanQuota]
+    """Bytes of published messages per second of one connection."""
     client_outbound_bytes_per_second: NotRequired[PlanQuota]
+    """Bytes of PUBLISH packets per second that are sent to one connection."""
     client_publishes_per_second: NotRequired[PlanQuota]
+    """PUBLISH packets per second of one connection."""
     client_subscriptions_max: NotRequired[PlanQuota]
+    """Subscriptions of one client."""
     clients_remembered: NotRequired[PlanQuota]
+    """Clients of which the event log knows when they were last seen."""
     connections: NotRequired[PlanQuota]
+    """Devices connected at once, over all nodes."""
     connects_per_second: NotRequired[PlanQuota]
+    """New connections per second. Wrong logins do not count."""
     credential_connections_max: NotRequired[PlanQuota]
+    """Devices connected at once with one credential, on one node."""
     credentials: NotRequired[PlanQuota]
+    """Credentials of devices."""
     deliveries_per_second: NotRequired[PlanQuota]
+    """Published messages per second, counted once for each receiver."""
     events_kept: NotRequired[PlanQuota]
+    """Events in the event log. None stays longer than 30 days."""
     filters_per_packet_max: NotRequired[PlanQuota]
+    """Filters in one SUBSCRIBE packet."""
     inbound_bytes_per_second: NotRequired[PlanQuota]
+    """Bytes of published messages per second: topics, payloads and properties."""
     keep_alive_max_seconds: NotRequired[PlanQuota]
+    """The longest keep alive."""
     memory_bytes: NotRequired[PlanQuota]
+    """Bytes of messages that wait in the memory of one node for connected clients. A message for two clients
+    counts twice.
+    """
     message_expiry_max_seconds: NotRequired[PlanQuota]
+    """How long a message stays queued or retained."""
     outbound_bytes_per_second: NotRequired[PlanQuota]
+    """Bytes of published messages per second, counted once for each receiver."""
     packet_bytes_max: NotRequired[PlanQuota]
+    """Bytes of one packet after CONNECT. Unlimited means 1 MiB. In a cluster, more than 1 MiB needs level 4."""
     publishes_per_second: NotRequired[PlanQuota]
+    """PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
+    passes.
+    """
     queue_bytes: NotRequired[PlanQuota]
+    """Bytes in the queue of one stored session."""
     queue_messages: NotRequired[PlanQuota]
+    """Messages in the queue of one stored session."""
     receive_maximum: NotRequired[PlanQuota]
+    """Messages of one client that wait for their acknowledgement."""
     retained_bytes: NotRequired[PlanQuota]
+    """Bytes of all retained messages, with their topics and properties."""
     retained_messages: NotRequired[PlanQuota]
+    """Topics with a retained message."""
     session_bytes: NotRequired[PlanQuota]
+    """Bytes in the queues of all stored sessions. A message in two queues counts twice."""
     session_expiry_max_seconds: NotRequired[PlanQuota]
+    """How long a stored session stays without a connection."""
     sessions: NotRequired[PlanQuota]
+    """Stored sessions, online or not. A client that has one only for a shared subscription counts, but is not
+    refused.
+    """
     share_members_max: NotRequired[PlanQuota]
+    """Members of one shared subscription."""
     stored_bytes_per_second: NotRequired[PlanQuota]
+    """Bytes per second that go into stored queues or are retained. Each copy counts at least 1,024 bytes."""
     subscribes_per_second: NotRequired[PlanQuota]
+    """Filters per second in SUBSCRIBE and UNSUBSCRIBE packets."""
     subscriptions: NotRequired[PlanQuota]
+    """Subscriptions of all stored sessions."""
     topic_aliases_max: NotRequired[PlanQuota]
+    """Topic aliases that one client may define."""
     topic_bytes_max: NotRequired[PlanQuota]
+    """Bytes of a topic name or filter."""
     topic_levels_max: NotRequired[PlanQuota]
+    """Levels of a topic name or filter."""
     transient_subscriptions: NotRequired[PlanQuota]
+    """Subscriptions of sessions that end with their connection, on one node."""
     will_bytes_max: NotRequired[PlanQuota]
+    """Bytes of a will: topic, payload and properties."""
 
 
 class PlanChange(TypedDict):
@@ -2043,6 +2089,8 @@ class PolicyTest(TypedDict):
     """The client identifier of the device; its user name if it is absent."""
     credential: NotRequired[str | None]
     """The id or user name of a credential."""
+    policy: NotRequired[Policy | None]
+    """Statements that are not saved, in place of `policy_name`."""
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of that of the credential. Without a credential, `username` says who
     asks.
@@ -2472,6 +2520,10 @@ class SignInOptions(TypedDict):
     """Whether mail is sent. Resetting a password and signing up without a provider need that."""
     providers: list[OfferedProvider]
     """The first 50 providers that are bound to no organization, by name."""
+    public_url: NotRequired[str | None]
+    """The only origin from which people can sign in, such as `https://cloud.example.com`. If it is null, only
+    API keys work.
+    """
     sign_up: bool
     """Whether newcomers may sign up through these providers."""
 

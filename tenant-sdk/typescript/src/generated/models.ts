@@ -1641,45 +1641,94 @@ export interface PlanQuota {
 
 /** By name of the quota. */
 export interface PlanQuotas {
+  /** REST requests per second about the tenant, by anybody but the platform, at one control plane. */
   api_requests_per_second?: PlanQuota | undefined;
+  /** New connections per minute with one client identifier, on one node. */
   client_connects_per_minute?: PlanQuota | undefined;
+  /** Messages per second that are sent to one connection. */
   client_deliveries_per_second?: PlanQuota | undefined;
+  /** Bytes of a client identifier. */
   client_id_bytes_max?: PlanQuota | undefined;
+  /** Bytes of published messages per second of one connection. */
   client_inbound_bytes_per_second?: PlanQuota | undefined;
+  /** Bytes of PUBLISH packets per second that are sent to one connection. */
   client_outbound_bytes_per_second?: PlanQuota | undefined;
+  /** PUBLISH packets per second of one connection. */
   client_publishes_per_second?: PlanQuota | undefined;
+  /** Subscriptions of one client. */
   client_subscriptions_max?: PlanQuota | undefined;
+  /** Clients of which the event log knows when they were last seen. */
   clients_remembered?: PlanQuota | undefined;
+  /** Devices connected at once, over all nodes. */
   connections?: PlanQuota | undefined;
+  /** New connections per second. Wrong logins do not count. */
   connects_per_second?: PlanQuota | undefined;
+  /** Devices connected at once with one credential, on one node. */
   credential_connections_max?: PlanQuota | undefined;
+  /** Credentials of devices. */
   credentials?: PlanQuota | undefined;
+  /** Published messages per second, counted once for each receiver. */
   deliveries_per_second?: PlanQuota | undefined;
+  /** Events in the event log. None stays longer than 30 days. */
   events_kept?: PlanQuota | undefined;
+  /** Filters in one SUBSCRIBE packet. */
   filters_per_packet_max?: PlanQuota | undefined;
+  /** Bytes of published messages per second: topics, payloads and properties. */
   inbound_bytes_per_second?: PlanQuota | undefined;
+  /** The longest keep alive. */
   keep_alive_max_seconds?: PlanQuota | undefined;
+  /**
+   * Bytes of messages that wait in the memory of one node for connected clients. A message for two clients counts
+   * twice.
+   */
   memory_bytes?: PlanQuota | undefined;
+  /** How long a message stays queued or retained. */
   message_expiry_max_seconds?: PlanQuota | undefined;
+  /** Bytes of published messages per second, counted once for each receiver. */
   outbound_bytes_per_second?: PlanQuota | undefined;
+  /** Bytes of one packet after CONNECT. Unlimited means 1 MiB. In a cluster, more than 1 MiB needs level 4. */
   packet_bytes_max?: PlanQuota | undefined;
+  /**
+   * PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
+   * passes.
+   */
   publishes_per_second?: PlanQuota | undefined;
+  /** Bytes in the queue of one stored session. */
   queue_bytes?: PlanQuota | undefined;
+  /** Messages in the queue of one stored session. */
   queue_messages?: PlanQuota | undefined;
+  /** Messages of one client that wait for their acknowledgement. */
   receive_maximum?: PlanQuota | undefined;
+  /** Bytes of all retained messages, with their topics and properties. */
   retained_bytes?: PlanQuota | undefined;
+  /** Topics with a retained message. */
   retained_messages?: PlanQuota | undefined;
+  /** Bytes in the queues of all stored sessions. A message in two queues counts twice. */
   session_bytes?: PlanQuota | undefined;
+  /** How long a stored session stays without a connection. */
   session_expiry_max_seconds?: PlanQuota | undefined;
+  /**
+   * Stored sessions, online or not. A client that has one only for a shared subscription counts, but is not
+   * refused.
+   */
   sessions?: PlanQuota | undefined;
+  /** Members of one shared subscription. */
   share_members_max?: PlanQuota | undefined;
+  /** Bytes per second that go into stored queues or are retained. Each copy counts at least 1,024 bytes. */
   stored_bytes_per_second?: PlanQuota | undefined;
+  /** Filters per second in SUBSCRIBE and UNSUBSCRIBE packets. */
   subscribes_per_second?: PlanQuota | undefined;
+  /** Subscriptions of all stored sessions. */
   subscriptions?: PlanQuota | undefined;
+  /** Topic aliases that one client may define. */
   topic_aliases_max?: PlanQuota | undefined;
+  /** Bytes of a topic name or filter. */
   topic_bytes_max?: PlanQuota | undefined;
+  /** Levels of a topic name or filter. */
   topic_levels_max?: PlanQuota | undefined;
+  /** Subscriptions of sessions that end with their connection, on one node. */
   transient_subscriptions?: PlanQuota | undefined;
+  /** Bytes of a will: topic, payload and properties. */
   will_bytes_max?: PlanQuota | undefined;
 }
 
@@ -1806,6 +1855,8 @@ export interface PolicyTest {
   client_id?: string | null | undefined;
   /** The id or user name of a credential. */
   credential?: string | null | undefined;
+  /** Statements that are not saved, in place of `policy_name`. */
+  policy?: Policy | null | undefined;
   /**
    * The name of a shared policy, in place of that of the credential. Without a credential, `username` says who
    * asks.
@@ -2307,6 +2358,11 @@ export interface SignInOptions {
   mail: boolean;
   /** The first 50 providers that are bound to no organization, by name. */
   providers: OfferedProvider[];
+  /**
+   * The only origin from which people can sign in, such as `https://cloud.example.com`. If it is null, only API
+   * keys work.
+   */
+  public_url?: string | null | undefined;
   /** Whether newcomers may sign up through these providers. */
   sign_up: boolean;
 }
