@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 
 /** From this share on, the API counts a tenant as near a limit. */
-const NEAR = 0.8;
+export const NEAR = 0.8;
 
 /** How much of a limit is used. It only illustrates: put the figures beside it as text. */
 export function Meter({ share }: { share: number }): ReactNode {

@@ -1,6 +1,60 @@
+import { Receipt } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { useOrganization } from "../../api/context";
+import { useList } from "../../api/list";
+import { searchLink } from "../../api/search";
+import { formatMonth } from "../../format/months";
+import { Empty } from "../../ui/Empty";
+import { ListTable } from "../../ui/ListTable";
+import { Section } from "../../ui/Page";
+import { BillingPage } from "./BillingPage";
+import { billedOrganization, REFRESH_MS } from "./billed";
+import { INVOICE_COLUMNS } from "./invoiceColumns";
+import { PlanComparison } from "./PlanComparison";
+import { NoPrices, RunningMonth } from "./RunningMonth";
 
 export function OrganizationBillingPage(): ReactNode {
-  return <Page title="OrganizationBillingPage">PLACEHOLDER</Page>;
+  const { id } = useOrganization();
+  const billed = billedOrganization(id);
+  return (
+    <BillingPage
+      billed={billed}
+      description="What all tenants of this organization cost, by calendar month and before tax."
+    >
+      {(invoice) =>
+        invoice.currency ? (
+          <>
+            <RunningMonth billed={billed} invoice={invoice} />
+            <PlanComparison billed={billed} organization={id} />
+            <Invoices />
+          </>
+        ) : (
+          <NoPrices />
+        )
+      }
+    </BillingPage>
+  );
+}
+
+function Invoices(): ReactNode {
+  const { id } = useOrganization();
+  const list = useList(["listOrganizationInvoices", id], (api, page) => api.listOrganizationInvoices(id, page), {
+    refreshMs: REFRESH_MS,
+  });
+  return (
+    <Section title="Invoices">
+      <ListTable
+        label="Invoices"
+        list={list}
+        columns={[{ title: "Month", cell: ({ month }) => formatMonth(month) }, ...INVOICE_COLUMNS]}
+        rowKey={({ month }) => month}
+        rowLink={({ month }) => searchLink({ month })}
+        empty={
+          <Empty icon={Receipt} title="There are no invoices yet">
+            Each month in which a tenant is used gets one.
+          </Empty>
+        }
+      />
+    </Section>
+  );
 }

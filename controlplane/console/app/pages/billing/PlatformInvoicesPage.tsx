@@ -1,6 +1,119 @@
+import { ChevronLeft, ChevronRight, Receipt } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import type { Invoice } from "tessera-sdk";
+import { useList } from "../../api/list";
+import { searchLink, useChangeSearch, useFilter, useSearchParam } from "../../api/search";
+import { addMonths, formatMonth, isMonth, monthOf } from "../../format/months";
+import { Badge } from "../../ui/Badge";
+import { Button } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
+import { ListTable } from "../../ui/ListTable";
+import { Loaded } from "../../ui/Loaded";
+import { Panel } from "../../ui/Modal";
+import { Mono } from "../../ui/Mono";
+import { Page, Toolbar } from "../../ui/Page";
+import { Segments } from "../../ui/Segments";
+import { billedOrganization, billedTenant } from "./billed";
+import { InvoiceLines, PANEL_CURSOR, PagedInvoice } from "./InvoiceLines";
+import { INVOICE_COLUMNS } from "./invoiceColumns";
+import { useInvoice } from "./useInvoice";
+
+const GROUPINGS = [
+  { value: "", label: "By payer" },
+  { value: "tenant", label: "By tenant" },
+] as const;
+
+/** A tenant that has moved has an invoice for each owner. */
+function keyOf({ organization, tenant }: Invoice): string {
+  return [organization, tenant].filter(Boolean).join(".");
+}
+
+function nameOf({ slug, tenant, organization }: Invoice): string {
+  return slug ?? tenant ?? organization ?? "";
+}
 
 export function PlatformInvoicesPage(): ReactNode {
-  return <Page title="PlatformInvoicesPage">PLACEHOLDER</Page>;
+  const runningMonth = monthOf(Date.now());
+  const [chosenMonth, setMonth] = useFilter("month");
+  const month = isMonth(chosenMonth) ? chosenMonth : runningMonth;
+  const [grouping, setGrouping] = useFilter("by");
+  const by = grouping === "tenant" ? grouping : undefined;
+  const list = useList(["listPlatformInvoices", month, by], (api, page) =>
+    api.listPlatformInvoices({ month, by, ...page }),
+  );
+  const [openKey] = useSearchParam("invoice");
+  const open = list.read.data?.data.find((invoice) => keyOf(invoice) === openKey);
+  const name = (invoice: Invoice): ReactNode => (
+    <>
+      <Mono text={nameOf(invoice)} /> {!by && invoice.tenant && <Badge>Tenant</Badge>}
+    </>
+  );
+  return (
+    <Page
+      title="Invoices"
+      description="What to collect from each payer: an organization, or a tenant without one. Tessera takes no payments and adds no tax."
+    >
+      <Toolbar>
+        <Button icon={ChevronLeft} aria-label="Month before" onClick={() => setMonth(addMonths(month, -1))} />
+        <span aria-live="polite" className="w-32 text-center font-medium">
+          {formatMonth(month)}
+        </span>
+        <Button
+          icon={ChevronRight}
+          aria-label="Next month"
+          aria-disabled={month >= runningMonth}
+          className="mr-auto"
+          onClick={() => month < runningMonth && setMonth(addMonths(month, 1))}
+        />
+        <Segments label="Grouping" choices={GROUPINGS} value={by ?? ""} onChange={setGrouping} />
+      </Toolbar>
+      <ListTable
+        label="Invoices"
+        list={list}
+        columns={[{ title: by ? "Tenant" : "Payer", cell: name }, ...INVOICE_COLUMNS]}
+        rowKey={keyOf}
+        rowLink={(invoice) => searchLink({ invoice: keyOf(invoice) })}
+        empty={
+          <Empty icon={Receipt} title="This month has no invoices">
+            No tenant had connections or stored messages in {formatMonth(month)}.
+          </Empty>
+        }
+      />
+      {open && <PayerPanel key={openKey} invoice={open} />}
+    </Page>
+  );
+}
+
+function PayerPanel({ invoice }: { invoice: Invoice }): ReactNode {
+  const change = useChangeSearch();
+  return (
+    <Panel
+      kind={`Invoice for ${formatMonth(invoice.month)}`}
+      title={nameOf(invoice)}
+      isWide
+      onClose={() => change({ invoice: undefined, [PANEL_CURSOR]: undefined })}
+    >
+      {invoice.lines ? <InvoiceLines invoice={invoice} /> : <PayerLines invoice={invoice} />}
+    </Panel>
+  );
+}
+
+/** The list of payers has no lines. They can be read only while the payer exists, and a tenant has no owner. */
+function PayerLines({ invoice }: { invoice: Invoice }): ReactNode {
+  const { tenant, organization, month } = invoice;
+  const billed = tenant ? billedTenant(tenant) : billedOrganization(organization ?? "");
+  const read = useInvoice(billed, month);
+  return (
+    <Loaded read={read}>
+      {(whole) =>
+        whole && keyOf(whole) === keyOf(invoice) ? (
+          <PagedInvoice billed={billed} month={month} />
+        ) : (
+          <InvoiceLines invoice={invoice}>
+            <p className="text-muted">This payer was deleted or has moved. Its lines are under "By tenant".</p>
+          </InvoiceLines>
+        )
+      }
+    </Loaded>
+  );
 }

@@ -1,6 +1,76 @@
+import { SearchX } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import type { Quota } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { useFilter, useSearchParam } from "../../api/search";
+import { useQuotas } from "../../parts/limits/reads";
+import { Empty } from "../../ui/Empty";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Card, Page, Section, Toolbar } from "../../ui/Page";
+import { SearchBox } from "../../ui/SearchBox";
+import { Segments } from "../../ui/Segments";
+import { groupLimits, matches } from "./groups";
+import { LimitPanel } from "./LimitPanel";
+import { LimitTable } from "./LimitTable";
+
+/** Nodes measure usage at this interval. */
+const REFRESH_MS = 5_000;
+
+const SOURCES = [
+  { value: "", label: "All" },
+  { value: "override", label: "Overridden" },
+];
 
 export function LimitsPage(): ReactNode {
-  return <Page title="LimitsPage">PLACEHOLDER</Page>;
+  const { plan } = useTenant();
+  const read = useQuotas({ refreshMs: REFRESH_MS });
+  const [search, setSearch] = useFilter("q");
+  const [source, setSource] = useFilter("source");
+  const [openName, setOpenName] = useSearchParam("limit");
+  const isShown = (quota: Quota): boolean => matches(quota, search) && (source === "" || quota.source === source);
+  return (
+    <Page
+      title="Limits"
+      description={`What this tenant may use. Limits come from its plan, ${plan}, unless the operator overrides them.`}
+      isLive
+    >
+      <Toolbar>
+        <SearchBox label="Search limits" value={search} onChange={setSearch} />
+        <Segments label="Source" choices={SOURCES} value={source} onChange={setSource} />
+      </Toolbar>
+      <Loaded read={read} skeleton={<Skeleton className="h-160" />}>
+        {({ data: { data: quotas }, etag }) => (
+          <>
+            <LimitGroups quotas={quotas.filter(isShown)} isSearched={search !== ""} />
+            {openName !== undefined && (
+              <LimitPanel
+                key={openName}
+                name={openName}
+                quota={quotas.find(({ name }) => name === openName)}
+                etag={etag}
+                onClose={() => setOpenName(undefined)}
+              />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function LimitGroups({ quotas, isSearched }: { quotas: readonly Quota[]; isSearched: boolean }): ReactNode {
+  if (quotas.length === 0) {
+    return (
+      <Card>
+        <Empty icon={SearchX} title={isSearched ? "No limit matches" : "No limit is overridden"}>
+          {isSearched ? "Change or clear the search." : "All limits of this tenant are those of its plan."}
+        </Empty>
+      </Card>
+    );
+  }
+  return groupLimits(quotas).map((group) => (
+    <Section key={group.title} title={group.title}>
+      <LimitTable group={group} />
+    </Section>
+  ));
 }

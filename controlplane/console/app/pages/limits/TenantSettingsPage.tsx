@@ -1,6 +1,53 @@
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { useRegistry } from "../../parts/limits/registry";
+import { Copyable } from "../../ui/Copy";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Page, Section } from "../../ui/Page";
+import { LabelsRow } from "./LabelsRow";
+import { DeletionRow, ProtectionRow, SuspensionRow } from "./lifecycleRows";
+import { MqttSettingsForm } from "./MqttSettingsForm";
+import { OrganizationRow } from "./OrganizationRow";
+import { PlanRow } from "./PlanRow";
+import { SettingRow, SettingRows } from "./SettingRows";
+import { useVersionedTenant } from "./versionedTenant";
 
 export function TenantSettingsPage(): ReactNode {
-  return <Page title="TenantSettingsPage">PLACEHOLDER</Page>;
+  const read = useVersionedTenant();
+  const registry = useRegistry();
+  return (
+    <Page title="Tenant settings">
+      <Loaded read={read} skeleton={<Skeleton className="h-160" />}>
+        {({ data: tenant, etag }) => (
+          <>
+            <SettingRows>
+              <SettingRow title="Name and id">
+                <span className="flex flex-wrap gap-x-2">
+                  <Copyable text={tenant.slug} />
+                  <Copyable text={tenant.id} />
+                </span>
+              </SettingRow>
+              <LabelsRow tenant={tenant} etag={etag} />
+              <PlanRow tenant={tenant} etag={etag} />
+              <OrganizationRow tenant={tenant} etag={etag} />
+            </SettingRows>
+            <Section
+              title="MQTT"
+              description="Changes apply at once. What CONNACK announces applies from a device's next connection."
+            >
+              <Loaded read={registry} skeleton={<Skeleton className="h-220" />}>
+                {({ settings }) => <MqttSettingsForm settings={settings} tenant={tenant} etag={etag} />}
+              </Loaded>
+            </Section>
+            <Section title="Danger zone">
+              <SettingRows>
+                <SuspensionRow tenant={tenant} etag={etag} />
+                <ProtectionRow tenant={tenant} etag={etag} />
+                <DeletionRow tenant={tenant} />
+              </SettingRows>
+            </Section>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
 }

@@ -1,6 +1,92 @@
+import { Rocket } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { useHasScope, useTenant } from "../../api/context";
+import { useFilter } from "../../api/search";
+import { ButtonLink } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
+import { Failed, isUnusable, Outdated } from "../../ui/Loaded";
+import { Card, Page } from "../../ui/Page";
+import { Segments } from "../../ui/Segments";
+import { CostCard } from "./CostCard";
+import { EndpointsCard } from "./EndpointsCard";
+import { LimitsCard } from "./LimitsCard";
+import { LoadCharts } from "./LoadCharts";
+import { LoadStats } from "./LoadStats";
+import { RefusalsCard } from "./RefusalsCard";
+import { useLiveQuotas, useUsageHistory } from "./reads";
+import { hasUsage, isMeasured, loadHistory, type Timeline, timelineOf } from "./timeline";
+
+const HOUR = { value: "1h", label: "1 hour", ms: 3_600_000 };
+const PERIODS = [
+  { value: "15m", label: "15 min", ms: 900_000 },
+  HOUR,
+  { value: "24h", label: "24 hours", ms: 86_400_000 },
+];
 
 export function OverviewPage(): ReactNode {
-  return <Page title="OverviewPage">PLACEHOLDER</Page>;
+  const tenant = useTenant();
+  const live = useLiveQuotas();
+  const history = useUsageHistory();
+  const [periodName, setPeriodName] = useFilter("period");
+  const period = PERIODS.find(({ value }) => value === periodName) ?? HOUR;
+  const seesCost = useHasScope("billing:read");
+
+  let timeline: Timeline | undefined;
+  if (live.data && !history.isPending) {
+    const historyReadAt = live.data.at + history.dataUpdatedAt - live.dataUpdatedAt;
+    const steps = loadHistory(history.data ?? [], Date.parse(tenant.created_at), historyReadAt);
+    timeline = timelineOf(steps, live.data.samples, live.data.at, period.ms);
+  }
+  const isUnused = live.data && history.data && !isMeasured(live.data.quotas) && !history.data.some(hasUsage);
+
+  return (
+    <Page
+      title="Overview"
+      isLive
+      actions={!isUnused && <Segments label="Period" choices={PERIODS} value={period.value} onChange={setPeriodName} />}
+    >
+      <Outdated read={live} />
+      <div className="flex flex-col gap-4">
+        {isUnusable(live) ? (
+          <Card>
+            <Failed error={live.error} onRetry={live.refetch} />
+          </Card>
+        ) : isUnused ? (
+          <NoDeviceYet />
+        ) : (
+          <>
+            <LoadStats live={live.data} history={history.data} />
+            <LoadCharts timeline={timeline} lacksHistory={isUnusable(history)} />
+          </>
+        )}
+        <div className="grid gap-4 md:grid-cols-2">
+          {!isUnusable(live) && <LimitsCard quotas={live.data?.quotas} />}
+          <RefusalsCard />
+          {seesCost && <CostCard />}
+          <EndpointsCard />
+        </div>
+      </div>
+    </Page>
+  );
+}
+
+function NoDeviceYet(): ReactNode {
+  const { slug } = useTenant();
+  const start = (
+    <ButtonLink
+      variant="primary"
+      needs="credentials:write"
+      link={{ to: "/tenants/$tenant/start", params: { tenant: slug } }}
+    >
+      Get started
+    </ButtonLink>
+  );
+  return (
+    <Card>
+      <Empty icon={Rocket} title="No device has connected yet" action={start}>
+        Connect one with code to copy, or let your browser play one. Its connections and messages then show here as they
+        happen.
+      </Empty>
+    </Card>
+  );
 }

@@ -1,6 +1,24 @@
 import type { ReactNode } from "react";
+import { useTenant } from "../../api/context";
 import { Page } from "../../ui/Page";
+import type { UsageSource } from "./source";
+import { UsageOverTime } from "./UsageOverTime";
 
 export function TenantUsagePage(): ReactNode {
-  return <Page title="TenantUsagePage">PLACEHOLDER</Page>;
+  const { id, slug } = useTenant();
+  const source: UsageSource = {
+    key: ["getTenantUsage", id],
+    name: slug,
+    read: (api, options) => api.getTenantUsage(id, options),
+    download: (api, options) => api.getTenantUsageCsv(id, options),
+  };
+  return (
+    <Page
+      title="Usage"
+      description="What this tenant has used. Days and times are in UTC, like those of invoices."
+      isLive
+    >
+      <UsageOverTime source={source} />
+    </Page>
+  );
 }

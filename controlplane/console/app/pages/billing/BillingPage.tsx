@@ -1,0 +1,44 @@
+import { Lock } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Invoice } from "tessera-sdk";
+import { useHasScope } from "../../api/context";
+import { Empty } from "../../ui/Empty";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Page } from "../../ui/Page";
+import type { Billed } from "./billed";
+import { InvoicePanel } from "./InvoicePanel";
+import { RUNNING_MONTH, useInvoice } from "./useInvoice";
+
+interface Props {
+  billed: Billed;
+  description: string;
+  /** Gets the invoice of the running month. */
+  children: (invoice: Invoice) => ReactNode;
+}
+
+export function BillingPage({ billed, description, children }: Props): ReactNode {
+  const isAllowed = useHasScope("billing:read");
+  return (
+    <Page title="Billing" description={description} isLive={isAllowed}>
+      {isAllowed ? (
+        <Content billed={billed}>{children}</Content>
+      ) : (
+        <Empty icon={Lock} title="Your role does not allow this">
+          Only owners and administrators see costs and invoices. One of them can give you another role.
+        </Empty>
+      )}
+    </Page>
+  );
+}
+
+function Content({ billed, children }: Omit<Props, "description">): ReactNode {
+  const read = useInvoice(billed, RUNNING_MONTH);
+  return (
+    <>
+      <Loaded read={read} skeleton={<Skeleton className="h-160" />}>
+        {(invoice) => invoice && children(invoice)}
+      </Loaded>
+      <InvoicePanel billed={billed} />
+    </>
+  );
+}

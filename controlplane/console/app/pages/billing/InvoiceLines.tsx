@@ -1,0 +1,140 @@
+import { ChevronRight, Receipt } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Invoice, InvoiceLine } from "tessera-sdk";
+import { useSearchParam } from "../../api/search";
+import { Money } from "../../parts/money/Money";
+import { type Currency, formatExactMoney, formatMoney } from "../../parts/money/millionths";
+import { Button } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
+import { None } from "../../ui/Facts";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Mono } from "../../ui/Mono";
+import { Card } from "../../ui/Page";
+import { type Column, Table } from "../../ui/Table";
+import type { Billed } from "./billed";
+import { formatPrice, formatQuantity, itemTitle, pricedQuantity } from "./lines";
+import { RUNNING_MONTH, useInvoice } from "./useInvoice";
+
+/** The parameter of the address that has the page of an invoice in a panel. */
+export const PANEL_CURSOR = "lines";
+
+/** Reads an invoice and shows its lines. Those of an organization come in pages. */
+export function PagedInvoice({ billed, month }: { billed: Billed; month: string }): ReactNode {
+  const [cursor, setCursor] = useSearchParam(month === RUNNING_MONTH ? "running-lines" : PANEL_CURSOR);
+  const read = useInvoice(billed, month, undefined, cursor);
+  const next = read.data?.next_cursor ?? undefined;
+  return (
+    <Loaded read={read} skeleton={<Skeleton className="h-80" />}>
+      {(invoice) =>
+        invoice?.lines?.length ? (
+          <InvoiceLines invoice={invoice}>
+            {(cursor || next) && (
+              <nav aria-label="Pages of the invoice" className="flex gap-2">
+                <Button isSmall disabled={!cursor} onClick={() => setCursor(undefined)}>
+                  First tenants
+                </Button>
+                <Button isSmall disabled={!next} onClick={() => setCursor(next)}>
+                  Further tenants <ChevronRight className="size-3.5" />
+                </Button>
+              </nav>
+            )}
+          </InvoiceLines>
+        ) : (
+          <Card>
+            <Empty icon={Receipt} title="Nothing is charged for this month">
+              A tenant costs nothing in a month in which it has neither connections nor stored messages.
+            </Empty>
+          </Card>
+        )
+      }
+    </Loaded>
+  );
+}
+
+/** The lines of each tenant, and the sums of the whole invoice. `children` stands beside the sums. */
+export function InvoiceLines({ invoice, children }: { invoice: Invoice; children?: ReactNode }): ReactNode {
+  const lines = invoice.lines ?? [];
+  const firstLines = lines.filter(({ tenant }, index) => tenant !== lines[index - 1]?.tenant);
+  return (
+    <div className="flex flex-col gap-4">
+      {firstLines.map(({ tenant, tenant_slug, plan, plan_version }) => (
+        <div key={tenant} className="flex flex-col gap-2">
+          <p className="text-muted wrap-anywhere">
+            <span className="text-ink">
+              <Mono text={tenant_slug} wraps />
+            </span>{" "}
+            at the prices of the plan {plan}, version {plan_version}
+          </p>
+          <Table
+            label={`Charges of ${tenant_slug}`}
+            columns={columnsIn(invoice.currency)}
+            rows={lines.filter((line) => line.tenant === tenant)}
+            rowKey={({ item }) => item}
+          />
+        </div>
+      ))}
+      <div className="flex flex-wrap items-start gap-4">
+        {children}
+        <Sums invoice={invoice} />
+      </div>
+    </div>
+  );
+}
+
+function columnsIn(currency: Currency): Column<InvoiceLine>[] {
+  return [
+    { title: "Item", wraps: true, cell: ({ item }) => itemTitle(item) },
+    { title: "Used", isNumber: true, wraps: true, cell: ({ used, unit }) => formatQuantity(used, unit) },
+    {
+      title: "Included",
+      isNumber: true,
+      from: "md",
+      wraps: true,
+      cell: ({ included, unit }) => (included > 0 ? formatQuantity(included, unit) : <None>–</None>),
+    },
+    {
+      title: "Price",
+      isNumber: true,
+      from: "sm",
+      width: "w-60",
+      wraps: true,
+      cell: (line) => formatPrice(line.price, pricedQuantity(line), currency),
+    },
+    {
+      title: "Charge",
+      isNumber: true,
+      width: "w-28",
+      wraps: true,
+      cell: ({ charge }) => <Money amount={charge} currency={currency} />,
+    },
+  ];
+}
+
+function Sums({ invoice: { base_charges, usage_charges, waived, total, currency } }: { invoice: Invoice }): ReactNode {
+  const exact = formatExactMoney(total, currency);
+  return (
+    <dl className="ml-auto grid grid-cols-[auto_auto] gap-x-10 gap-y-1.5 pr-4 [&>dd]:text-right">
+      <dt className="text-muted">Base prices</dt>
+      <dd>
+        <Money amount={base_charges} currency={currency} />
+      </dd>
+      <dt className="text-muted">Usage</dt>
+      <dd>
+        <Money amount={usage_charges} currency={currency} />
+      </dd>
+      {waived > 0 && (
+        <>
+          <dt className="text-muted">Waived above the spend limit</dt>
+          <dd>
+            −<Money amount={waived} currency={currency} />
+          </dd>
+        </>
+      )}
+      <dt className="font-semibold">Total before tax</dt>
+      <dd>
+        <span className="font-semibold">{formatMoney(total, currency)}</span>
+        {exact !== formatMoney(total, currency) && <span className="block text-muted text-xs">exactly {exact}</span>}
+      </dd>
+    </dl>
+  );
+}

@@ -1,0 +1,55 @@
+import { Tag } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Invoice } from "tessera-sdk";
+import { useHasScope } from "../../api/context";
+import { formatMonth } from "../../format/months";
+import { Money } from "../../parts/money/Money";
+import { ButtonLink } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
+import { Card, Section } from "../../ui/Page";
+import { Stat, Stats } from "../../ui/Stat";
+import type { Billed } from "./billed";
+import { PagedInvoice } from "./InvoiceLines";
+import { SpendLimitSection } from "./SpendLimitSection";
+import { RUNNING_MONTH } from "./useInvoice";
+
+/** What the month has cost, what it will cost, and the limit on that. */
+export function RunningMonth({ billed, invoice }: { billed: Billed; invoice: Invoice }): ReactNode {
+  const { month, total, forecast, usage_charges, waived, currency } = invoice;
+  const money = (amount: number): ReactNode => <Money amount={amount} currency={currency} />;
+  return (
+    <>
+      <Stats>
+        <Stat name="Cost so far" value={money(total)} note={formatMonth(month)} />
+        <Stat name="Forecast" value={money(forecast ?? total)} note="If usage goes on at its average rate" />
+        <Stat
+          name="Charged for usage"
+          value={money(usage_charges - waived)}
+          note={waived > 0 ? <>A further {money(waived)} is waived</> : "The rest is base prices"}
+        />
+      </Stats>
+      <SpendLimitSection billed={billed} invoice={invoice} />
+      <Section
+        title="This month"
+        description="The invoice is a preview until one day after the month has ended in UTC."
+      >
+        <PagedInvoice billed={billed} month={RUNNING_MONTH} />
+      </Section>
+    </>
+  );
+}
+
+/** Stands in the place of the costs if there are no prices. `plan` is the one that lacks them. */
+export function NoPrices({ plan }: { plan?: string }): ReactNode {
+  const setPrices = useHasScope("quotas:write") && (
+    <ButtonLink link={{ to: "/platform/plans", search: { plan } }}>Set prices</ButtonLink>
+  );
+  return (
+    <Card>
+      <Empty icon={Tag} title="Nothing is charged" action={setPrices}>
+        {plan ? `This tenant's version of the plan ${plan} has no prices.` : "No plan of this installation has prices."}{" "}
+        Usage is metered all the same, and limits apply.
+      </Empty>
+    </Card>
+  );
+}

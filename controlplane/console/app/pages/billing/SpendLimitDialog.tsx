@@ -1,0 +1,64 @@
+import { type ReactNode, useState } from "react";
+import type { Invoice, SpendAction, SpendLimit, Versioned } from "tessera-sdk";
+import { decimalOf, formatExactMoney, parseMoney } from "../../parts/money/millionths";
+import { useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { type Choice, RadioField, TextField } from "../../ui/fields";
+import { Dialog } from "../../ui/Modal";
+import { Notice } from "../../ui/Notice";
+import type { Billed } from "./billed";
+import { moneyIn } from "./moneyIn";
+
+const ACTIONS: readonly Choice<SpendAction>[] = [
+  {
+    value: "notify",
+    label: "Notify",
+    hint: "Owners get a mail at 50, 80 and 100 percent. Devices go on, and all usage is charged.",
+  },
+  {
+    value: "stop",
+    label: "Notify and stop",
+    hint: "Devices are disconnected and refused until the limit is raised or the month ends. Data is kept, and usage above the limit is not charged.",
+  },
+];
+
+interface Props {
+  billed: Billed;
+  /** That of the running month. */
+  invoice: Invoice;
+  limit: Versioned<SpendLimit> | null;
+  onClose: () => void;
+}
+
+export function SpendLimitDialog({ billed, invoice, limit, onClose }: Props): ReactNode {
+  const [ifMatch] = useState(limit?.etag);
+  const [{ amount, action }, bind] = useDraft({
+    amount: limit ? decimalOf(limit.data.amount) : "",
+    action: limit?.data.action ?? "notify",
+  });
+  const spent = limit?.data.spent ?? invoice.usage_charges - invoice.waived;
+  const stopsAtOnce = action === "stop" && spent > 0 && (parseMoney(amount) ?? Number.POSITIVE_INFINITY) <= spent;
+  return (
+    <Dialog title="Spend limit" onClose={onClose}>
+      <Form
+        submit="Save the limit"
+        send={(api) => billed.putSpendLimit(api, { amount: moneyIn(amount, "/amount"), action }, ifMatch)}
+        done="The spend limit is saved."
+        onDone={onClose}
+        onCancel={onClose}
+      >
+        <TextField
+          label={`Amount per month${invoice.currency ? ` in ${invoice.currency}` : ""}`}
+          hint="Only charges for usage count, and base prices do not. 0 allows only what the plan includes."
+          {...bind("amount")}
+        />
+        <RadioField label="When it is reached" choices={ACTIONS} {...bind("action")} />
+        {stopsAtOnce && (
+          <Notice tone="warn" title="This stops all devices at once">
+            Usage has cost {formatExactMoney(spent, invoice.currency)} this month already.
+          </Notice>
+        )}
+      </Form>
+    </Dialog>
+  );
+}

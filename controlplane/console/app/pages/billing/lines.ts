@@ -1,0 +1,39 @@
+import type { InvoiceLine } from "tessera-sdk";
+import { formatBytes, formatCount, formatNumber } from "../../format/numbers";
+import { titleOf } from "../../format/text";
+import { type Currency, formatExactMoney } from "../../parts/money/millionths";
+
+const GIB = 1024 ** 3;
+
+export function itemTitle(item: string): string {
+  return item === "base" ? "Base price" : titleOf(item);
+}
+
+/** An amount in the unit of a line. Seconds become minutes, since prices are given for those. */
+export function formatQuantity(amount: number, unit: string): string {
+  switch (unit) {
+    case "months":
+      return formatCount(amount, "month");
+    case "messages":
+      return formatCount(amount, "message");
+    case "bytes":
+      return formatBytes(amount);
+    case "seconds":
+      return formatCount(amount / 60, "minute");
+    case "byte_days":
+      return `${formatBytes(amount)}-days`;
+    default:
+      return `${formatNumber(amount)} ${unit.replaceAll("_", " ")}`;
+  }
+}
+
+/** "€0.80 per 1,000 messages", "€0.09 per GiB" */
+export function formatPrice(price: number, quantity: string, currency: Currency): string {
+  return price === 0 ? "Free" : `${formatExactMoney(price, currency)} per ${quantity.replace(/^1\s/, "")}`;
+}
+
+/** The quantity that the price of a line is for. Bytes stay in GiB, since a larger unit would be rounded. */
+export function pricedQuantity({ per, unit }: InvoiceLine): string {
+  if (unit === "bytes") return `${formatNumber(per / GIB)} GiB`;
+  return unit === "byte_days" ? formatCount(per / GIB, "GiB-day") : formatQuantity(per, unit);
+}

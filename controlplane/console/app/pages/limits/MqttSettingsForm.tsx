@@ -1,0 +1,102 @@
+import { type ReactNode, useId, useState } from "react";
+import { APPLIED } from "../../api/client";
+import { useHasScope } from "../../api/context";
+import { titleOf } from "../../format/text";
+import type { Setting } from "../../parts/limits/registry";
+import { Badge } from "../../ui/Badge";
+import { FieldNotes } from "../../ui/Field";
+import { Form, useFieldError } from "../../ui/Form";
+import { Select } from "../../ui/fields";
+import { Prose } from "../../ui/Prose";
+import { SettingRow, SettingRows } from "./SettingRows";
+import { rememberTenant, type TenantProps } from "./versionedTenant";
+
+/** The settings that the user has chosen, and the ETag at the first choice. */
+interface Draft {
+  settings: Record<string, string>;
+  ifMatch: string;
+}
+
+/** Has a field for each setting of the registry. Only what the user has chosen is sent. */
+export function MqttSettingsForm({
+  settings,
+  tenant,
+  etag,
+}: TenantProps & { settings: readonly Setting[] }): ReactNode {
+  const [draft, setDraft] = useState<Draft>();
+  const saved: Record<string, string | undefined> = { ...tenant.settings };
+  const choose = (name: string, value: string): void =>
+    setDraft({ ifMatch: draft?.ifMatch ?? etag, settings: { ...draft?.settings, [name]: value } });
+  return (
+    <Form
+      submit="Save the settings"
+      needs="tenants:write"
+      send={(api) =>
+        api.patchTenant(tenant.id, { settings: draft?.settings ?? {} }, { ...APPLIED, ifMatch: draft?.ifMatch ?? etag })
+      }
+      done="The settings are saved."
+      onDone={(written) => {
+        rememberTenant(written);
+        setDraft(undefined);
+      }}
+      onCancel={draft && (() => setDraft(undefined))}
+    >
+      <SettingRows>
+        {settings.map((setting) => (
+          <SettingField
+            key={setting.name}
+            setting={setting}
+            saved={saved[setting.name] ?? setting.defaultValue ?? ""}
+            chosen={draft?.settings[setting.name]}
+            onChange={(value) => choose(setting.name, value)}
+          />
+        ))}
+      </SettingRows>
+    </Form>
+  );
+}
+
+interface FieldProps {
+  setting: Setting;
+  saved: string;
+  chosen: string | undefined;
+  onChange: (value: string) => void;
+}
+
+function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps): ReactNode {
+  const { name, description = "", values, defaultValue } = setting;
+  const id = useId();
+  const error = useFieldError(`/settings/${name}`);
+  const mayWrite = useHasScope("tenants:write");
+  const choices = values.map((value) => ({
+    value,
+    // An underscore between digits is the dot of a version, as in `from_3_1_1`.
+    label: titleOf(value.replace(/(?<=\d)_(?=\d)/g, ".")) + (value === defaultValue ? " (default)" : ""),
+  }));
+  const title = (
+    <span className="flex h-5 items-center gap-2">
+      <label htmlFor={id}>{titleOf(name)}</label>
+      {chosen !== saved && <Badge tone="info">Not saved</Badge>}
+    </span>
+  );
+  const select = (
+    <Select
+      id={id}
+      aria-describedby={`${id}-description ${id}-error`}
+      aria-invalid={error !== undefined}
+      disabled={!mayWrite}
+      className="w-full sm:w-72"
+      choices={choices}
+      value={chosen}
+      onChange={onChange}
+    />
+  );
+  return (
+    <SettingRow title={title} control={select}>
+      <p id={`${id}-description`}>
+        <Prose text={description} />
+      </p>
+      <FieldNotes id={`${id}-error`} error={error} />
+    </SettingRow>
+  );
+}

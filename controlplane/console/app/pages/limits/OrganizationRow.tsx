@@ -1,0 +1,91 @@
+import { Link } from "@tanstack/react-router";
+import { type ReactNode, useId, useState } from "react";
+import { useHasScope } from "../../api/context";
+import { useRead } from "../../api/read";
+import { visible } from "../../format/text";
+import { Form } from "../../ui/Form";
+import { Checkbox, TextField } from "../../ui/fields";
+import { Mono } from "../../ui/Mono";
+import { EditButton, SettingRow } from "./SettingRows";
+import { rememberTenant, type TenantProps } from "./versionedTenant";
+
+const SCOPE = "tenants:manage";
+const SUGGESTIONS_MAX = 10;
+
+export function OrganizationRow({ tenant, etag }: TenantProps): ReactNode {
+  const move = useHasScope(SCOPE) && (
+    <EditButton id="organization" label="Move the tenant" needs={SCOPE}>
+      {(close) => <MoveForm tenant={tenant} etag={etag} onClose={close} />}
+    </EditButton>
+  );
+  return (
+    <SettingRow title="Organization" control={move}>
+      {tenant.organization ? <Owner id={tenant.organization} /> : "No organization owns this tenant."}
+    </SettingRow>
+  );
+}
+
+function Owner({ id }: { id: string }): ReactNode {
+  const enabled = useHasScope("organizations:read");
+  const owner = useRead(["organization", id], (api, signal) => api.getOrganization(id, { signal }), { enabled }).data;
+  if (!owner) return <Mono text={id} wraps />;
+  return (
+    <Link to="/organizations/$organization" params={{ organization: owner.data.slug }} className="link">
+      {visible(owner.data.name)}
+    </Link>
+  );
+}
+
+function MoveForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void }): ReactNode {
+  const [ifMatch] = useState(etag);
+  const [slug, setSlug] = useState("");
+  const [hasNoOwner, setHasNoOwner] = useState(false);
+  const suggestions = useId();
+  return (
+    <Form
+      submit="Move the tenant"
+      send={(api) =>
+        api.putTenantOrganization(tenant.id, { organization: hasNoOwner ? null : slug.trim() }, { ifMatch })
+      }
+      done="The tenant is moved."
+      onDone={(written) => {
+        rememberTenant(written);
+        onClose();
+      }}
+      onCancel={onClose}
+    >
+      <p className="text-muted">
+        The former owner's members lose access, and the tenant's spend limit is removed. Its credentials and API keys
+        stay, so delete those that the former owner knows.
+      </p>
+      <TextField
+        label="New owner"
+        hint="The short name or the id of an organization."
+        pointer="/organization"
+        list={suggestions}
+        isMono
+        disabled={hasNoOwner}
+        value={slug}
+        onChange={setSlug}
+      />
+      <Suggestions id={suggestions} search={slug.trim()} />
+      <Checkbox label="Give it to no organization" value={hasNoOwner} onChange={setHasNoOwner} />
+    </Form>
+  );
+}
+
+function Suggestions({ id, search }: { id: string; search: string }): ReactNode {
+  const options = { q: search || undefined, limit: SUGGESTIONS_MAX };
+  const read = useRead(
+    ["listOrganizations", "suggestions", options],
+    (api, signal) => api.listOrganizations({ ...options, signal }).page(),
+    { keepsFormer: true },
+  );
+  return (
+    <datalist id={id}>
+      {read.data?.data.map(({ slug, name }) => (
+        <option key={slug} value={slug} label={visible(name)} />
+      ))}
+    </datalist>
+  );
+}

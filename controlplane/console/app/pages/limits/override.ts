@@ -1,0 +1,39 @@
+import type { Quota, QuotasPatch } from "tessera-sdk";
+import { InvalidField } from "../../api/failure";
+import { amountAdvice, amountText, parseAmount } from "../../parts/limits/amounts";
+
+export interface OverrideDraft {
+  limit: string;
+  isUnlimited: boolean;
+  observe: boolean;
+  reason: string;
+  /** In the browser's time zone, as an input of the type `datetime-local` has it. Empty means never. */
+  endsAt: string;
+}
+
+export function draftOf({ limit, unit, source, observe = false, reason, ends_at }: Quota): OverrideDraft {
+  return {
+    limit: limit == null ? "" : amountText(limit, unit),
+    isUnlimited: limit == null && source === "override",
+    observe,
+    reason: reason ?? "",
+    endsAt: ends_at ? localTimeOf(new Date(ends_at)) : "",
+  };
+}
+
+function localTimeOf(moment: Date): string {
+  return new Date(moment.getTime() - moment.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+export function patchOf({ name, unit }: Quota, draft: OverrideDraft, now: number): QuotasPatch {
+  const limit = draft.isUnlimited ? null : parseAmount(draft.limit, unit);
+  if (limit === undefined) throw new InvalidField(`/quotas/${name}/limit`, amountAdvice(unit));
+  const seconds = draft.endsAt ? Math.ceil((Date.parse(draft.endsAt) - now) / 1_000) : undefined;
+  if (seconds !== undefined && !(seconds > 0)) {
+    throw new InvalidField(`/quotas/${name}/ends_after_seconds`, "Choose a time in the future.");
+  }
+  return {
+    quotas: { [name]: { limit, observe: draft.observe && limit !== null, ends_after_seconds: seconds } },
+    reason: draft.reason.trim() || undefined,
+  };
+}

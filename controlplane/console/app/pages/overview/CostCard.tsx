@@ -1,0 +1,43 @@
+import type { ReactNode } from "react";
+import type { Invoice } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { useRead } from "../../api/read";
+import { formatMonth } from "../../format/months";
+import { Money } from "../../parts/money/Money";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { SummaryCard } from "./SummaryCard";
+
+const REFRESH_MS = 15_000;
+
+export function CostCard(): ReactNode {
+  const { id } = useTenant();
+  const read = useRead(
+    ["getTenantInvoice", id, "running month"],
+    (api, signal) => api.getTenantInvoice(id, "current", { signal }),
+    { refreshMs: REFRESH_MS },
+  );
+  return (
+    <SummaryCard title="Cost so far" more={{ title: "Billing", to: "/tenants/$tenant/billing" }}>
+      <Loaded read={read} skeleton={<Skeleton className="h-13" />}>
+        {({ data }) => <Cost invoice={data} />}
+      </Loaded>
+    </SummaryCard>
+  );
+}
+
+function Cost({ invoice: { total, forecast, currency, month, lines } }: { invoice: Invoice }): ReactNode {
+  const { plan } = useTenant();
+  // A tenant that has used nothing has no lines.
+  const isFree = !currency || (!!lines?.length && lines.every(({ price }) => price === 0));
+  if (isFree) return <p className="min-h-13 text-muted">The plan {plan} has no prices, so nothing is charged.</p>;
+  return (
+    <div>
+      <p className="font-semibold text-xl tracking-tight">
+        <Money amount={total} currency={currency} />
+      </p>
+      <p className="text-muted">
+        The forecast for {formatMonth(month)} is <Money amount={forecast ?? total} currency={currency} />.
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,63 @@
+import { formatBytes, formatNumber } from "../../format/numbers";
+import { formatDuration } from "../../format/time";
+
+type Multiples = readonly (readonly [name: string, factor: number])[];
+
+const BYTE_MULTIPLES: Multiples = [
+  ["TiB", 1024 ** 4],
+  ["GiB", 1024 ** 3],
+  ["MiB", 1024 ** 2],
+  ["KiB", 1024],
+  ["B", 1],
+];
+
+const SECOND_MULTIPLES: Multiples = [
+  ["d", 86_400],
+  ["h", 3_600],
+  ["min", 60],
+  ["s", 1],
+];
+
+/** A comma is taken only between thousands, since many languages write "1,5" for one and a half. */
+const AMOUNT = /^(\d+|\d{1,3}(?:,\d{3})+)(?:\.(\d+))?\s*([a-z]*)$/i;
+
+function multiplesOf(unit: string): Multiples {
+  if (unit.startsWith("bytes")) return BYTE_MULTIPLES;
+  return unit === "seconds" ? SECOND_MULTIPLES : [];
+}
+
+/** An amount in the unit of a limit, such as "10 MiB/s" for `bytes per second`. */
+export function formatAmount(amount: number, unit: string): string {
+  if (unit === "seconds") return formatDuration(amount);
+  const time = / per (\w+)$/.exec(unit)?.[1];
+  const rate = time === undefined ? "" : `/${time === "second" ? "s" : time === "minute" ? "min" : time}`;
+  return (unit.startsWith("bytes") ? formatBytes(amount) : formatNumber(amount)) + rate;
+}
+
+export function formatLimit(limit: number | null | undefined, unit: string): string {
+  return limit == null ? "Unlimited" : formatAmount(limit, unit);
+}
+
+/** An amount for a field. Nothing is rounded, so `parseAmount` gives it back. */
+export function amountText(amount: number, unit: string): string {
+  const multiple = multiplesOf(unit).find(([, factor]) => amount % factor === 0);
+  return multiple ? `${formatNumber(amount / multiple[1])} ${multiple[0]}` : formatNumber(amount);
+}
+
+/** Reads a text such as "25,000", "1.5 GiB" or "7 d". Gives `undefined` unless it is a whole amount of the unit. */
+export function parseAmount(text: string, unit: string): number | undefined {
+  const [, whole, fraction = "", multiple = ""] = AMOUNT.exec(text.trim()) ?? [];
+  const factor = multiple ? multiplesOf(unit).find(([name]) => name.toLowerCase() === multiple.toLowerCase())?.[1] : 1;
+  if (whole === undefined || factor === undefined) return undefined;
+  const scaled = BigInt(whole.replaceAll(",", "") + fraction) * BigInt(factor);
+  const divisor = 10n ** BigInt(fraction.length);
+  const amount = Number(scaled / divisor);
+  return scaled % divisor === 0n && Number.isSafeInteger(amount) ? amount : undefined;
+}
+
+/** Says what `parseAmount` takes. */
+export function amountAdvice(unit: string): string {
+  const names = multiplesOf(unit).map(([name]) => name);
+  const multiples = names.length > 0 ? `, or a number with ${names.slice(0, -1).reverse().join(", ")}` : "";
+  return `Enter a whole number of ${unit}${multiples}.`;
+}

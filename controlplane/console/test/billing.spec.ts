@@ -1,0 +1,123 @@
+import type { Page } from "@playwright/test";
+import { expectAccessible } from "./support/checks";
+import { expect, test, uniqueName } from "./support/fixtures";
+
+/** An installation has one currency, and the demo has chosen it. */
+const CURRENCY = "EUR";
+
+/** Costs begin anew with each month in UTC. A test that ran into the next one would lose them halfway. */
+async function avoidTurnOfMonth() {
+  const monthIn = (ms: number) => new Date(Date.now() + ms).getUTCMonth();
+  const { timeout } = test.info();
+  test.setTimeout(3 * timeout);
+  const isClear = () => monthIn(-10_000) === monthIn(timeout);
+  await expect.poll(isClear, { timeout: 2 * timeout }).toBe(true);
+}
+
+async function saveSpendLimit(page: Page, amount: string, action: RegExp) {
+  await page.getByRole("button", { name: /^(Set a spend|Change the) limit$/ }).click();
+  await page.getByLabel(`Amount per month in ${CURRENCY}`).fill(amount);
+  await page.getByRole("radio", { name: action }).check();
+  await page.getByRole("button", { name: "Save the limit" }).click();
+  await expect(page.getByRole("dialog")).toBeHidden();
+}
+
+test("an administrator makes a plan with prices, and a second version of it", async ({ page, platform, signInAs }) => {
+  const plan = uniqueName("metered");
+  const panel = page.getByRole("dialog");
+  await signInAs("platform-admin");
+  await page.goto("/console/platform/plans?new");
+  await panel.getByLabel("Charge for this plan").check();
+  await panel.getByLabel("Currency").fill(CURRENCY);
+  await panel.getByLabel("Base price").fill("8.20");
+  await panel.getByLabel("Price of messages").fill("1.005");
+  await panel.getByLabel("For how many messages").fill("1,000");
+  await panel.getByLabel("Retained bytes").fill("1.5 GiB");
+  await panel.getByLabel("Name", { exact: true }).fill(plan);
+  await panel.getByRole("button", { name: "Create the plan" }).click();
+  await expect(panel.getByRole("table", { name: "Prices" })).toContainText("€1.005 per 1,000 messages");
+  expect((await platform.getPlanPrices(plan)).data.prices).toMatchObject({
+    base: 8_200_000,
+    messages: { price: 1_005_000, per: 1_000 },
+  });
+
+  await panel.getByRole("link", { name: "New version" }).click();
+  await panel.getByLabel("Retained bytes").fill("2 GiB");
+  await panel.getByLabel("Charge for this plan").uncheck();
+  await panel.getByRole("button", { name: "Create the version" }).click();
+  await expect(panel.getByRole("row", { name: /^Retained bytes/ })).toContainText("2 GiB1.5 GiB in version 1");
+  await expect(panel).toContainText("This version has no prices");
+  expect((await platform.getPlanPrices(plan)).data).toMatchObject({ version: 2, prices: null });
+
+  await page.goto("/console/platform/plans?new");
+  await panel.getByLabel("Name", { exact: true }).fill(plan);
+  await panel.getByRole("button", { name: "Create the plan" }).click();
+  await expect(panel.getByLabel("Name", { exact: true })).toHaveAccessibleDescription(/exists already/);
+  await expectAccessible(page);
+});
+
+test("a spend limit stops a tenant, and raising it lets devices in again", async ({
+  page,
+  customer,
+  platform,
+  connect,
+  signInAs,
+}) => {
+  await avoidTurnOfMonth();
+  const plan = uniqueName("metered");
+  const banner = page.getByText("This tenant is suspended");
+  await page.goto(customer.path("billing"));
+  await expect(page.getByText("the plan pro has no prices")).toBeVisible();
+
+  await platform.createPlanVersion(plan, {
+    prices: { currency: CURRENCY, base: 5_000_000, messages: { price: 1_100_000 } },
+  });
+  await platform.patchTenant(customer.tenant, { plan }, { wait: "applied" });
+  const login = await customer.addCredential("pump");
+  await page.reload();
+  await saveSpendLimit(page, "2.50", /^Notify and stop/);
+  const device = await connect(login, "pump");
+  // The stop comes with the third message, and may close the connection before that is acknowledged.
+  for (const payload of ["1", "2", "3"]) device.publish("level", payload);
+  await expect.poll(() => device.connected).toBe(false);
+  await expect(connect(login, "pump")).rejects.toThrow();
+
+  await page.goto(customer.path("limits"));
+  await page.getByRole("link", { name: "See the spend limit" }).click();
+  await expect(banner).toBeVisible();
+  await expect(page.getByText("€3.30 of €2.50 for usage this month")).toBeVisible();
+  await expect(page.getByRole("row", { name: /^Messages/ })).toContainText(/3 messages.*€1\.10 per message€3\.30/);
+  await expect(page.getByText("A further €0.80 is waived")).toBeVisible();
+  await expectAccessible(page);
+  await saveSpendLimit(page, "20", /^Notify and stop/);
+  await expect(banner).toBeHidden();
+  await connect(login, "pump");
+
+  await page.getByRole("button", { name: "Remove" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+  await expect(page.getByRole("button", { name: "Set a spend limit" })).toBeVisible();
+  await expect(platform.getTenantSpendLimit(customer.tenant)).rejects.toMatchObject({ status: 404 });
+
+  await page.goto(`/console/organizations/${customer.organization}/billing`);
+  await saveSpendLimit(page, "100", /^Notify Owners/);
+  expect((await platform.getOrganizationSpendLimit(customer.organization)).data).toMatchObject({
+    amount: 100_000_000,
+    action: "notify",
+  });
+  await page.getByRole("button", { name: "Remove" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+  await expect(page.getByRole("button", { name: "Set a spend limit" })).toBeVisible();
+  await page.getByLabel("Plan to compare").selectOption("free");
+  await expect(page.getByText("With free, this month would have cost €0.00")).toBeVisible();
+  await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();
+  await expect(page.getByRole("dialog")).toContainText("Total before tax€8.30");
+
+  await signInAs("platform-viewer");
+  await page.goto("/console/platform/invoices?by=tenant");
+  await page.getByRole("table", { name: "Invoices" }).getByRole("link").first().click();
+  await expect(page.getByRole("dialog").getByRole("cell", { name: "Base price" })).toBeVisible();
+
+  await signInAs("viewer", customer.organization);
+  await page.goto(customer.path("billing"));
+  await expect(page.getByText("Your role does not allow this")).toBeVisible();
+});

@@ -1,0 +1,161 @@
+import { expectAccessible } from "./support/checks";
+import { expect, test, uniqueName } from "./support/fixtures";
+
+test("an administrator's override reaches a device, and the customer sees it", async ({
+  page,
+  customer,
+  platform,
+  signInAs,
+  connect,
+}) => {
+  const login = await customer.addCredential("pump");
+  const panel = page.getByRole("dialog", { name: "Limit connections" });
+  const connections = async () =>
+    (await platform.getQuotas(customer.tenant)).data.data.find(({ name }) => name === "connections");
+  const ownersCookies = await page.context().cookies();
+  await signInAs("platform-admin");
+  const adminsCookies = await page.context().cookies();
+
+  await page.goto(customer.path("limits?limit=connections"));
+  await panel.getByLabel("New limit").fill("0");
+  await panel.getByRole("button", { name: "Save the override" }).click();
+  await expect(panel.getByLabel("New limit")).toHaveAccessibleDescription(/Must be at least 1/);
+  await expectAccessible(page);
+  await panel.getByLabel("New limit").fill("1");
+  await panel.getByLabel("Reason").fill("Unpaid invoice");
+  await panel.getByLabel(/^End/).fill(`${new Date().getUTCFullYear() + 2}-01-01T00:00`);
+  await panel.getByRole("button", { name: "Save the override" }).click();
+  await expect(panel).toBeHidden();
+  expect(await connections()).toMatchObject({ limit: 1, reason: "Unpaid invoice", ends_at: expect.any(String) });
+
+  await connect(login, "first");
+  await expect(connect(login, "second")).rejects.toThrow("Quota exceeded");
+
+  await page.context().addCookies(ownersCookies);
+  await page.goto(customer.path("limits"));
+  const row = page.getByRole("table", { name: "Near or exceeded" }).getByRole("row", { name: /^Connections/ });
+  await expect(row).toContainText(/100%.*\d times?/);
+  await row.getByRole("link").click();
+  await expect(panel).toContainText("Unpaid invoice");
+  await expect(panel).toContainText("CONNACK 0x97");
+  await expect(panel.getByLabel("New limit")).toHaveCount(0);
+
+  await page.context().addCookies(adminsCookies);
+  await page.reload();
+  await panel.getByRole("button", { name: "Remove the override" }).click();
+  await expect(panel).toBeHidden();
+  expect(await connections()).toMatchObject({ source: "plan" });
+});
+
+test("an owner changes a setting and the labels, and deletes the tenant once its protection is lifted", async ({
+  page,
+  customer,
+  platform,
+  connect,
+}) => {
+  const login = await customer.addCredential("pump");
+  const tenant = async () => (await platform.getTenant(customer.tenant)).data;
+  await page.goto(customer.path("settings"));
+  await expect(page.getByLabel("Protocol versions")).toHaveAccessibleDescription(/versions of MQTT/);
+  await page.getByLabel("Protocol versions").selectOption("Only 5");
+  await page.getByRole("button", { name: "Save the settings" }).click();
+  await expect(page.getByText("Not saved")).toBeHidden();
+  await expect(connect(login, "old", { protocolVersion: 4 })).rejects.toThrow("Unacceptable protocol version");
+
+  await page.getByRole("button", { name: "Edit the labels" }).click();
+  await page.getByRole("textbox", { name: "Labels" }).fill("stage = live\nquery=a=b");
+  await page.getByRole("button", { name: "Save the labels" }).click();
+  await expect(page.getByRole("dialog")).toBeHidden();
+  await page.getByRole("button", { name: "Edit the labels" }).click();
+  await page.getByRole("textbox", { name: "Labels" }).fill("query=a=b");
+  await page.getByRole("button", { name: "Save the labels" }).click();
+  await expect(page.getByRole("dialog")).toBeHidden();
+  expect((await tenant()).labels).toEqual({ query: "a=b" });
+
+  await page.getByRole("button", { name: "Protect", exact: true }).click();
+  await expect(page.getByRole("button", { name: "Delete the tenant" })).toBeDisabled();
+  expect((await tenant()).deletion_protection).toBe(true);
+  await page.getByRole("button", { name: "Lift the protection" }).click();
+  await page.getByRole("button", { name: "Delete the tenant" }).click();
+  await page.getByRole("dialog").getByRole("textbox").fill(customer.tenant);
+  await page.getByRole("dialog").getByRole("button", { name: "Delete the tenant" }).click();
+  await expect(page).toHaveURL(/\/console\/organizations\//);
+  await expect(tenant()).rejects.toMatchObject({ status: 404 });
+});
+
+test("an administrator suspends a tenant, resumes it, and gives it another plan, version and owner", async ({
+  page,
+  platform,
+  signInAs,
+}) => {
+  const [slug, plan, organization] = [uniqueName("fleet"), uniqueName("gold"), uniqueName("globex")];
+  const dialog = page.getByRole("dialog");
+  await platform.createTenant({ slug, plan: "pro" });
+  await platform.createOrganization({ slug: organization, name: "Globex" });
+  for (const limit of [7, 8]) await platform.createPlanVersion(plan, { quotas: { connections: { limit } } });
+  await signInAs("platform-admin");
+  await page.goto(`/console/tenants/${slug}/settings`);
+
+  await page.getByRole("button", { name: "Suspend" }).click();
+  await dialog.getByRole("button", { name: "Suspend" }).click();
+  await expect(page.getByText("This tenant is suspended")).toBeVisible();
+  await page.getByRole("button", { name: "Resume" }).click();
+  await expect(page.getByText("This tenant is suspended")).toBeHidden();
+
+  await page.getByRole("button", { name: "Move the tenant" }).click();
+  await dialog.getByLabel("New owner").fill(organization);
+  await dialog.getByRole("button", { name: "Move the tenant" }).click();
+  await expect(page.getByRole("main").getByRole("link", { name: "Globex" })).toBeVisible();
+
+  await page.getByRole("button", { name: "Change the plan" }).click();
+  await dialog.getByRole("combobox").selectOption(plan);
+  await dialog.getByRole("button", { name: "Change the plan" }).click();
+  await expect(page.getByText(`${plan}, version 2`)).toBeVisible();
+  await page.getByRole("button", { name: "Change the version" }).click();
+  await dialog.getByRole("combobox").selectOption("Version 1");
+  await dialog.getByRole("button", { name: "Change the version" }).click();
+  await expect(page.getByText(`${plan}, version 1`)).toBeVisible();
+  expect((await platform.getQuotas(slug)).data.data).toContainEqual(
+    expect.objectContaining({ name: "connections", limit: 7 }),
+  );
+});
+
+test("a setting and a limit of a later server appear without a change of the console", async ({
+  page,
+  customer,
+  platform,
+  request,
+}) => {
+  const document = await (await request.get("/openapi.json")).json();
+  const { schemas } = document.components;
+  schemas.TeaStrength = { type: "string", enum: ["weak", "very_strong"], description: "How long the tea steeps." };
+  schemas.TenantSettings.properties.tea_strength = { $ref: "#/components/schemas/TeaStrength", default: "weak" };
+  const { data: quotas, etag } = await platform.getQuotas(customer.tenant);
+  quotas.data.push({
+    name: "tea_bytes_per_minute",
+    description: "Bytes of tea that one pot pours.",
+    unit: "bytes per minute",
+    scope: "teapot",
+    source: "plan",
+    limit: 2048,
+    at_limit: { v5: "the pot is empty", v3: "nothing" },
+  });
+  await page.route("/openapi.json", (route) => route.fulfill({ json: document }));
+  await page.route("/v1/tenants/*/quotas", (route) => route.fulfill({ json: quotas, headers: { etag } }));
+
+  await page.goto(customer.path("limits"));
+  await page.getByRole("searchbox", { name: "Search limits" }).fill("pot tea");
+  await expect(page.getByRole("table")).toHaveCount(1);
+  await expect(page.getByRole("table", { name: "Per teapot" })).toContainText("2 KiB/min");
+  await page.getByRole("link", { name: /^Tea bytes per minute/ }).click();
+  await expect(page.getByRole("dialog")).toContainText("The pot is empty.");
+
+  await page.goto(customer.path("settings"));
+  const field = page.getByLabel("Tea strength");
+  await expect(field).toHaveAccessibleDescription("How long the tea steeps.");
+  await expect(field.getByRole("option")).toHaveText(["Weak (default)", "Very strong"]);
+  await field.selectOption("Very strong");
+  const sent = page.waitForRequest((one) => one.method() === "PATCH");
+  await page.getByRole("button", { name: "Save the settings" }).click();
+  expect((await sent).postDataJSON()).toEqual({ settings: { tea_strength: "very_strong" } });
+});
