@@ -1,6 +1,82 @@
+import { Ban as BanIcon } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import type { Ban } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { visible } from "../../format/text";
+import { formatDateTime } from "../../format/time";
+import { Status } from "../../ui/Badge";
+import { Fact, Facts, None } from "../../ui/Facts";
+import { Mono } from "../../ui/Mono";
+import { Time } from "../../ui/Time";
+import { BanEditor } from "./bans/BanEditor";
+import { HistoryFacts } from "./HistoryFacts";
+import type { ObjectKind } from "./objects/kind";
+import { ObjectsPage } from "./objects/ObjectsPage";
+import { ValueList } from "./ValueList";
+
+const BANS: ObjectKind<Ban> = {
+  noun: "ban",
+  title: "Bans",
+  description: "A ban keeps clients out although their login is right, and disconnects them at once.",
+  icon: BanIcon,
+  advice:
+    "Ban a client identifier, a user name or a network, such as that of a device that floods. A ban can end by itself.",
+  loss: "The clients that it keeps out can connect again at once.",
+  param: "ban",
+  columns: [
+    { title: "Keeps out", cell: (ban) => <Mono text={valuesOf(ban).join(", ")} />, from: "sm" },
+    { title: "Reason", cell: reasonOf, from: "md" },
+    { title: "State", cell: (ban) => <BanState ban={ban} />, width: "@lg:w-48" },
+  ],
+  list: (api, ...request) => api.listBans(...request),
+  get: (api, ...request) => api.getBan(...request),
+  remove: (api, tenant, name) => api.deleteBan(tenant, name, APPLIED),
+  Details: BanDetails,
+  Editor: BanEditor,
+};
 
 export function BansPage(): ReactNode {
-  return <Page title="BansPage">PLACEHOLDER</Page>;
+  return <ObjectsPage kind={BANS} />;
+}
+
+function valuesOf({ client_ids = [], usernames = [], addresses = [] }: Ban): string[] {
+  return [...client_ids, ...usernames, ...addresses];
+}
+
+function reasonOf({ reason }: Ban): ReactNode {
+  return reason ? <bdi>{visible(reason)}</bdi> : <None />;
+}
+
+function BanState({ ban: { expires_at } }: { ban: Ban }): ReactNode {
+  if (!expires_at) return <Status tone="warn">In force</Status>;
+  if (Date.parse(expires_at) <= Date.now()) return <Status tone="neutral">Ended</Status>;
+  return (
+    <Status tone="warn">
+      <span>
+        Ends <Time at={expires_at} />
+      </span>
+    </Status>
+  );
+}
+
+function BanDetails({ object: ban }: { object: Ban }): ReactNode {
+  return (
+    <Facts>
+      <Fact name="State">
+        <BanState ban={ban} />
+      </Fact>
+      <Fact name="End">{ban.expires_at ? formatDateTime(ban.expires_at) : <None>Never</None>}</Fact>
+      <Fact name="Reason">{reasonOf(ban)}</Fact>
+      <Fact name="Client identifiers">
+        <ValueList values={ban.client_ids} />
+      </Fact>
+      <Fact name="User names">
+        <ValueList values={ban.usernames} />
+      </Fact>
+      <Fact name="Addresses">
+        <ValueList values={ban.addresses} />
+      </Fact>
+      <HistoryFacts of={ban} />
+    </Facts>
+  );
 }

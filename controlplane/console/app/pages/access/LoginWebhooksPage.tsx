@@ -1,6 +1,82 @@
-import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { Webhook } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import type { LoginWebhook } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { useTenant } from "../../api/context";
+import { formatDuration } from "../../format/time";
+import { PolicyName, PolicySection } from "../../parts/policy/PolicySummary";
+import { Copyable } from "../../ui/Copy";
+import { Fact, Facts } from "../../ui/Facts";
+import { Checkbox } from "../../ui/fields";
+import { Mono } from "../../ui/Mono";
+import { Time } from "../../ui/Time";
+import { HistoryFacts } from "./HistoryFacts";
+import { DEFAULT_CACHE_SECONDS, LoginWebhookEditor } from "./login-webhooks/LoginWebhookEditor";
+import { WebhookProtocol } from "./login-webhooks/WebhookProtocol";
+import type { ObjectKind } from "./objects/kind";
+import { ObjectsPage } from "./objects/ObjectsPage";
+import { RotateButton } from "./RotateButton";
+
+const LOGIN_WEBHOOKS: ObjectKind<LoginWebhook> = {
+  noun: "login webhook",
+  title: "Login webhooks",
+  description: "If a device's user name has no credential, your own web service decides whether it may log in.",
+  icon: Webhook,
+  advice: "Use one if your devices' passwords are in a database of your own, and should stay there.",
+  loss: "Devices that only this service knows can no longer log in. Its secret is lost.",
+  param: "webhook",
+  columns: [
+    { title: "Address", cell: ({ url }) => <Mono text={url} /> },
+    { title: "Policy", cell: (webhook) => <PolicyName of={webhook} />, width: "w-36", from: "sm" },
+  ],
+  list: (api, ...request) => api.listLoginWebhooks(...request),
+  get: (api, ...request) => api.getLoginWebhook(...request),
+  remove: (api, tenant, name) => api.deleteLoginWebhook(tenant, name, APPLIED),
+  Details: WebhookDetails,
+  Editor: LoginWebhookEditor,
+  Actions: RotateWebhookSecret,
+};
 
 export function LoginWebhooksPage(): ReactNode {
-  return <Page title="LoginWebhooksPage">PLACEHOLDER</Page>;
+  return <ObjectsPage kind={LOGIN_WEBHOOKS} />;
+}
+
+function WebhookDetails({ object: webhook }: { object: LoginWebhook }): ReactNode {
+  return (
+    <>
+      <Facts>
+        <Fact name="Address">
+          <Copyable text={webhook.url} wraps />
+        </Fact>
+        <Fact name="Cache time">{formatDuration(webhook.cache_seconds ?? DEFAULT_CACHE_SECONDS)}</Fact>
+        {webhook.former_secret_expires_at && (
+          <Fact name="End of former secret">
+            <Time at={webhook.former_secret_expires_at} />
+          </Fact>
+        )}
+        <HistoryFacts of={webhook} />
+      </Facts>
+      <PolicySection of={webhook} />
+      <WebhookProtocol />
+    </>
+  );
+}
+
+function RotateWebhookSecret({ object: { name } }: { object: LoginWebhook }): ReactNode {
+  const tenant = useTenant();
+  const [hasLeaked, setHasLeaked] = useState(false);
+  const options = { ...APPLIED, overlapSeconds: hasLeaked ? 0 : undefined };
+  return (
+    <RotateButton label="Rotate secret" send={(api) => api.rotateLoginWebhook(tenant.id, name, options)}>
+      <p className="text-muted">
+        For a day, requests are signed with both secrets, so your service has time to change.
+      </p>
+      <Checkbox
+        label="End the former secret at once"
+        hint="Choose this if it has leaked."
+        value={hasLeaked}
+        onChange={setHasLeaked}
+      />
+    </RotateButton>
+  );
 }

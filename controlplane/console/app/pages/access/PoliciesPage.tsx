@@ -1,6 +1,75 @@
+import { ShieldCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import type { SharedPolicy } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { StatementList } from "../../parts/policy/StatementList";
+import { ACTION_TITLES } from "../../parts/policy/statements";
+import { Facts, None } from "../../ui/Facts";
+import { Mono } from "../../ui/Mono";
+import { Section } from "../../ui/Page";
+import { HistoryFacts } from "./HistoryFacts";
+import type { ObjectKind } from "./objects/kind";
+import { ObjectsPage } from "./objects/ObjectsPage";
+import { PolicyTest } from "./PolicyTest";
+import { PolicyColumns } from "./policies/PolicyColumns";
+import { PolicyEditor } from "./policies/PolicyEditor";
+import { RESERVED_POLICY_NAME, RenameButton } from "./policies/RenameButton";
+
+/** A row shows so many statements. */
+const ROW_STATEMENTS_MAX = 3;
+
+const POLICIES: ObjectKind<SharedPolicy> = {
+  noun: "policy",
+  title: "Policies",
+  description: "A policy says to which topics devices may publish and subscribe. Many credentials can share one.",
+  icon: ShieldCheck,
+  advice:
+    "Without a policy, a device may use all of the tenant's topics. One policy can confine each device to its own.",
+  loss: "Its statements are lost. A policy cannot be deleted while a credential or another login uses it.",
+  param: "policy",
+  reservedName: RESERVED_POLICY_NAME,
+  hasWidePanel: true,
+  columns: [{ title: "Statements", cell: (policy) => <StatementLines policy={policy} /> }],
+  list: (api, ...request) => api.listPolicies(...request),
+  get: (api, ...request) => api.getPolicy(...request),
+  remove: (api, tenant, name) => api.deletePolicy(tenant, name, APPLIED),
+  Details: PolicyDetails,
+  Editor: PolicyEditor,
+  Actions: RenameButton,
+};
 
 export function PoliciesPage(): ReactNode {
-  return <Page title="PoliciesPage">PLACEHOLDER</Page>;
+  return <ObjectsPage kind={POLICIES} />;
+}
+
+function StatementLines({ policy: { statements } }: { policy: SharedPolicy }): ReactNode {
+  if (statements.length === 0) return <None />;
+  const lines = new Map(statements.map((statement) => [JSON.stringify(statement), statement]));
+  return (
+    <>
+      {[...lines].slice(0, ROW_STATEMENTS_MAX).map(([key, { effect, actions, topics = [] }]) => (
+        <p key={key} className="truncate">
+          <span className="text-muted">
+            {effect === "allow" ? "Allow" : "Deny"}{" "}
+            {actions.map((action) => ACTION_TITLES[action].toLowerCase()).join(", ")}
+          </span>{" "}
+          <Mono text={topics.join("  ")} />
+        </p>
+      ))}
+      {lines.size > ROW_STATEMENTS_MAX && <None>{`and ${lines.size - ROW_STATEMENTS_MAX} more`}</None>}
+    </>
+  );
+}
+
+function PolicyDetails({ object: policy }: { object: SharedPolicy }): ReactNode {
+  return (
+    <PolicyColumns aside={<PolicyTest policy={{ statements: policy.statements }} />}>
+      <Section title="Statements" description="What none of them allows is denied, and Deny wins over Allow.">
+        <StatementList statements={policy.statements} />
+      </Section>
+      <Facts>
+        <HistoryFacts of={policy} />
+      </Facts>
+    </PolicyColumns>
+  );
 }

@@ -1,6 +1,90 @@
+import { Ticket } from "lucide-react";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import type { TokenIssuer } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { useTenant } from "../../api/context";
+import { PolicyName, PolicySection } from "../../parts/policy/PolicySummary";
+import { Badge } from "../../ui/Badge";
+import { Copyable } from "../../ui/Copy";
+import { Fact, Facts } from "../../ui/Facts";
+import { Mono } from "../../ui/Mono";
+import { HistoryFacts } from "./HistoryFacts";
+import { audienceRuleOf } from "./issuers/draft";
+import { IssuerEditor, IssuerWarnings } from "./issuers/IssuerEditor";
+import type { ObjectKind } from "./objects/kind";
+import { ObjectsPage } from "./objects/ObjectsPage";
+import { ValueList } from "./ValueList";
+
+const TOKEN_ISSUERS: ObjectKind<TokenIssuer> = {
+  noun: "token issuer",
+  title: "Token issuers",
+  description: "Devices and apps can log in with a token (JWT) from your identity provider, and need no credential.",
+  icon: Ticket,
+  advice: "Register the service that signs your tokens. A device then sends its token as its password.",
+  loss: "Devices that logged in with its tokens are disconnected, and those tokens are refused from now on.",
+  param: "issuer",
+  columns: [
+    {
+      title: "Issuer",
+      cell: ({ issuer, warnings = [] }) => (
+        <>
+          {warnings.length > 0 && <Badge tone="warn">Unsafe</Badge>} <Mono text={issuer} />
+        </>
+      ),
+    },
+    { title: "Algorithms", cell: ({ algorithms = [] }) => algorithms.join(", "), width: "w-36", from: "md" },
+    { title: "Policy", cell: (issuer) => <PolicyName of={issuer} />, width: "w-36", from: "sm" },
+  ],
+  list: (api, ...request) => api.listTokenIssuers(...request),
+  get: (api, ...request) => api.getTokenIssuer(...request),
+  remove: (api, tenant, name) => api.deleteTokenIssuer(tenant, name, APPLIED),
+  Details: IssuerDetails,
+  Editor: IssuerEditor,
+};
 
 export function TokenIssuersPage(): ReactNode {
-  return <Page title="TokenIssuersPage">PLACEHOLDER</Page>;
+  return <ObjectsPage kind={TOKEN_ISSUERS} />;
+}
+
+function IssuerDetails({ object: issuer }: { object: TokenIssuer }): ReactNode {
+  const { keys, keys_url, algorithms = [], username_claim = "sub", client_id_claim, policy_claim } = issuer;
+  return (
+    <>
+      <IssuerWarnings issuer={issuer} />
+      <Facts>
+        <Fact name="Issuer">
+          <Copyable text={issuer.issuer} wraps />
+        </Fact>
+        <Fact name="Audience">
+          <Audience issuer={issuer} />
+        </Fact>
+        <Fact name="Keys">
+          {keys_url ? (
+            <Copyable text={keys_url} wraps />
+          ) : (
+            <ValueList values={keys?.keys?.map(({ kid, kty }, index) => `${kid ?? `Key ${index + 1}`} (${kty})`)} />
+          )}
+        </Fact>
+        <Fact name="Algorithms">{algorithms.join(", ")}</Fact>
+        <Fact name="User name claim">
+          <Mono text={username_claim} wraps />
+        </Fact>
+        <Fact name="Client identifier claim">{client_id_claim && <Mono text={client_id_claim} wraps />}</Fact>
+        <Fact name="Policy claim">{policy_claim && <Mono text={policy_claim} wraps />}</Fact>
+        <HistoryFacts of={issuer} />
+      </Facts>
+      <PolicySection of={issuer} />
+    </>
+  );
+}
+
+function Audience({ issuer }: { issuer: TokenIssuer }): ReactNode {
+  const { slug } = useTenant();
+  if (issuer.audience) return <Copyable text={issuer.audience} wraps />;
+  if (audienceRuleOf(issuer) === "any") return "Not checked";
+  return (
+    <>
+      None, or <Mono text={`tessera:${slug}`} wraps />
+    </>
+  );
 }

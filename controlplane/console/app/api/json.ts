@@ -1,0 +1,14 @@
+import { InvalidField } from "./failure";
+
+/** Reads the JSON that a field holds. Throws `InvalidField` at `pointer` if it is broken. */
+export function parseJson(text: string, pointer: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new InvalidField(pointer, `This is not valid JSON. ${error instanceof Error ? error.message : ""}`.trim());
+  }
+}
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,33 @@
+import { Upload } from "lucide-react";
+import { type ChangeEvent, type ComponentProps, type ReactNode, useRef } from "react";
+import { showToast } from "../../api/toasts";
+import { formatBytes } from "../../format/numbers";
+import { Button } from "../../ui/Button";
+import { TextArea } from "../../ui/fields";
+
+/** No request may be larger, and a text area would be slow with much more. */
+const FILE_BYTES_MAX = 6 * 1024 * 1024;
+
+/** A text that is pasted, or read from a file. */
+export function FileTextArea(props: ComponentProps<typeof TextArea> & { label: string }): ReactNode {
+  const chooser = useRef<HTMLInputElement>(null);
+  const read = async ({ target }: ChangeEvent<HTMLInputElement>): Promise<void> => {
+    const file = target.files?.[0];
+    if (!file) return;
+    if (file.size > FILE_BYTES_MAX) showToast("warn", `The file is larger than ${formatBytes(FILE_BYTES_MAX)}.`);
+    else await file.text().then(props.onChange, () => showToast("warn", "The file cannot be read."));
+    // Otherwise, choosing the same file again after it was corrected would do nothing.
+    target.value = "";
+  };
+  return (
+    <fieldset aria-label={`${props.label}, as text or from a file`} className="relative min-w-0">
+      <TextArea isMono {...props} />
+      <div className="absolute -top-1 right-0">
+        <Button variant="quiet" isSmall icon={Upload} onClick={() => chooser.current?.click()}>
+          Choose a file
+        </Button>
+      </div>
+      <input ref={chooser} type="file" hidden onChange={read} />
+    </fieldset>
+  );
+}

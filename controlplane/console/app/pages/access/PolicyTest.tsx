@@ -1,0 +1,107 @@
+import { type ReactNode, useState } from "react";
+import type { Policy, PolicyAction, PolicyDecision, Tessera } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { sentence } from "../../format/text";
+import { OWN_STATEMENTS_POINTER } from "../../parts/policy/choice";
+import { exampleTopic } from "../../parts/policy/example";
+import { StatementErrors } from "../../parts/policy/StatementErrors";
+import { StatementList } from "../../parts/policy/StatementList";
+import { ACTION_TITLES, ACTIONS, type StatementsDraft, statementsOf } from "../../parts/policy/statements";
+import { type Bind, useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { SelectField, TextField } from "../../ui/fields";
+import { Notice } from "../../ui/Notice";
+import { Section } from "../../ui/Page";
+import { Prose } from "../../ui/Prose";
+
+const EXAMPLE_USERNAME = "sensor-1";
+
+interface Question {
+  username: string;
+  client_id: string;
+  action: PolicyAction;
+  topic: string;
+}
+
+interface Props {
+  /** The user name of the credential whose policy decides. */
+  credential?: string;
+  /** The saved policy, or the one that an editor has started from. */
+  policy: Policy | null | undefined;
+  /** The statements in an editor, which decide in place of `policy`. */
+  edited?: StatementsDraft;
+}
+
+/** Asks whether a device may do something, and shows the statement that decides. */
+export function PolicyTest({ credential, policy, edited }: Props): ReactNode {
+  const tenant = useTenant();
+  const username = credential ?? EXAMPLE_USERNAME;
+  const [question, bind] = useDraft<Question>({
+    username,
+    client_id: "",
+    action: "publish",
+    topic: exampleTopic(policy, "publish", username) ?? "",
+  });
+  // A decision is shown only beside the question and the statements that it is about.
+  const asked = JSON.stringify([question, edited ?? policy]);
+  const [answer, setAnswer] = useState<{ asked: string; decision: PolicyDecision }>();
+  const send = async (api: Tessera): Promise<typeof answer> => {
+    const judged = edited ? { statements: statementsOf(edited, OWN_STATEMENTS_POINTER) } : policy;
+    const { data } = await api.testPolicy(tenant.id, {
+      ...(credential === undefined ? { username: question.username, policy: judged } : { credential }),
+      client_id: question.client_id || undefined,
+      action: question.action,
+      topic: question.action === "connect" ? undefined : question.topic,
+    });
+    return { asked, decision: data };
+  };
+  const description = edited
+    ? "Ask whether a device may do something. The statements are judged as you have edited them, without saving."
+    : "Ask whether a device may do something, and by which statement.";
+  return (
+    <Section title="Test" description={description}>
+      <Form submit="Test" variant="secondary" changesNothing send={send} onDone={setAnswer}>
+        <QuestionFields question={question} bind={bind} asksForUsername={credential === undefined} />
+        <StatementErrors pointer={OWN_STATEMENTS_POINTER} />
+      </Form>
+      <div aria-live="polite" className="empty:-mt-3">
+        {answer?.asked === asked && <Decision decision={answer.decision} />}
+      </div>
+    </Section>
+  );
+}
+
+function QuestionFields(props: { question: Question; bind: Bind<Question>; asksForUsername: boolean }): ReactNode {
+  const { question, bind, asksForUsername } = props;
+  const { action, username } = question;
+  return (
+    <div className="grid grid-cols-2 gap-3">
+      {asksForUsername && <TextField label="User name" isMono {...bind("username")} />}
+      <TextField label="Client identifier" required={false} isMono placeholder={username} {...bind("client_id")} />
+      <div className={asksForUsername ? "col-span-2" : ""}>
+        <SelectField
+          label="Action"
+          choices={ACTIONS.map((value) => ({ value, label: ACTION_TITLES[value] }))}
+          {...bind("action")}
+        />
+      </div>
+      {action !== "connect" && (
+        <div className="col-span-2">
+          <TextField label={action.startsWith("subscribe") ? "Topic filter" : "Topic"} isMono {...bind("topic")} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+function Decision({ decision: { allowed, reason, statement, nearest } }: { decision: PolicyDecision }): ReactNode {
+  const shown = statement ?? nearest;
+  return (
+    <div className="flex flex-col gap-2">
+      <Notice tone={allowed ? "good" : "warn"} title={allowed ? "Allowed" : "Denied"}>
+        <Prose text={sentence(reason)} /> {nearest && "This one comes nearest."}
+      </Notice>
+      {shown && <StatementList statements={[shown]} />}
+    </div>
+  );
+}

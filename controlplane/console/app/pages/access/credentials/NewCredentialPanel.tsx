@@ -1,0 +1,119 @@
+import { type ReactNode, useState } from "react";
+import type { CredentialCreate, CredentialWithSecret } from "tessera-sdk";
+import { APPLIED } from "../../../api/client";
+import { useTenant } from "../../../api/context";
+import { useChangeSearch, useSearchParam } from "../../../api/search";
+import { type LabelRow, labelsOf } from "../../../parts/labels/labels";
+import { choiceOf, type PolicyChoice, policyMembers } from "../../../parts/policy/choice";
+import { PolicyField } from "../../../parts/policy/PolicyField";
+import { Button } from "../../../ui/Button";
+import { useDraft } from "../../../ui/draft";
+import { Form } from "../../../ui/Form";
+import { type Choice, RadioField, TextField } from "../../../ui/fields";
+import { Panel } from "../../../ui/Modal";
+import { Mono } from "../../../ui/Mono";
+import { SecretOnce } from "../../../ui/SecretOnce";
+import { withoutPrivateKeys } from "../pem";
+import { CertificateField, CredentialLabelsField, PasswordField, ShortSecretField } from "./fields";
+import { HowToConnect } from "./HowToConnect";
+
+interface Draft {
+  username: string;
+  method: "secret" | "password" | "certificate";
+  isShort: boolean;
+  password: string;
+  certificate: string;
+  policy: PolicyChoice;
+  labels: LabelRow[];
+}
+
+const METHODS: readonly Choice<Draft["method"]>[] = [
+  { value: "secret", label: "Generated secret", hint: "The best choice if you can put any password on the device." },
+  { value: "password", label: "Password", hint: "For a device that has one already." },
+  {
+    value: "certificate",
+    label: "Client certificate",
+    hint: "For a device with a private key. It may be self-signed.",
+  },
+];
+
+export function NewCredentialPanel(): ReactNode {
+  const changeSearch = useChangeSearch();
+  const [created, setCreated] = useState<CredentialWithSecret>();
+  const close = (): void => changeSearch({ new: undefined, username: undefined });
+  return (
+    <Panel title="New credential" onClose={close}>
+      {created ? (
+        <>
+          <p>
+            The credential <Mono text={created.username} wraps /> is created.
+          </p>
+          {created.secret && <SecretOnce secret={created.secret} what="the secret" />}
+          <HowToConnect credential={created} />
+          <Button autoFocus variant="primary" className="w-fit" onClick={close}>
+            Done
+          </Button>
+        </>
+      ) : (
+        <NewCredentialForm onCreated={setCreated} onCancel={close} />
+      )}
+    </Panel>
+  );
+}
+
+function NewCredentialForm(props: {
+  onCreated: (credential: CredentialWithSecret) => void;
+  onCancel: () => void;
+}): ReactNode {
+  const tenant = useTenant();
+  const [username = ""] = useSearchParam("username");
+  const [draft, bind] = useDraft<Draft>({
+    username,
+    method: "secret",
+    isShort: false,
+    password: "",
+    certificate: "",
+    policy: choiceOf(),
+    labels: [],
+  });
+  return (
+    <Form
+      submit="Create credential"
+      needs="credentials:write"
+      send={(api) => api.createCredential(tenant.id, requestOf(draft), APPLIED)}
+      done="The credential is created."
+      onDone={({ data }) => props.onCreated(data)}
+      onCancel={props.onCancel}
+    >
+      <TextField
+        label="User name"
+        hint={
+          <>
+            The device logs in as <Mono text={`${tenant.slug}.${draft.username || "NAME"}`} wraps />.
+          </>
+        }
+        isMono
+        {...bind("username")}
+      />
+      <RadioField label="Logs in with" choices={METHODS} {...bind("method")} />
+      {draft.method === "secret" && <ShortSecretField {...bind("isShort")} />}
+      {draft.method === "password" && <PasswordField label="Password of the device" {...bind("password")} />}
+      {draft.method === "certificate" && (
+        <CertificateField label="Certificate" {...bind("certificate")} pointer="/certificates" />
+      )}
+      <PolicyField {...bind("policy")} />
+      <CredentialLabelsField {...bind("labels")} />
+    </Form>
+  );
+}
+
+function requestOf({ username, method, isShort, password, certificate, policy, labels }: Draft): CredentialCreate {
+  return {
+    username,
+    ...(method === "secret" && isShort && { secret_form: "short" }),
+    ...(method === "password" && { password }),
+    ...(method === "certificate" && { certificates: [withoutPrivateKeys(certificate).trim()] }),
+    ...policyMembers(policy),
+    labels: labelsOf(labels),
+  };
+}

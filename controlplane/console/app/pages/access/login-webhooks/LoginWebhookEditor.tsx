@@ -1,0 +1,46 @@
+import type { ReactNode } from "react";
+import type { LoginWebhook, LoginWebhookPut } from "tessera-sdk";
+import { choiceOf, policyMembers } from "../../../parts/policy/choice";
+import { PolicyField } from "../../../parts/policy/PolicyField";
+import { useDraft } from "../../../ui/draft";
+import { TextField } from "../../../ui/fields";
+import type { EditorProps, Whole } from "../objects/kind";
+import { ObjectForm } from "../objects/ObjectForm";
+
+export const DEFAULT_CACHE_SECONDS = 60;
+const CACHE_SECONDS_MAX = 86_400;
+
+export function LoginWebhookEditor(props: EditorProps<LoginWebhook>): ReactNode {
+  const former = props.former?.data;
+  const [draft, bind] = useDraft({
+    url: former?.url ?? "",
+    cache_seconds: String(former?.cache_seconds ?? DEFAULT_CACHE_SECONDS),
+    policy: choiceOf(former),
+  });
+  const request = (): Whole<LoginWebhookPut> => ({
+    url: draft.url,
+    cache_seconds: Number(draft.cache_seconds),
+    ...policyMembers(draft.policy),
+  });
+  return (
+    <ObjectForm {...props} put={(api, tenant, name, options) => api.putLoginWebhook(tenant, name, request(), options)}>
+      <TextField
+        label="Address"
+        hint="It gets the user name and password of each device that has no credential."
+        type="url"
+        isMono
+        placeholder="https://example.com/logins"
+        {...bind("url")}
+      />
+      <TextField
+        label="Cache time in seconds"
+        hint="For so long after an allowed login, the same one is allowed without asking."
+        type="number"
+        min={0}
+        max={CACHE_SECONDS_MAX}
+        {...bind("cache_seconds")}
+      />
+      <PolicyField {...bind("policy")} />
+    </ObjectForm>
+  );
+}

@@ -1,0 +1,67 @@
+import { type ReactNode, useState } from "react";
+import type { Tessera, Versioned } from "tessera-sdk";
+import { APPLIED } from "../../../api/client";
+import { useTenant } from "../../../api/context";
+import { InvalidField, unlessMissing } from "../../../api/failure";
+import { showToast } from "../../../api/toasts";
+import { Form } from "../../../ui/Form";
+import { TextField } from "../../../ui/fields";
+import type { EditorProps, NamedObject } from "./kind";
+import { checkName, NAME_LENGTH_MAX } from "./names";
+
+interface Props<T extends NamedObject> extends EditorProps<T> {
+  put: (
+    api: Tessera,
+    tenant: string,
+    name: string,
+    options: typeof APPLIED & { ifMatch?: string },
+  ) => Promise<Versioned<T>>;
+  proposedName?: string;
+  children: ReactNode;
+}
+
+/** The form around the fields of an object. A new one also gets its name here. */
+export function ObjectForm<T extends NamedObject>(props: Props<T>): ReactNode {
+  const { kind, former, onSaved, onCancel, put, proposedName = "", children } = props;
+  const tenant = useTenant();
+  const [name, setName] = useState(former?.data.name ?? proposedName);
+  // The same PUT creates and replaces, and the API has no precondition that a name is free.
+  const checkIsFree = async (api: Tessera): Promise<void> => {
+    checkName(name, kind.reservedName);
+    const existing = await unlessMissing(kind.get(api, tenant.id, name));
+    if (existing) throw new InvalidField("/name", `A ${kind.noun} with this name exists. Choose another name.`);
+  };
+  const finish = ({ data }: Versioned<T>): void => {
+    if (!former && data.updated_at !== data.created_at) {
+      showToast("warn", `Somebody created a ${kind.noun} with this name at the same moment. Yours has replaced it.`);
+    }
+    onSaved(data);
+  };
+  return (
+    <Form
+      submit={former ? "Save" : `Create ${kind.noun}`}
+      needs="credentials:write"
+      check={former ? undefined : checkIsFree}
+      send={(api) => put(api, tenant.id, name, { ...APPLIED, ifMatch: former?.etag })}
+      done={`The ${kind.noun} is ${former ? "saved" : "created"}.`}
+      onDone={finish}
+      onCancel={onCancel}
+    >
+      {!former && <NameField value={name} onChange={setName} />}
+      {children}
+    </Form>
+  );
+}
+
+export function NameField(props: { value: string; onChange: (name: string) => void }): ReactNode {
+  return (
+    <TextField
+      label="Name"
+      hint="Lower-case letters, digits and hyphens."
+      pointer="/name"
+      isMono
+      maxLength={NAME_LENGTH_MAX}
+      {...props}
+    />
+  );
+}

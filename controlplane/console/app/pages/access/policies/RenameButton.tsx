@@ -1,0 +1,46 @@
+import { type ReactNode, useState } from "react";
+import type { SharedPolicy } from "tessera-sdk";
+import { APPLIED } from "../../../api/client";
+import { useTenant } from "../../../api/context";
+import { useChangeSearch } from "../../../api/search";
+import { Button } from "../../../ui/Button";
+import { Form } from "../../../ui/Form";
+import { Dialog } from "../../../ui/Modal";
+import { checkName } from "../objects/names";
+import { NameField } from "../objects/ObjectForm";
+
+/** `policies/test` is the path of the test, so a policy of this name could not be read. */
+export const RESERVED_POLICY_NAME = "test";
+
+export function RenameButton({ object: policy }: { object: SharedPolicy }): ReactNode {
+  const tenant = useTenant();
+  const changeSearch = useChangeSearch();
+  const [name, setName] = useState<string>();
+  const close = (): void => setName(undefined);
+  const follow = (renamed: SharedPolicy): void => {
+    close();
+    changeSearch({ policy: renamed.name }, { replace: true });
+  };
+  return (
+    <>
+      <Button needs="credentials:write" onClick={() => setName(policy.name)}>
+        Rename
+      </Button>
+      {name !== undefined && (
+        <Dialog title="Rename this policy" onClose={close}>
+          <Form
+            submit="Rename"
+            check={() => checkName(name, RESERVED_POLICY_NAME)}
+            send={(api) => api.renamePolicy(tenant.id, policy.name, { name }, APPLIED)}
+            done="The policy is renamed."
+            onDone={({ data }) => follow(data)}
+            onCancel={close}
+          >
+            <p className="text-muted">Credentials and other logins go on using it. Scripts that name it must change.</p>
+            <NameField value={name} onChange={setName} />
+          </Form>
+        </Dialog>
+      )}
+    </>
+  );
+}

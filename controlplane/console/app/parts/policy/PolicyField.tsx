@@ -1,0 +1,83 @@
+import type { ReactNode } from "react";
+import { useTenant } from "../../api/context";
+import { useRead } from "../../api/read";
+import { FieldGroup } from "../../ui/Field";
+import { SelectField } from "../../ui/fields";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Segments } from "../../ui/Segments";
+import { OWN_STATEMENTS_POINTER, type PolicyChoice } from "./choice";
+import { StatementList } from "./StatementList";
+import { StatementsField } from "./StatementsField";
+
+/** A tenant cannot have more, so one page has them all. */
+const POLICIES_MAX = 256;
+
+const SOURCES = [
+  { value: "shared", label: "Shared policy" },
+  { value: "own", label: "Own statements" },
+  { value: "none", label: "No policy" },
+] as const;
+
+interface Props<V> {
+  value: V;
+  onChange: (value: V) => void;
+}
+
+/** Chooses what the devices of a login may do. */
+export function PolicyField({ value, onChange }: Props<PolicyChoice>): ReactNode {
+  const hint =
+    value.source === "none" && "Without a policy, a device may publish and subscribe to all of the tenant's topics.";
+  return (
+    <div className="flex flex-col gap-3">
+      <FieldGroup label="What devices may do" hint={hint}>
+        <Segments
+          label="Source of the policy"
+          choices={SOURCES}
+          value={value.source}
+          onChange={(source) => onChange({ ...value, source })}
+        />
+      </FieldGroup>
+      {value.source === "shared" && (
+        <SharedPolicyField value={value.name} onChange={(name) => onChange({ ...value, name })} />
+      )}
+      {value.source === "own" && (
+        <StatementsField
+          pointer={OWN_STATEMENTS_POINTER}
+          value={value.statements}
+          onChange={(statements) => onChange({ ...value, statements })}
+        />
+      )}
+    </div>
+  );
+}
+
+function SharedPolicyField({ value, onChange }: Props<string>): ReactNode {
+  const { id } = useTenant();
+  const read = useRead(["listPolicies", id, "all"], (api, signal) =>
+    api.listPolicies(id, { limit: POLICIES_MAX, signal }).page(),
+  );
+  return (
+    <Loaded read={read} skeleton={<Skeleton className="h-14" />}>
+      {({ data: policies }) => {
+        const chosen = policies.find(({ name }) => name === value);
+        return (
+          <>
+            <SelectField
+              label="Policy"
+              pointer="/policy_name"
+              hint={policies.length === 0 && "This tenant has no shared policy yet. Create one on the page Policies."}
+              required
+              choices={[
+                { value: "", label: "Choose a policy" },
+                ...policies.map(({ name }) => ({ value: name, label: name })),
+              ]}
+              value={chosen?.name ?? ""}
+              onChange={onChange}
+            />
+            {chosen && <StatementList statements={chosen.statements} />}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}

@@ -1,0 +1,34 @@
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import { useTenant } from "../../api/context";
+import { None } from "../../ui/Facts";
+import { Mono } from "../../ui/Mono";
+import { Section } from "../../ui/Page";
+import type { HasPolicy } from "./choice";
+import { StatementList } from "./StatementList";
+
+/** The policy of a login in a few words, for a row. */
+export function PolicyName({ of: { policy, policy_name } }: { of: HasPolicy }): ReactNode {
+  if (policy_name) return <Mono text={policy_name} />;
+  return policy ? "Own statements" : <None>No policy</None>;
+}
+
+/** The policy of a login with its statements, for a panel. */
+export function PolicySection({ of: { policy, policy_name } }: { of: HasPolicy }): ReactNode {
+  const { slug: tenant } = useTenant();
+  const shared = policy_name && (
+    <>
+      These are the statements of the shared policy{" "}
+      <Link to="/tenants/$tenant/policies" params={{ tenant }} search={{ policy: policy_name }} className="link">
+        <Mono text={policy_name} wraps />
+      </Link>
+      .
+    </>
+  );
+  const none = "There is no policy, so a device may publish and subscribe to all of the tenant's topics.";
+  return (
+    <Section title="What devices may do" description={policy ? shared : none}>
+      {policy && <StatementList statements={policy.statements} />}
+    </Section>
+  );
+}

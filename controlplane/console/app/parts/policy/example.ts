@@ -1,0 +1,16 @@
+import type { Policy, PolicyAction } from "tessera-sdk";
+
+/** A topic for which a statement allows `action` to a device whose client identifier is its user name. */
+export function exampleTopic(
+  policy: Policy | null | undefined,
+  action: PolicyAction,
+  username: string,
+): string | undefined {
+  if (!policy) return "hello";
+  const statement = policy.statements.find(({ effect, actions }) => effect === "allow" && actions.includes(action));
+  const fill = (level: string): string => {
+    if (level === "{username}" || level === "{client_id}") return username;
+    return level === "+" || level === "#" ? "hello" : level;
+  };
+  return statement?.topics?.[0]?.split("/").map(fill).join("/");
+}

@@ -1,0 +1,152 @@
+import { APPLIED, button, deleteShown, dialog, field, save, shownSecret } from "./support/access";
+import { expectAccessible } from "./support/checks";
+import { expect, test } from "./support/fixtures";
+import { copiedBy, runInShell } from "./support/shell";
+
+const BCRYPT_HASH = "$2b$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
+
+test("a credential that the page creates connects, and is edited, rotated and deleted", async ({
+  page,
+  customer,
+  platform,
+  connect,
+}) => {
+  const { tenant } = customer;
+  const name = "a/b+ <i>007";
+  const logIn = (password: string, clientId: string) => connect({ username: `${tenant}.${name}`, password }, clientId);
+  const stored = async () => (await platform.getCredentialByQuery(tenant, name)).data;
+  await platform.putPolicy(tenant, "open", {
+    statements: [{ effect: "allow", actions: ["publish"], topics: ["up/#"] }],
+  });
+
+  await page.goto(customer.path(`credentials?new&username=${encodeURIComponent(name)}`));
+  const form = dialog(page, "New credential");
+  await form.getByRole("radio", { name: "Shared policy" }).check();
+  await form.getByRole("combobox", { name: "Policy" }).selectOption("open");
+  await button(form, "Add a label").click();
+  await field(form, "Label 1: name").fill("Site");
+  await field(form, "Label 1: value").fill("north");
+  await button(form, "Create credential").click();
+  await expect(field(form, "Label 1: name")).toHaveAttribute("aria-invalid", "true");
+  await expect(field(form, "Label 1: name")).toBeFocused();
+  await expectAccessible(page);
+  await field(form, "Label 1: name").fill("site");
+  await button(form, "Create credential").click();
+  const secret = await shownSecret(form);
+  await expect(form.getByText(/^mosquitto_pub/)).toContainText(secret);
+  const device = await logIn(secret, "pump");
+  await device.publishAsync("up/state", "on", { qos: 1, retain: true });
+  expect(await stored()).toMatchObject({ policy_name: "open", labels: { site: "north" } });
+
+  await button(form, "Done").click();
+  await page.getByRole("link", { name }).click();
+  const panel = dialog(page, `Credential ${name}`);
+  await expect(panel.getByRole("row", { name: "pump Online" })).toBeVisible();
+  await expect(page.getByText(secret)).toHaveCount(0);
+  await field(panel, "Topic").fill("down/state");
+  await button(panel, "Test").click();
+  await expect(panel.getByText("Denied", { exact: true })).toBeVisible();
+
+  await button(panel, "Rotate secret").click();
+  await page.getByRole("checkbox", { name: "Make the secret short" }).check();
+  await button(page, "Create secret").click();
+  const newSecret = await shownSecret(dialog(page, "The new secret"));
+  expect(newSecret).toHaveLength(32);
+  await logIn(newSecret, "second");
+  await button(page, "Done").click();
+
+  await panel.getByRole("link", { name: "Edit" }).click();
+  await panel.getByRole("radio", { name: "No policy" }).check();
+  await field(panel, "Label 1: name").fill("hall");
+  await panel.getByLabel("New password").fill("a chosen password");
+  await save(panel);
+  const edited = await stored();
+  expect([edited.policy ?? null, edited.labels, edited.secrets.length]).toEqual([null, { hall: "north" }, 2]);
+  await logIn("a chosen password", "third");
+
+  const retained = () => platform.listRetainedMessages(tenant).toArray();
+  expect(await retained()).toHaveLength(1);
+  await deleteShown(panel, name, (confirmation) => confirmation.getByRole("checkbox").check());
+  await expect.poll(() => device.connected).toBe(false);
+  await expect.poll(retained).toEqual([]);
+});
+
+test("the copied curl command creates the credential of the form", async ({ page, customer, platform, ready }) => {
+  const name = `O'Brien "$HOME" \`id\``;
+  await page.goto(customer.path("credentials?new"));
+  await field(page, "User name").fill(name);
+  await page.getByRole("radio", { name: /^Client certificate/ }).check();
+  await field(page, "Certificate").fill("ab".repeat(32));
+  await page.getByRole("radio", { name: "Own statements" }).check();
+  await button(page, "Read only").click();
+  const command = await copiedBy(button(page, "Copy as curl"));
+  expect(await platform.listCredentials(customer.tenant).toArray()).toEqual([]);
+
+  await runInShell(command, { env: { TESSERA_API_KEY: ready.platform_api_key } });
+  expect((await platform.getCredentialByQuery(customer.tenant, name)).data).toMatchObject({
+    secrets: [],
+    certificates: [{ fingerprint: "ab".repeat(32) }],
+    policy: { statements: [{ effect: "allow", actions: ["subscribe"], topics: ["#"] }] },
+  });
+  await button(page, "Create credential").click();
+  await expect(field(page, "User name")).toHaveAccessibleDescription(/taken/);
+});
+
+test("an import names what it refuses, and the filters find the rest", async ({ page, customer, connect }) => {
+  await connect(await customer.addCredential("gateway"), "gateway");
+  const credentials = [
+    { username: "pump-1", password_hash: BCRYPT_HASH, labels: { site: "north" } },
+    { username: "pump-2", password_hash: BCRYPT_HASH },
+    { username: "gateway", password_hash: BCRYPT_HASH },
+  ];
+  await page.goto(customer.path("credentials?import"));
+  const chooser = page.waitForEvent("filechooser");
+  await button(page, "Choose a file").click();
+  await (await chooser).setFiles({
+    name: "pumps.json",
+    mimeType: "application/json",
+    buffer: Buffer.from(JSON.stringify({ credentials })),
+  });
+  await expect(field(page, "Credentials as JSON")).toHaveValue(/pump-2/);
+  await button(page, "Import").click();
+  await expect(page.getByText("Imported 2 of 3 credentials")).toBeVisible();
+  await expect(page.getByRole("table", { name: "Refused entries" })).toContainText(/gateway.*taken/);
+  await button(page, "Done").click();
+
+  const names = page.getByRole("table", { name: "Credentials" }).getByRole("link");
+  await expect(names).toHaveText(["gateway", "pump-1", "pump-2"]);
+  await page.getByRole("radio", { name: "Online" }).click();
+  await expect(names).toHaveText(["gateway"]);
+  await page.getByRole("radio", { name: "All" }).click();
+  await page.getByRole("searchbox", { name: "User name begins with" }).fill("pump");
+  await expect(names).toHaveText(["pump-1", "pump-2"]);
+  await page.getByRole("searchbox", { name: "Label" }).fill("site=north");
+  await expect(names).toHaveText(["pump-1"]);
+});
+
+test("refused connections are grouped by cause, and lead to their mend", async ({
+  page,
+  customer,
+  platform,
+  connect,
+}) => {
+  const { tenant } = customer;
+  const login = await customer.addCredential("truck");
+  await platform.putBan(tenant, "floods", { usernames: ["truck"] }, APPLIED);
+  await Promise.all([
+    expect(connect(login, "truck-1")).rejects.toThrow(),
+    expect(connect(login, "truck-2")).rejects.toThrow(),
+    expect(connect({ username: `${tenant}.stranger`, password: "a password" }, "<b>1")).rejects.toThrow(),
+  ]);
+  await expect.poll(() => platform.listConnectAttempts(tenant).toArray()).toHaveLength(3);
+
+  await page.goto(customer.path("refusals"));
+  await expect(page.getByRole("heading", { level: 2 })).toHaveText(["Banned", "Unknown user name"]);
+  await expect(page.getByRole("table", { name: "Banned" }).getByRole("link")).toHaveCount(2);
+  await page.getByRole("link", { name: "stranger" }).click();
+  const panel = dialog(page, "Unknown user name");
+  await expect(panel).toContainText("There is no credential for stranger.");
+  await expect(panel).toContainText("<b>1");
+  await panel.getByRole("link", { name: "Create the credential" }).click();
+  await expect(field(page, "User name")).toHaveValue("stranger");
+});
