@@ -46,6 +46,10 @@ function describeProblem({ status, problem }: ApiError): Failure {
       advice: "An owner or an administrator can give you another role.",
     };
   }
+  if (problem.code === "cross_origin") {
+    const advice = "Open the console at the public URL of this installation, or use an API key.";
+    return { kind: "refused", title: "This does not work at this address", detail, advice };
+  }
   if (status === 404) return { kind: "missing", title: "This was not found", detail };
   if (status === 412) {
     const advice = "Reload the page to see their change, and then make yours again.";

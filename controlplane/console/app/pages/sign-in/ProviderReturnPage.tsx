@@ -1,6 +1,51 @@
-import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { useParams, useRouter, useSearch } from "@tanstack/react-router";
+import { type ReactNode, useState } from "react";
+import { ApiError } from "tessera-sdk";
+import { changeCaller } from "../../api/caller";
+import { ButtonLink } from "../../ui/Button";
+import { Notice } from "../../ui/Notice";
+import { Entrance, FailureNotice, Working } from "./Entrance";
+import { addressOfNext, takeNext } from "./next";
+import { useOnce } from "./once";
+
+/** The provider has sent the browser back without a code. Anybody can write such an address, so its text is not shown. */
+class NoCode extends Error {}
 
 export function ProviderReturnPage(): ReactNode {
-  return <Page title="ProviderReturnPage">PLACEHOLDER</Page>;
+  const { provider } = useParams({ from: "/login/oidc/$provider" });
+  const { code, state, error: refusal } = useSearch({ strict: false });
+  const { history } = useRouter();
+  const [next, setNext] = useState<string>();
+  const { error } = useOnce(async (api) => {
+    // The sign-in page always keeps one. Without it, a user has joined the provider to their account.
+    const kept = takeNext() ?? "/account";
+    setNext(kept);
+    if (!code || !state) {
+      const cause = refusal === "access_denied" ? "did not let you in, or you have cancelled" : "has not signed you in";
+      throw new NoCode(`The identity provider ${cause}.`);
+    }
+    await api.finishOidcSignIn({ provider, code, state });
+    await changeCaller();
+    history.replace(addressOfNext(kept));
+  });
+  if (!error) {
+    return (
+      <Entrance title="Signing you in">
+        <Working>Waiting for the identity provider.</Working>
+      </Entrance>
+    );
+  }
+  return (
+    <Entrance title="The sign-in did not finish">
+      {error instanceof NoCode ? <Notice tone="bad">{error.message}</Notice> : <FailureNotice error={error} />}
+      {error instanceof ApiError && error.code === "email_taken" && (
+        <p className="text-muted">
+          Sign in with your password. On the page of your account, you can then add this provider.
+        </p>
+      )}
+      <ButtonLink variant="primary" link={{ to: "/login", search: { next }, replace: true }}>
+        Go back
+      </ButtonLink>
+    </Entrance>
+  );
 }

@@ -1,6 +1,48 @@
-import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { type ReactNode, useState } from "react";
+import { useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { Loaded } from "../../ui/Loaded";
+import { Notice } from "../../ui/Notice";
+import { Address, BackToSignIn, Entrance } from "./Entrance";
+import { AddressField } from "./fields";
+import { MailSent } from "./MailSent";
+import { OriginNotice, useSignInOptions } from "./options";
 
 export function ResetPage(): ReactNode {
-  return <Page title="ResetPage">PLACEHOLDER</Page>;
+  const read = useSignInOptions();
+  const [draft, bind] = useDraft({ email: "" });
+  const [isSent, setIsSent] = useState(false);
+  if (isSent) {
+    return (
+      <MailSent onBack={() => setIsSent(false)}>
+        If <Address email={draft.email} /> has an account, a link is on its way. It works for an hour.
+      </MailSent>
+    );
+  }
+  return (
+    <Entrance
+      title="Reset your password"
+      description="You need a link with which you choose a new one."
+      footer={<BackToSignIn />}
+    >
+      <OriginNotice />
+      <Loaded read={read}>
+        {({ mail }) =>
+          mail ? (
+            <Form
+              send={(api) => api.requestPasswordReset(draft)}
+              onDone={() => setIsSent(true)}
+              submit="Mail me a link"
+              isForBrowser
+              changesNothing
+            >
+              <AddressField {...bind("email")} />
+            </Form>
+          ) : (
+            <Notice>This installation sends no mail. Ask one of its administrators for a link.</Notice>
+          )
+        }
+      </Loaded>
+    </Entrance>
+  );
 }

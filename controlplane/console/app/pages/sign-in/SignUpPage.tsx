@@ -1,6 +1,65 @@
-import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { type ReactNode, useState } from "react";
+import type { SignInOptions } from "tessera-sdk";
+import { useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { TextField } from "../../ui/fields";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Address, BackToSignIn, Entrance } from "./Entrance";
+import { AddressField } from "./fields";
+import { MailSent } from "./MailSent";
+import { OriginNotice, useSignInOptions } from "./options";
+import { Or, ProviderButtons } from "./ProviderButtons";
 
 export function SignUpPage(): ReactNode {
-  return <Page title="SignUpPage">PLACEHOLDER</Page>;
+  const read = useSignInOptions();
+  const [draft, bind] = useDraft({ email: "", organization: "" });
+  const [isSent, setIsSent] = useState(false);
+  const organization = draft.organization.trim() || undefined;
+  const footer = (
+    <p>
+      Do you have an account? <BackToSignIn>Sign in</BackToSignIn>
+    </p>
+  );
+  if (read.data?.sign_up === false) {
+    const description = "You need an invitation. An administrator of your organization can send you one.";
+    return <Entrance title="Sign-up is closed" {...{ description, footer }} />;
+  }
+  if (isSent) {
+    return (
+      <MailSent onBack={() => setIsSent(false)}>
+        A mail is on its way to <Address email={draft.email} />. Its link creates your account, and works for a day.
+      </MailSent>
+    );
+  }
+  const organizationField = (
+    <TextField label="Organization" isOptional autoComplete="organization" {...bind("organization")} />
+  );
+  const ways = ({ mail, providers }: SignInOptions): ReactNode => (
+    <>
+      {mail ? (
+        <Form
+          send={(api) => api.signUp({ email: draft.email, organization })}
+          onDone={() => setIsSent(true)}
+          submit="Sign up"
+          isForBrowser
+          changesNothing
+        >
+          <AddressField {...bind("email")} />
+          {organizationField}
+        </Form>
+      ) : (
+        organizationField
+      )}
+      {mail && providers.length > 0 && <Or />}
+      {providers.length > 0 && <ProviderButtons {...{ providers, organization }} />}
+    </>
+  );
+  return (
+    <Entrance title="Create your account" description="Your first device is connected in five minutes." footer={footer}>
+      <OriginNotice />
+      <Loaded read={read} skeleton={<Skeleton className="h-46" />}>
+        {ways}
+      </Loaded>
+    </Entrance>
+  );
 }

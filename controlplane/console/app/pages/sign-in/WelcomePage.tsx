@@ -1,6 +1,123 @@
+import { Link, Navigate, useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { Page } from "../../ui/Page";
+import { ApiError, type Membership, type Plan, type Tenant, type Tessera } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { useCaller } from "../../api/context";
+import { InvalidField } from "../../api/failure";
+import { useRead } from "../../api/read";
+import { formatNumber } from "../../format/numbers";
+import { visible } from "../../format/text";
+import { useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { RadioField, TextField } from "../../ui/fields";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Notice } from "../../ui/Notice";
+import { Entrance } from "./Entrance";
 
+/** An organization may choose from no more plans than a user can compare. */
+const PLANS_SHOWN_MAX = 20;
+
+/** An organization's first tenant, which is all that stands between a sign-up and the first device. */
 export function WelcomePage(): ReactNode {
-  return <Page title="WelcomePage">PLACEHOLDER</Page>;
+  const caller = useCaller();
+  const memberships = caller.kind === "user" ? caller.user.memberships : [];
+  const membership = memberships.find(({ scopes }) => scopes.includes("tenants:create"));
+  return membership ? <Welcome membership={membership} /> : <Navigate to="/" replace />;
+}
+
+interface Offer {
+  plan: Plan;
+  hasPrices: boolean;
+}
+
+function Welcome({ membership }: { membership: Membership }): ReactNode {
+  const { organization, slug, name } = membership;
+  const read = useRead(["firstTenantOffers", organization], (api, signal) => readOffers(api, organization, signal), {
+    isKept: false,
+  });
+  const toOrganization = { to: "/organizations/$organization", params: { organization: slug } } as const;
+  if (read.data === null) return <Navigate {...toOrganization} replace />;
+  return (
+    <Entrance
+      title="Create your first tenant"
+      description="A tenant is an MQTT broker of your own, with its devices, topics and limits."
+      footer={
+        <Link {...toOrganization} className="link wrap-anywhere">
+          Skip this, and go to {visible(name)}
+        </Link>
+      }
+    >
+      <Loaded read={read} skeleton={<Skeleton className="h-58" />}>
+        {(offers) =>
+          offers?.[0] ? (
+            <TenantForm {...{ membership, offers }} proposedPlan={offers[0].plan.slug} />
+          ) : (
+            <Notice tone="warn">Your organization may not create a tenant yet. Ask the operator to allow it.</Notice>
+          )
+        }
+      </Loaded>
+    </Entrance>
+  );
+}
+
+/** The plans to choose from, those without prices first. Gives `null` if the organization has a tenant. */
+async function readOffers(api: Tessera, organization: string, signal: AbortSignal): Promise<Offer[] | null> {
+  const [tenants, { data: limits }] = await Promise.all([
+    api.listTenants({ organization, limit: 1, signal }).page(),
+    api.getOrganizationLimits(organization, { signal }),
+  ]);
+  if (tenants.data.length > 0) return null;
+  if (limits.tenants === 0) return [];
+  const offers = await Promise.all(
+    limits.plans.slice(0, PLANS_SHOWN_MAX).map(async (slug) => {
+      const [plan, prices] = await Promise.all([api.getPlan(slug, { signal }), api.getPlanPrices(slug, { signal })]);
+      return { plan: plan.data, hasPrices: prices.data.prices != null };
+    }),
+  );
+  const rank = ({ plan, hasPrices }: Offer): number => (hasPrices ? 2 : plan.slug === "free" ? 0 : 1);
+  return offers.toSorted((one, other) => rank(one) - rank(other));
+}
+
+function TenantForm(props: { membership: Membership; offers: readonly Offer[]; proposedPlan: string }): ReactNode {
+  const { membership, offers, proposedPlan } = props;
+  const navigate = useNavigate();
+  const [draft, bind] = useDraft({ slug: membership.slug, plan: proposedPlan });
+  const create = async (api: Tessera): Promise<Tenant> => {
+    try {
+      return (await api.createTenant({ ...draft, organization: membership.organization }, APPLIED)).data;
+    } catch (error) {
+      if (!(error instanceof ApiError && error.code === "slug_taken")) throw error;
+      throw new InvalidField("/slug", "Somebody else has a tenant with this name. Choose another one.");
+    }
+  };
+  return (
+    <Form
+      send={create}
+      onDone={({ slug }) => navigate({ to: "/tenants/$tenant/start", params: { tenant: slug }, replace: true })}
+      submit="Create the tenant"
+      isForBrowser
+    >
+      <TextField
+        label="Name"
+        hint="Use a to z, digits and hyphens. The user names of your devices begin with it, and it cannot be changed."
+        isMono
+        autoFocus
+        {...bind("slug")}
+      />
+      <RadioField
+        label="Plan"
+        choices={offers.map((offer) => ({ value: offer.plan.slug, label: offer.plan.slug, hint: summaryOf(offer) }))}
+        {...bind("plan")}
+      />
+    </Form>
+  );
+}
+
+function summaryOf({ plan, hasPrices }: Offer): string {
+  const amount = (quota: string): string => {
+    const limit = plan.limits.find(({ name }) => name === quota)?.limit;
+    return limit == null ? "any number of" : formatNumber(limit);
+  };
+  const size = `It allows ${amount("connections")} connections and ${amount("publishes_per_second")} messages a second.`;
+  return hasPrices ? `${size} Its use is billed.` : size;
 }

@@ -1,0 +1,26 @@
+import { useLocation } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import type { SignInOptions } from "tessera-sdk";
+import { type Read, useRead } from "../../api/read";
+import { Mono } from "../../ui/Mono";
+import { Notice } from "../../ui/Notice";
+
+export function useSignInOptions(): Read<SignInOptions> {
+  return useRead(["getSignInOptions"], async (api, signal) => (await api.getSignInOptions({ signal })).data);
+}
+
+/** The API accepts a sign-in only from the origin of its public URL. `hash` is added to the link that leads there. */
+export function OriginNotice({ hash = "" }: { hash?: string }): ReactNode {
+  const publicUrl = useSignInOptions().data?.public_url;
+  const { pathname, searchStr } = useLocation();
+  if (!publicUrl || publicUrl === location.origin) return null;
+  return (
+    <Notice tone="warn" title="The console has another address">
+      People can sign in only at{" "}
+      <a href={`${publicUrl}/console${pathname}${searchStr}${hash}`} className="link">
+        <Mono text={publicUrl} wraps />
+      </a>
+      . Here, only an API key works.
+    </Notice>
+  );
+}

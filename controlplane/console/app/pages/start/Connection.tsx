@@ -1,0 +1,74 @@
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import type { Client, ConnectAttempt, CredentialWithSecret } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { needsNewSecret } from "../../parts/refusal/mends";
+import { RefusalMend } from "../../parts/refusal/RefusalMend";
+import { Mono } from "../../ui/Mono";
+import { NodesMissing } from "../../ui/NodesMissing";
+import { Notice } from "../../ui/Notice";
+import { Prose } from "../../ui/Prose";
+import { Time } from "../../ui/Time";
+import { NewSecretButton } from "./NewSecretButton";
+import { StatusLine } from "./Step";
+
+interface Props {
+  name: string;
+  client: Client | undefined;
+  hasConnected: boolean;
+  nodesMissing: number;
+  /** The browser plays the device, which would end if the user followed a link. */
+  isPlayed: boolean;
+}
+
+/** Whether the device is connected. */
+export function Connection({ name, client, hasConnected, nodesMissing, isPlayed }: Props): ReactNode {
+  const tenant = useTenant().slug;
+  const device = <Mono text={name} wraps />;
+  const link = client && !isPlayed && (
+    <Link to="/tenants/$tenant/client" params={{ tenant }} search={{ id: client.client_id }} className="link">
+      Show the client
+    </Link>
+  );
+  if (client?.online) {
+    return (
+      <StatusLine state="good">
+        {device} is connected from {client.address}, with MQTT {client.protocol}. {link}
+      </StatusLine>
+    );
+  }
+  return (
+    <>
+      {hasConnected ? (
+        <StatusLine state="idle">
+          {device} has logged in, but is offline now. {link}
+        </StatusLine>
+      ) : (
+        <StatusLine state="waiting">Waiting for {device}. Run its code.</StatusLine>
+      )}
+      <NodesMissing count={nodesMissing} consequence="the device may be connected all the same" />
+    </>
+  );
+}
+
+interface RefusalProps {
+  attempt: ConnectAttempt;
+  name: string;
+  onSecret: (credential: CredentialWithSecret) => void;
+}
+
+export function Refusal({ attempt, name, onSecret }: RefusalProps): ReactNode {
+  const isOwn = attempt.username === name;
+  const title = (
+    <>
+      {isOwn ? <Mono text={name} wraps /> : "A device"} was refused <Time at={attempt.last_at} />
+    </>
+  );
+  const mend =
+    isOwn && needsNewSecret(attempt) ? <NewSecretButton {...{ name, onSecret }} /> : <RefusalMend attempt={attempt} />;
+  return (
+    <Notice tone="bad" title={title} action={mend}>
+      <Prose text={attempt.explanation} />
+    </Notice>
+  );
+}

@@ -1,0 +1,181 @@
+import { type ReactNode, useState } from "react";
+import type { Credential, CredentialWithSecret, Endpoint, TenantSettings } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { useRead } from "../../api/read";
+import { useChangeSearch, useSearchParam } from "../../api/search";
+import { Button, ButtonLink } from "../../ui/Button";
+import { CodeBlock } from "../../ui/CodeBlock";
+import { Copyable } from "../../ui/Copy";
+import { Fact, Facts, None } from "../../ui/Facts";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Mono } from "../../ui/Mono";
+import { Notice } from "../../ui/Notice";
+import { Card } from "../../ui/Page";
+import { Prose } from "../../ui/Prose";
+import { Segments } from "../../ui/Segments";
+import { type Device, hasTls } from "./code/device";
+import { bestEndpoints, chooseEndpoint, isLoopback, LANGUAGES, type Language } from "./code/languages";
+import { commandTopic, helloTopic } from "./device";
+import { NewSecretButton } from "./NewSecretButton";
+
+const OTHER = { value: "other", label: "Other" };
+
+const TLS_CHOICES = [
+  { value: "on", label: "TLS" },
+  { value: "off", label: "No TLS" },
+];
+
+type Login = Omit<Device, "endpoint">;
+
+interface Props {
+  credential: Credential;
+  secret: string | undefined;
+  /** The user is not about to copy the code, so it is shown only on request. */
+  isFolded: boolean;
+  onSecret: (credential: CredentialWithSecret) => void;
+}
+
+/** The device's secret, inside code that works as it is. */
+export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): ReactNode {
+  const tenant = useTenant();
+  const name = credential.username;
+  const endpoints = useRead(["getEndpoints", tenant.id], (api, signal) => api.getEndpoints(tenant.id, { signal }));
+  const [isUnfolded, setIsUnfolded] = useState(false);
+  const isShown = isUnfolded || !isFolded;
+  const login = {
+    clientId: name,
+    username: credential.mqtt_username,
+    password: secret ?? "YOUR_SECRET",
+    helloTopic: helloTopic(name),
+    commandTopic: commandTopic(name),
+  };
+  return (
+    <>
+      <p className="text-muted">
+        <Mono text={name} wraps /> has a credential.{" "}
+        {secret
+          ? "Its secret is in the code. Copy it before you leave this page, because it is not shown again."
+          : "Its secret was shown only once. If you have lost it, create a new one; the last one stays valid too."}
+      </p>
+      <div className="flex flex-wrap gap-2 empty:hidden">
+        {!secret && <NewSecretButton {...{ name, onSecret }} />}
+        {isFolded && (
+          <Button isSmall aria-expanded={isUnfolded} onClick={() => setIsUnfolded(!isUnfolded)}>
+            {isUnfolded ? "Hide the code" : "Show the code"}
+          </Button>
+        )}
+      </div>
+      {isShown && (
+        <Loaded read={endpoints} skeleton={<Skeleton className="h-56" />}>
+          {({ data }) => <CodeChoice endpoints={data.data} login={login} />}
+        </Loaded>
+      )}
+      {!allowsCode(tenant.settings) && (
+        <Notice tone="warn" action={<SettingsLink />}>
+          The code uses MQTT 5, QoS 1 and a retained message. This tenant's settings do not allow all of that.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function allowsCode(settings: TenantSettings | undefined): boolean {
+  return (
+    settings?.protocol_versions !== "only_3" && settings?.maximum_qos !== "0" && settings?.retain_available !== "no"
+  );
+}
+
+function SettingsLink(): ReactNode {
+  return (
+    <ButtonLink isSmall link={{ to: "/tenants/$tenant/settings", params: { tenant: useTenant().slug } }}>
+      Show the settings
+    </ButtonLink>
+  );
+}
+
+function CodeChoice({ endpoints, login }: { endpoints: readonly Endpoint[]; login: Login }): ReactNode {
+  const [chosen] = useSearchParam("code");
+  const [tls] = useSearchParam("tls");
+  const changeSearch = useChangeSearch();
+  const languages = LANGUAGES.filter(({ canUse }) => endpoints.some(canUse));
+  const language = chosen === OTHER.value ? undefined : (languages.find(({ id }) => id === chosen) ?? languages[0]);
+  const usable = language ? endpoints.filter(language.canUse) : [];
+  const { secure, plain } = bestEndpoints(usable);
+  const endpoint = chooseEndpoint(usable, tls === undefined ? undefined : tls !== "off");
+  return (
+    <>
+      <div className="flex flex-wrap justify-between gap-2">
+        <Segments
+          label="Language"
+          choices={[...languages.map(({ id, title }) => ({ value: id, label: title })), OTHER]}
+          value={language?.id ?? OTHER.value}
+          onChange={(code) => changeSearch({ code }, { replace: true })}
+        />
+        {secure && plain && (
+          <Segments<string>
+            label="Encryption"
+            choices={TLS_CHOICES}
+            value={endpoint === secure ? "on" : "off"}
+            onChange={(tls) => changeSearch({ tls }, { replace: true })}
+          />
+        )}
+      </div>
+      {language && endpoint ? (
+        <Code language={language} device={{ ...login, endpoint }} />
+      ) : (
+        <LoginFacts {...{ endpoints, login }} />
+      )}
+    </>
+  );
+}
+
+function Code({ language, device }: { language: Language; device: Device }): ReactNode {
+  const { code, instruction, authorityVariable } = language;
+  const isSecure = hasTls(device.endpoint);
+  return (
+    <>
+      {/* The next step stays in sight. */}
+      <div className="[tab-size:4] [&_pre]:max-h-72">
+        <CodeBlock key={language.id} text={code(device)} what="the code" />
+      </div>
+      <p className="text-muted text-xs">
+        <Prose text={instruction} />{" "}
+        {isSecure && authorityVariable && (
+          <Prose
+            text={`If a private authority has signed the server's certificate, name its file in \`${authorityVariable}\`.`}
+          />
+        )}
+        {!isSecure && !isLoopback(device.endpoint) && "Without TLS, the network can read the secret."}
+      </p>
+    </>
+  );
+}
+
+function LoginFacts({ endpoints, login }: { endpoints: readonly Endpoint[]; login: Login }): ReactNode {
+  const values = {
+    "Client identifier": login.clientId,
+    "User name": login.username,
+    Password: login.password,
+    "Publish to": login.helloTopic,
+    "Subscribe to": login.commandTopic,
+  };
+  return (
+    <Card className="bg-canvas!">
+      <Facts>
+        <Fact name="Address">
+          {endpoints.length === 0 && <None>The operator has named none. Ask them where devices connect.</None>}
+          {endpoints.map(({ url }) => (
+            <div key={url} className="py-0.5 first:pt-0 last:pb-0">
+              <Copyable text={url} wraps />
+            </div>
+          ))}
+        </Fact>
+        {Object.entries(values).map(([name, value]) => (
+          <Fact key={name} name={name}>
+            <Copyable text={value} wraps />
+          </Fact>
+        ))}
+      </Facts>
+    </Card>
+  );
+}

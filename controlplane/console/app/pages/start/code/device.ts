@@ -1,0 +1,25 @@
+import type { Endpoint } from "tessera-sdk";
+
+/** What a device's code is made from. Each value must be quoted for the language. */
+export interface Device {
+  endpoint: Endpoint;
+  clientId: string;
+  username: string;
+  password: string;
+  helloTopic: string;
+  commandTopic: string;
+}
+
+/** A string literal of JSON is also one of Python, JavaScript and Go. */
+export function quoted(text: string): string {
+  return JSON.stringify(text);
+}
+
+export function hasTls({ scheme }: Endpoint): boolean {
+  return scheme === "mqtts" || scheme === "wss";
+}
+
+/** An IPv6 address has brackets only in a URL. */
+export function bareHost({ host }: Endpoint): string {
+  return host.replace(/^\[(.*)\]$/, "$1");
+}

@@ -1,0 +1,55 @@
+import type { Client, ConnectAttempt, Credential } from "tessera-sdk";
+
+/** Marks the credentials of this page, so that it finds the last one again. */
+export const LABEL = { name: "created-with", value: "get-started" };
+
+/** The name is also the client identifier, which has at most so many bytes. */
+const NAME_BYTES_MAX = 256;
+
+/** The device retains its greeting. So the page finds it, whether it was sent just now or while the page was closed. */
+export function helloTopic(name: string): string {
+  return `devices/${name}/hello`;
+}
+
+export function commandTopic(name: string): string {
+  return `devices/${name}/commands`;
+}
+
+/** Says why a user name cannot also be a client identifier and a level of a topic. */
+export function nameFault(name: string): string | undefined {
+  if (/[/+#]/.test(name)) return "The name becomes a level of a topic, so it cannot have /, + or #.";
+  if (new TextEncoder().encode(name).length > NAME_BYTES_MAX) return `A name has at most ${NAME_BYTES_MAX} bytes.`;
+  return undefined;
+}
+
+export function proposeName(taken: readonly string[]): string {
+  let number = 1;
+  while (taken.includes(`sensor-${number}`)) number++;
+  return `sensor-${number}`;
+}
+
+/** The client that stands for the device, of those with its user name. */
+export function chooseClient(clients: readonly Client[], name: string): Client | undefined {
+  // A node publishes HTTP requests on such connections of its own, and they outlast the request.
+  const devices = clients.filter(({ client_id }) => !client_id.startsWith("$http-"));
+  const ranked = [...devices.filter(({ client_id }) => client_id === name), ...devices];
+  return ranked.find(({ online }) => online) ?? ranked[0];
+}
+
+/**
+ * The refusal that keeps the device out now, if there is one. A change of the credential may have mended earlier ones.
+ *
+ * @param attempts The newest first.
+ * @param seenAt When the device is last known to have got in.
+ */
+export function currentRefusal(
+  attempts: readonly ConnectAttempt[],
+  { username, updated_at }: Pick<Credential, "username" | "updated_at">,
+  seenAt: readonly string[],
+): ConnectAttempt | undefined {
+  const since = Math.max(...[updated_at, ...seenAt].map((moment) => Date.parse(moment)));
+  const recent = attempts.filter(({ last_at }) => Date.parse(last_at) >= since);
+  const own = recent.find((attempt) => attempt.username === username || attempt.client_id === username);
+  // Until the device has got in once, a user name that nobody has is most likely its own, mistyped.
+  return own ?? (seenAt.length === 0 ? recent.find(({ cause }) => cause === "unknown_user") : undefined);
+}

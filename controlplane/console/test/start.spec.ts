@@ -1,0 +1,169 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import type { Page } from "@playwright/test";
+import type { Tessera } from "tessera-sdk";
+import { expectAccessible } from "./support/checks";
+import { test as base, expect, PASSWORD, uniqueName } from "./support/fixtures";
+import { mailedLink } from "./support/mail";
+
+/** Each of these characters ends or changes a string in one of the languages. */
+const AWKWARD_NAME = `o'neil "$(id)" \\n:<b> שלום🙂`;
+
+interface Program {
+  output: () => string;
+  exited: Promise<unknown>;
+}
+
+const test = base.extend<{ run: (program: string, ...words: string[]) => Program }>({
+  /** Runs a device's program until the test ends. */
+  // biome-ignore lint/correctness/noEmptyPattern: Playwright reads from this pattern which fixtures are needed
+  run: async ({}, use) => {
+    const children: ChildProcess[] = [];
+    await use((program, ...words) => {
+      // In a process group of its own, the programs of a shell end with it.
+      const child = spawn(program, words, { detached: true, stdio: ["ignore", "pipe", "pipe"] });
+      children.push(child);
+      let output = "";
+      for (const stream of [child.stdout, child.stderr])
+        stream.setEncoding("utf8").on("data", (text) => (output += text));
+      return { output: () => output, exited: once(child, "close") };
+    });
+    for (const { pid, exitCode } of children) if (pid && exitCode === null) process.kill(-pid);
+  },
+});
+
+function step(page: Page, title: string) {
+  return page.getByRole("listitem", { name: title });
+}
+
+function code(page: Page) {
+  return step(page, "Create a device").locator("pre");
+}
+
+async function codeIn(page: Page, language: string, mark: string) {
+  await page.getByRole("radio", { name: language }).click();
+  await expect(code(page)).toContainText(mark);
+  return code(page).innerText();
+}
+
+async function expectSubscriber(platform: Tessera, tenant: string, name: string) {
+  await expect.poll(async () => (await platform.getReceivers(tenant, `devices/${name}/commands`)).data.online).toBe(1);
+}
+
+test("the first five minutes lead from sign-up to a message and one back", async ({ page, platform, run }) => {
+  const tenant = uniqueName("initech");
+  const email = `${tenant}@example.com`;
+  await platform.putSignUpSettings({ enabled: true, plan: "free" });
+  try {
+    await page.goto("/console/");
+    await page.getByRole("link", { name: "Create an account" }).click();
+    await page.getByLabel("Organization").fill(tenant);
+    await page.getByLabel("Mail address").fill(email);
+    await page.getByRole("button", { name: "Sign up" }).click();
+    await expect(page.getByRole("heading", { name: "Check your mail" })).toBeVisible();
+    await page.goto(await mailedLink(email));
+    await page.getByLabel("Your name").fill("Ada Lovelace");
+    await page.getByLabel("New password").fill(PASSWORD);
+    await page.getByRole("button", { name: "Create the account" }).click();
+    await expect(page.getByRole("radio", { name: "free" })).toBeChecked();
+  } finally {
+    await platform.putSignUpSettings({ enabled: false });
+  }
+  await page.getByRole("button", { name: "Create the tenant" }).click();
+  await expect(page).toHaveURL(`/console/tenants/${tenant}/start`);
+
+  await page.getByRole("button", { name: "Create the device" }).click();
+  await expect(step(page, "Connect it")).toContainText("Waiting for sensor-1");
+  const first = await code(page).innerText();
+  await run("sh", "-c", first.replaceAll(/tsd_\w+/g, "mistyped")).exited;
+  const refusal = step(page, "Connect it").getByRole("alert");
+  await expect(refusal).toContainText("The password is wrong");
+  await expectAccessible(page);
+  await refusal.getByRole("button", { name: "Create a new secret" }).click();
+  await expect(refusal).toBeHidden();
+  const mended = await code(page).innerText();
+  expect(mended).not.toBe(first);
+
+  const device = run("sh", "-c", mended);
+  await expect(step(page, "Connect it (done)")).toContainText("sensor-1 is connected");
+  await expect(step(page, "Exchange messages (done)")).toContainText("Hello from mosquitto");
+  await expectSubscriber(platform, tenant, "sensor-1");
+  await page.getByLabel("Your message").fill("open the valve");
+  await page.getByRole("button", { name: "Send one back" }).click();
+  await expect.poll(device.output).toBe("devices/sensor-1/commands open the valve\n");
+  await expect(page.getByRole("heading", { name: "Where to go next" })).toBeVisible();
+  await expectAccessible(page);
+
+  expect(await page.evaluate(() => JSON.stringify([location, localStorage, sessionStorage]))).not.toContain("tsd_");
+  await page.goto(`/console/tenants/${tenant}/start`);
+  await expect(step(page, "Exchange messages (done)")).toContainText("Hello from mosquitto");
+  await page.getByRole("button", { name: "Show the code" }).click();
+  await expect(code(page)).toContainText("YOUR_SECRET");
+  await page.getByRole("button", { name: "Create a new secret" }).click();
+  await expect(code(page)).toContainText("tsd_");
+});
+
+test("the browser plays the device", async ({ page, customer, platform }) => {
+  await customer.addCredential("sensor-1");
+  await page.goto(customer.path("start"));
+  await expect(page.getByLabel("Name of the device")).toHaveValue("sensor-2");
+  await page.getByRole("button", { name: "Try it here" }).click();
+  await expect(step(page, "Exchange messages (done)")).toContainText("Hello from the browser");
+  await page.getByRole("button", { name: "Send one back" }).click();
+  await expect(page.getByRole("log")).toContainText("received: Hello from the console");
+
+  await page.getByRole("button", { name: "Stop" }).click();
+  await expect(step(page, "Connect it (done)")).toContainText("is offline now");
+
+  await page.reload();
+  await page.getByRole("button", { name: "Try it here" }).click();
+  await expect(page.getByRole("log")).toContainText("published to devices/sensor-2/hello");
+  expect((await platform.getCredential(customer.tenant, "sensor-2")).data.secrets).toHaveLength(2);
+});
+
+test("the code quotes any name, and a message is found that came while the page was closed", async ({
+  page,
+  customer,
+  platform,
+  run,
+}) => {
+  await page.goto(customer.path("start"));
+  await page.getByLabel("Name of the device").fill("a/b");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("alert")).toContainText("a level of a topic");
+  await page.getByLabel("Name of the device").fill(AWKWARD_NAME);
+  await page.keyboard.press("Enter");
+  const curl = await codeIn(page, "curl", "Hello from curl");
+  const node = await codeIn(page, "Node.js", "Hello from Node.js");
+
+  const address = page.url();
+  await page.goto("about:blank");
+  await run("sh", "-c", curl).exited;
+  await page.goto(address);
+  await expect(step(page, "Exchange messages (done)")).toContainText("Hello from curl");
+  await page.getByRole("button", { name: "Send one back" }).click();
+  await expect(page.getByText("Nobody subscribes to this topic")).toBeVisible();
+
+  const device = run(process.execPath, "--input-type=module", "--eval", node);
+  await expect(step(page, "Exchange messages")).toContainText("Hello from Node.js");
+  await expect(step(page, "Connect it")).toContainText(`${AWKWARD_NAME} is connected`);
+  await expectSubscriber(platform, customer.tenant, AWKWARD_NAME);
+  await page.getByRole("button", { name: "Send one back" }).click();
+  await expect.poll(device.output).toContain("received: Hello from the console");
+});
+
+test("a client with an identifier and a topic of its own ticks the steps off", async ({ page, customer, connect }) => {
+  const login = await customer.addCredential("meter");
+  await page.goto(customer.path("start?device=meter"));
+  await expect(connect({ username: `${customer.tenant}.metre`, password: "mistyped" }, "007")).rejects.toThrow();
+  await expect(step(page, "Connect it").getByRole("link", { name: "Create the credential" })).toBeVisible();
+
+  const device = await connect(login, "007");
+  await expect(step(page, "Connect it (done)")).toContainText("meter is connected");
+  await expect(page.getByRole("alert")).toBeHidden();
+  // The page sees such a message only once its trace runs.
+  await expect(async () => {
+    await device.publishAsync("readings/7", "21.5 kWh", { qos: 1 });
+    expect(await step(page, "Exchange messages").innerText()).toContain("21.5 kWh");
+  }).toPass({ intervals: [250] });
+});
