@@ -21,6 +21,8 @@ mod stored;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use self::in_memory::InMemory;
 use self::stored::Stored;
 use super::{DeliveryError, Publication, Walk, route};
@@ -76,15 +78,12 @@ impl Walk<'_> {
             Spread::AtRandom => self.draw(members),
             Spread::ByPublisher => 0,
         };
-        for wanted in [Readiness::Ready, Readiness::Busy, Readiness::Absent] {
-            for step in 0..len {
-                let at = first.wrapping_add(step) % len;
-                let readiness = self.readiness(group.spread, members, at);
-                if readiness == wanted && members.give(self, at, readiness) {
-                    return;
-                }
-            }
-        }
+        offer(
+            self,
+            (first, len),
+            |walk, at| walk.readiness(group.spread, members, at),
+            |walk, at, readiness| members.give(walk, at, readiness),
+        );
     }
 
     /// Any member that is ready. Simply taking the next one after a busy one would favour it.
@@ -102,6 +101,35 @@ impl Walk<'_> {
             Some(false) if spread == Spread::ByPublisher => Readiness::Ready,
             Some(false) => Readiness::Busy,
             None => Readiness::Absent,
+        }
+    }
+}
+
+/// Offers a message to `len` members, from `first` on, until one takes it.
+///
+/// Each member's readiness is read once, because other threads change it. A search for one readiness after the other
+/// could miss every member, and the message would be lost.
+fn offer<W>(
+    walk: &mut W,
+    (first, len): (usize, usize),
+    readiness_of: impl Fn(&W, usize) -> Readiness,
+    give: impl Fn(&mut W, usize, Readiness) -> bool,
+) {
+    let mut not_ready = SmallVec::<[(usize, Readiness); 8]>::new();
+    for step in 0..len {
+        let at = first.wrapping_add(step) % len;
+        let readiness = readiness_of(walk, at);
+        if readiness != Readiness::Ready {
+            not_ready.push((at, readiness));
+        } else if give(walk, at, readiness) {
+            return;
+        }
+    }
+    for wanted in [Readiness::Busy, Readiness::Absent] {
+        for &(at, readiness) in &not_ready {
+            if readiness == wanted && give(walk, at, readiness) {
+                return;
+            }
         }
     }
 }
@@ -124,4 +152,47 @@ pub(super) fn give_to_group<'a>(
         }
         Ok(())
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::Readiness::{Absent, Busy, Ready};
+    use super::*;
+
+    #[test]
+    fn a_member_gets_the_message_once_however_its_readiness_changes_meanwhile() {
+        let all = [Ready, Busy, Absent];
+        for number in 0..27 {
+            let answers = [all[number % 3], all[number / 3 % 3], all[number / 9]];
+            let asked = Cell::new(0);
+            let readiness_of = |_: &u32, _| answers[asked.replace(asked.get() + 1)];
+            let mut copies = 0;
+            offer(&mut copies, (0, 1), readiness_of, |copies, _, _| {
+                *copies += 1;
+                true
+            });
+            assert_eq!(copies, 1, "{answers:?}");
+        }
+    }
+
+    #[test]
+    fn the_next_member_that_can_have_the_message_earliest_gets_it() {
+        // The members, the one that is gone, and the one that gets the message. It is the turn of member 1.
+        for (members, gone, expected) in [
+            ([Ready, Busy, Ready], None, 2),
+            ([Ready, Busy, Ready], Some(2), 0),
+            ([Busy, Absent, Absent], None, 0),
+            ([Absent, Ready, Absent], Some(1), 2),
+        ] {
+            let mut receiver = None;
+            let readiness_of = |_: &Option<usize>, at: usize| members[at];
+            offer(&mut receiver, (1, 3), readiness_of, |receiver, at, _| {
+                *receiver = Some(at).filter(|_| gone != Some(at));
+                receiver.is_some()
+            });
+            assert_eq!(receiver, Some(expected), "{members:?}");
+        }
+    }
 }
