@@ -134,7 +134,7 @@ test("the page says what works without a public URL, and under another one", asy
   );
 });
 
-test("a customer's own provider signs a newcomer in", async ({ page, context, customer, platform, baseURL = "" }) => {
+test("a customer's own provider signs a newcomer in", async ({ page, context, customer, platform, baseURL }) => {
   await context.clearCookies();
   const [name, email] = [uniqueName("sso"), `${uniqueName("grace")}@example.com`];
   const provider = await startProvider(email, baseURL);
@@ -158,13 +158,7 @@ test("a customer's own provider signs a newcomer in", async ({ page, context, cu
   }
 });
 
-test("a provider that was added to an account signs it in", async ({
-  page,
-  customer,
-  platform,
-  ready,
-  baseURL = "",
-}) => {
+test("a provider that was added to an account signs it in", async ({ page, customer, platform, ready, baseURL }) => {
   const name = uniqueName("sso");
   const provider = await startProvider(customer.email, baseURL);
   await platform.putIdentityProvider(name, { issuer: provider.url, ...CLIENT });

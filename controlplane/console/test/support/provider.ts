@@ -19,7 +19,7 @@ export async function serve(listener: RequestListener) {
  *
  * @param consoleUrl The browser is sent back to this origin, which may be a proxy in front of the public URL.
  */
-export async function startProvider(email: string, consoleUrl: string) {
+export async function startProvider(email: string, consoleUrl: string | undefined) {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const authorizations = new Map<string, URLSearchParams>();
 
