@@ -1,6 +1,75 @@
-import type { ReactNode } from "react";
+import { Lock, Plus, RotateCw, Trash2 } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { cache } from "../../api/cache";
+import { useHasScope } from "../../api/context";
+import { searchLink, useSearchParam } from "../../api/search";
+import { Button, ButtonLink } from "../../ui/Button";
+import { Empty } from "../../ui/Empty";
 import { Page } from "../../ui/Page";
+import { Tabs } from "../../ui/Tabs";
+import { PurgeDialog } from "./PurgeDialog";
+import { EditRetainedPanel, NewRetainedPanel } from "./RetainedForm";
+import { RetainedList } from "./RetainedList";
+import { TopicBrowser } from "./TopicBrowser";
+
+const TITLE = "Retained messages";
+const DESCRIPTION = "A topic can keep one message, which every new subscriber gets at once.";
 
 export function RetainedPage(): ReactNode {
-  return <Page title="RetainedPage">PLACEHOLDER</Page>;
+  const mayRead = useHasScope("messages:read");
+  const [filter = ""] = useSearchParam("filter");
+  if (!mayRead) {
+    return (
+      <Page title={TITLE} description={DESCRIPTION}>
+        <Empty icon={Lock} title="Your role does not allow this">
+          Payloads need the scope messages:read. An owner or an administrator can give you another role.
+        </Empty>
+      </Page>
+    );
+  }
+  const actions = (
+    <>
+      <RefreshButton />
+      <ButtonLink icon={Trash2} needs="messages:write" link={searchLink({ purge: filter })}>
+        Purge
+      </ButtonLink>
+      <ButtonLink variant="primary" icon={Plus} needs="messages:write" link={searchLink({ new: "" })}>
+        Set a message
+      </ButtonLink>
+    </>
+  );
+  return (
+    <Page title={TITLE} description={DESCRIPTION} actions={actions}>
+      <Tabs
+        label="Views of the retained messages"
+        tabs={[
+          { id: "tree", title: "Topic tree", content: <TopicBrowser /> },
+          { id: "list", title: "List", content: <RetainedList /> },
+        ]}
+      />
+      <Changes />
+    </Page>
+  );
+}
+
+/** The page does not read again by itself, since each open level of the tree is a request. */
+function RefreshButton(): ReactNode {
+  const [isBusy, setIsBusy] = useState(false);
+  const refresh = async (): Promise<void> => {
+    setIsBusy(true);
+    await cache.invalidateQueries();
+    setIsBusy(false);
+  };
+  return <Button variant="quiet" icon={RotateCw} isBusy={isBusy} aria-label="Refresh" onClick={refresh} />;
+}
+
+/** The form that the address opens. */
+function Changes(): ReactNode {
+  const [newTopic] = useSearchParam("new");
+  const [editedTopic] = useSearchParam("edit");
+  const [purgeFilter] = useSearchParam("purge");
+  if (!useHasScope("messages:write")) return null;
+  if (newTopic !== undefined) return <NewRetainedPanel topic={newTopic} />;
+  if (editedTopic !== undefined) return <EditRetainedPanel topic={editedTopic} />;
+  return purgeFilter !== undefined && <PurgeDialog initialFilter={purgeFilter} />;
 }

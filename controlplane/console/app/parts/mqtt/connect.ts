@@ -1,6 +1,6 @@
 import type { IClientOptions, MqttClient } from "mqtt";
 import { type Endpoint, type Login, mqttOptions } from "tessera-sdk";
-import { MqttRefusal, withReason } from "./reasons";
+import { isFailure, MqttRefusal } from "./reasons";
 
 const CONNECT_TIMEOUT_MS = 20_000;
 
@@ -55,7 +55,13 @@ export async function connectMqtt(
 function failureToConnect(client: MqttClient): Promise<Error | undefined> {
   return new Promise((resolve) => {
     client.once("connect", () => resolve(undefined));
-    client.once("error", (error) => resolve(withReason(error)));
+    // The error that follows a refusal lacks its Reason String.
+    client.once("packetreceive", (packet) => {
+      if (packet.cmd !== "connack") return;
+      const { reasonCode = 0, properties } = packet;
+      if (isFailure(reasonCode)) resolve(new MqttRefusal(reasonCode, properties?.reasonString));
+    });
+    client.once("error", resolve);
     client.once("close", () => resolve(new Error("the connection has closed")));
   });
 }

@@ -1,3 +1,5 @@
+import { sentence, visible } from "../../format/text";
+
 /** What the reason codes of MQTT 5 mean, whichever packet has them. */
 const REASONS: ReadonlyMap<number, string> = new Map([
   [0x00, "The server has ended the connection"],
@@ -8,7 +10,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
   [0x84, "The server does not speak this version of MQTT"],
   [0x85, "The client identifier is not valid, or its session belongs to another login"],
   [0x86, "The user name or the password is wrong"],
-  [0x87, "This login is not allowed to do that"],
+  [0x87, "The server does not allow this"],
   [0x88, "The server is not available"],
   [0x89, "The server is busy"],
   [0x8a, "This client is banned"],
@@ -48,13 +50,20 @@ export function describeReason(code: number): string {
 export class MqttRefusal extends Error {
   readonly code: number;
 
-  constructor(code: number) {
-    super(describeReason(code));
+  /** @param detail The packet's Reason String. */
+  constructor(code: number, detail?: string) {
+    super(detail ? `${describeReason(code)} ${sentence(visible(detail))}` : describeReason(code));
     this.code = code;
   }
 }
 
+/** Whether a reason code tells of a failure. */
+export function isFailure(code: number): boolean {
+  return code >= 0x80;
+}
+
 /** Puts an error of MQTT.js into words, if it has a reason code. */
 export function withReason(error: Error): Error {
+  if (error instanceof MqttRefusal) return error;
   return "code" in error && typeof error.code === "number" ? new MqttRefusal(error.code) : error;
 }

@@ -50,3 +50,7 @@ export function hexDump(bytes: Uint8Array): string {
   }
   return lines.join("\n");
 }
+
+export function base64Of(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+}

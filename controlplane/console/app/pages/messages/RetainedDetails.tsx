@@ -1,0 +1,70 @@
+import { Download, Pencil } from "lucide-react";
+import { type ReactNode, useMemo } from "react";
+import type { StoredMessage } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { searchLink } from "../../api/search";
+import { visible } from "../../format/text";
+import { PropertyFacts } from "../../parts/message/PropertyFacts";
+import { payloadFileName } from "../../parts/payload/fileName";
+import { Payload } from "../../parts/payload/Payload";
+import { ButtonLink } from "../../ui/Button";
+import { ConfirmButton } from "../../ui/ConfirmButton";
+import { saveFile } from "../../ui/DownloadButton";
+import { Fact, Facts } from "../../ui/Facts";
+import { Toolbar } from "../../ui/Page";
+import { Time } from "../../ui/Time";
+import { WriteButton } from "../../ui/WriteButton";
+import { messageOfStored, readPayload } from "./retained";
+
+export function RetainedDetails({ stored, onRemoved }: { stored: StoredMessage; onRemoved?: () => void }): ReactNode {
+  const { id, slug } = useTenant();
+  const { topic, payload, properties } = useMemo(() => messageOfStored(stored, Date.now()), [stored]);
+  const target = { params: { tenant: slug }, search: { topic } };
+  const download = (
+    <WriteButton
+      isSmall
+      icon={Download}
+      changesNothing
+      send={(api) => readPayload(api, id, topic)}
+      onDone={(whole) => saveFile(payloadFileName(topic), whole)}
+    >
+      Download
+    </WriteButton>
+  );
+  return (
+    <>
+      <Payload key={topic} bytes={payload} size={stored.size} contentType={stored.content_type} action={download} />
+      <Facts>
+        <Fact name="Stored">
+          <Time at={stored.stored_at} />
+        </Fact>
+        <Fact name="Expires">
+          <Time at={stored.expires_at} />
+        </Fact>
+        <Fact name="QoS">{stored.qos}</Fact>
+        <PropertyFacts properties={properties} />
+        {stored.properties_omitted && <Fact name="Properties">They are too large to be shown here.</Fact>}
+      </Facts>
+      <Toolbar>
+        <ButtonLink icon={Pencil} needs="messages:write" link={searchLink({ edit: topic })}>
+          Edit
+        </ButtonLink>
+        <ButtonLink link={{ to: "/tenants/$tenant/receivers", ...target }}>Receivers</ButtonLink>
+        <ButtonLink link={{ to: "/tenants/$tenant/workbench", ...target }}>Open in the workbench</ButtonLink>
+        <span className="ml-auto">
+          <ConfirmButton
+            label="Remove"
+            title="Remove this retained message?"
+            name={visible(topic)}
+            needs="messages:write"
+            send={(api) => api.deleteRetainedMessage(id, topic)}
+            done="The retained message is removed."
+            onDone={onRemoved}
+          >
+            <p>Its payload is lost for good. Present subscribers of the topic get an empty message.</p>
+          </ConfirmButton>
+        </span>
+      </Toolbar>
+    </>
+  );
+}

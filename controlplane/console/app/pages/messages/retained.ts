@@ -1,0 +1,63 @@
+import type { RetainedMessagePut, StoredMessage, Tessera } from "tessera-sdk";
+import { InvalidField, unlessMissing } from "../../api/failure";
+import { type Read, useRead } from "../../api/read";
+import { type Message, qosOf } from "../../parts/message/message";
+import { base64Of, bytesOf, printableOf } from "../../parts/payload/bytes";
+
+/** Reads the start of a topic's retained message, which is `null` if it has none. */
+export function useRetainedMessage(tenant: string, topic: string): Read<StoredMessage | null> {
+  return useRead(["getRetainedMessage", tenant, topic], async (api, signal) => {
+    // The level before the slash of `/a` is empty, and no topic by itself.
+    if (topic === "") return null;
+    return (await unlessMissing(api.getRetainedMessage(tenant, topic, { signal })))?.data ?? null;
+  });
+}
+
+/** Reads a whole payload, part by part. */
+export async function readPayload(api: Tessera, tenant: string, topic: string): Promise<Blob> {
+  let { data: part } = await api.getRetainedMessage(tenant, topic);
+  const { version } = part;
+  const parts = [new Uint8Array(bytesOf(part))];
+  while (part.next_offset) {
+    part = (await api.getRetainedMessage(tenant, topic, { offset: part.next_offset })).data;
+    if (part.version !== version) throw new Error("The message was replaced during the download. Try again.");
+    parts.push(new Uint8Array(bytesOf(part)));
+  }
+  return new Blob(parts);
+}
+
+/** Its expiry is the time that is left at `now`, so that an edit does not prolong it. */
+export function messageOfStored(stored: StoredMessage, now: number): Message {
+  const { correlation_data: payload, correlation_data_base64: payload_base64, expires_at } = stored;
+  const hasCorrelationData = payload !== undefined || payload_base64 !== undefined;
+  return {
+    topic: stored.topic,
+    payload: bytesOf(stored),
+    qos: qosOf(stored.qos),
+    retain: true,
+    properties: {
+      contentType: stored.content_type,
+      responseTopic: stored.response_topic,
+      correlationData: hasCorrelationData ? bytesOf({ payload, payload_base64 }) : undefined,
+      isUtf8: stored.payload_is_utf8,
+      expirySeconds: expires_at ? Math.max(1, Math.round((Date.parse(expires_at) - now) / 1000)) : undefined,
+      userProperties: stored.user_properties,
+    },
+  };
+}
+
+export function putOf({ payload, qos, properties }: Message): RetainedMessagePut {
+  if (payload.length === 0) throw new InvalidField("/payload", "A retained message cannot be empty.");
+  const { correlationData, userProperties } = properties;
+  const text = printableOf(payload);
+  return {
+    ...(text === undefined ? { payload_base64: base64Of(payload) } : { payload: text }),
+    qos,
+    content_type: properties.contentType,
+    response_topic: properties.responseTopic,
+    correlation_data_base64: correlationData && base64Of(correlationData),
+    payload_is_utf8: properties.isUtf8,
+    expiry_seconds: properties.expirySeconds,
+    user_properties: userProperties && [...userProperties],
+  };
+}

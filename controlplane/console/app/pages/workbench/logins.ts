@@ -1,0 +1,55 @@
+import type { Login, Token } from "tessera-sdk";
+import { currentClient } from "../../api/client";
+
+const TOKEN_SECONDS = 15 * 60;
+
+/** This leaves time to try again, also in a hidden tab, whose timers may be a minute late. */
+const RENEWED_AFTER_MS = (TOKEN_SECONDS - 3 * 60) * 1000;
+
+/** A login, and when it must be replaced, by the browser's clock. */
+export interface Lease {
+  login: Login;
+  renewsAt?: number;
+}
+
+/** Who the workbench is to the server. */
+export interface Identity {
+  clientId: string;
+  /** The user name of a device's login. Without one, the workbench uses tokens. */
+  username?: string;
+  lease: () => Promise<Lease>;
+}
+
+export function randomHex(): string {
+  const [number = 0] = crypto.getRandomValues(new Uint32Array(1));
+  return number.toString(16).padStart(8, "0");
+}
+
+export function newClientId(): string {
+  return `workbench-${randomHex()}`;
+}
+
+export function deviceIdentity(username: string, password: string, clientId: string): Identity {
+  return { clientId, username, lease: () => Promise.resolve({ login: { username, password } }) };
+}
+
+/** A token is used until its renewal, so that a reconnection does not depend on the API. */
+export function tokenIdentity(tenant: string): Identity {
+  let last: Required<Lease> | undefined;
+  const lease = async (): Promise<Lease> => {
+    if (last && Date.now() < last.renewsAt) return last;
+    const renewsAt = Date.now() + RENEWED_AFTER_MS;
+    last = { login: await createToken(tenant), renewsAt };
+    return last;
+  };
+  return { clientId: newClientId(), lease };
+}
+
+async function createToken(tenant: string): Promise<Token> {
+  const { data } = await currentClient().createToken(tenant, {
+    username: "workbench",
+    expires_in_seconds: TOKEN_SECONDS,
+    statements: [{ effect: "allow", actions: ["publish", "subscribe"], topics: ["#"] }],
+  });
+  return data;
+}

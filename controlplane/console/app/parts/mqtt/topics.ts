@@ -1,0 +1,36 @@
+/** What stands before the filter of a shared subscription. */
+const SHARED = /^\$(?:o?share\/[^/]+|queue)\//;
+
+export function hasWildcard(text: string): boolean {
+  return /[+#]/.test(text);
+}
+
+/** Why no message can have this topic, or `undefined` if one can. */
+export function topicFault(topic: string): string | undefined {
+  if (topic === "") return "Enter a topic.";
+  return hasWildcard(topic) ? "A topic cannot have the wildcards + and #. They are only for filters." : undefined;
+}
+
+/** Why this is no topic filter, or `undefined` if it is one. */
+export function filterFault(filter: string): string | undefined {
+  if (filter === "") return "Enter a topic filter.";
+  const isValid = filter
+    .split("/")
+    .every((level, index, all) => !hasWildcard(level) || level === "+" || (level === "#" && index === all.length - 1));
+  return isValid ? undefined : "A + must be a whole level, and a # the whole last level.";
+}
+
+/** The levels that a subscription compares with those of a topic. */
+export function filterLevels(filter: string): string[] {
+  return filter.replace(SHARED, "").split("/");
+}
+
+/** Whether a filter matches a topic. Both are given as levels, so that a caller splits each only once. */
+export function matches(filter: readonly string[], topic: readonly string[]): boolean {
+  if (topic[0]?.startsWith("$") && filter[0] !== topic[0]) return false;
+  for (const [index, level] of filter.entries()) {
+    if (level === "#") return true;
+    if (index >= topic.length || (level !== "+" && level !== topic[index])) return false;
+  }
+  return filter.length === topic.length;
+}
