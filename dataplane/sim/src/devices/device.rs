@@ -282,11 +282,11 @@ impl<W: World> Device<W> {
         self.end(End::Abrupt);
     }
 
-    /// Whether the session has expired. Then a CONNECT without an answer may have created a new one.
+    /// Whether the session may have expired. Then a CONNECT without an answer may have created a new one.
     fn has_expired(&self) -> bool {
         let expiry = Duration::from_secs(self.kind.expiry_seconds.into());
         let is_over = |since: Instant| since.elapsed() >= expiry;
-        self.kind.is_v5() && self.connection.is_none() && self.offline_since.is_some_and(is_over)
+        self.kind.is_v5() && self.offline_since.is_some_and(is_over)
     }
 
     /// The client requested a new session and got no answer, so it discards the old one.

@@ -108,7 +108,7 @@ async fn a_client_reads_its_connection_during_a_takeover_and_answers_if_that_fai
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_client_counts_the_expiry_of_its_session_from_an_unanswered_takeover() {
+async fn a_client_discards_a_session_that_may_have_expired_during_an_unanswered_takeover() {
     const CONNACK: [u8; 5] = [0x20, 3, 0, 0, 0];
     let world = Arc::new(Scripted::default());
     let mut device = Device::new(&world, Tenant(1), 5);
@@ -116,7 +116,5 @@ async fn a_client_counts_the_expiry_of_its_session_from_an_unanswered_takeover()
     device.connect_or_wait().await.unwrap();
     let _silent = world.accept(&[]).await;
     device.connect_or_wait().await.unwrap();
-    assert!(device.connection.is_some() && !device.has_expired());
-    device.end(End::Abrupt);
-    assert!(device.has_expired());
+    assert!(device.connection.is_none() && device.must_start_clean);
 }
