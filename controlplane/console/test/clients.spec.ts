@@ -66,6 +66,7 @@ test("a sleeping device: its subscriptions, its queue, and why it gets nothing",
   await page.getByRole("button", { name: "Explain" }).click();
   await expect(verdict).toContainText("The message would not be delivered");
   await expect(verdict).toContainText("The nearest is down/valve-1/command");
+  await expect(verdict.getByRole("listitem")).toHaveText([/Passed/, /Waits/, /Failed/, /Not reached/]);
   await expectAccessible(page);
   await page.getByLabel("Topic of the message").fill("down/valve-1/command");
   await page.getByRole("button", { name: "Explain" }).click();
@@ -139,7 +140,7 @@ test("what devices write is only text, and each action reaches the right client"
   await platform.patchTenant(tenant, { settings: { event_log: "on" } }, APPLIED);
   const login = await customer.addCredential("devices");
   const marked = await connect(login, MARKUP, STORED_SESSION);
-  const dots = await connect(login, "..");
+  const dots = await connect(login, "../..");
   const reversed = await connect(login, "a\u202e+/#", STORED_SESSION);
   const inbox = inboxOf(dots);
   await marked.subscribeAsync(MARKUP, { qos: 1 });
@@ -147,8 +148,8 @@ test("what devices write is only text, and each action reaches the right client"
   await dots.publishAsync(MARKUP, MARKUP, { qos: 1 });
 
   await page.goto(customer.path("clients"));
-  await expect(rowsOf(page, "Clients").getByRole("link")).toHaveText(["..", "a\\u{202e}+/#", MARKUP]);
-  await page.getByRole("link", { name: "..", exact: true }).click();
+  await expect(rowsOf(page, "Clients").getByRole("link")).toHaveText(["../..", "a\\u{202e}+/#", MARKUP]);
+  await page.getByRole("link", { name: "../..", exact: true }).click();
   await page.getByRole("link", { name: "Add subscription" }).click();
   await page.getByLabel("Topic filter").fill(`../${MARKUP}/+`);
   await page.getByRole("button", { name: "Add", exact: true }).click();
@@ -162,7 +163,7 @@ test("what devices write is only text, and each action reaches the right client"
   await expect(rowsOf(page, "Trace").filter({ hasText: `../${MARKUP}/test ${MARKUP}` })).toHaveCount(1);
   await openTab(page, "Subscriptions");
   await confirm(page, "Remove");
-  expect(await platform.listSubscriptionsByQuery(tenant, "..").toArray()).toEqual([]);
+  expect(await platform.listSubscriptionsByQuery(tenant, "../..").toArray()).toEqual([]);
   await confirm(page, "Disconnect");
   await expect.poll(() => dots.connected).toBe(false);
   await expect(page.getByText("An administrator ended the connection.")).toBeVisible();
@@ -170,7 +171,7 @@ test("what devices write is only text, and each action reaches the right client"
 
   await page.getByRole("main").getByRole("link", { name: "Clients" }).click();
   await page.getByRole("link", { name: "Last seen" }).click();
-  await expect(rowsOf(page, "Last seen").getByRole("link")).toHaveText(["..", "a\\u{202e}+/#", MARKUP]);
+  await expect(rowsOf(page, "Last seen").getByRole("link")).toHaveText(["../..", "a\\u{202e}+/#", MARKUP]);
   await page.getByRole("link", { name: "a\\u{202e}+/#" }).click();
   await confirm(page, "End session", "end");
   await expect.poll(() => reversed.connected).toBe(false);
@@ -194,11 +195,12 @@ test("a viewer sees why an unknown client was refused, but no payloads", async (
   connect,
   signInAs,
 }) => {
-  await expect(connect(await customer.addCredential("door"), "door-1", { password: "wrong" })).rejects.toThrow();
+  await expect(connect(await customer.addCredential("door"), "..")).rejects.toThrow();
   await signInAs("viewer", customer.organization);
   const refused: string[] = [];
   page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
-  await page.goto(customer.path("client?id=door-1&tab=queue"));
+  await page.goto(customer.path("client?id=..&tab=queue"));
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("..");
   await expect(page.getByText("A connection with this identifier was refused")).toBeVisible();
   await expect(page.getByText("It needs the scope messages:read")).toBeVisible();
   await openTab(page, "Trace");

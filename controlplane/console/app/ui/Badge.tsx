@@ -32,7 +32,9 @@ export function Badge({ tone = "neutral", children }: { tone?: Tone; children: R
 /** The state of something, such as "Online". The word says it, and the dot helps to scan a list. */
 export function Status({ tone, children }: { tone: Tone; children: ReactNode }): ReactNode {
   return (
-    <span className={`inline-flex items-center gap-2 whitespace-nowrap ${tone === "neutral" ? "text-muted" : ""}`}>
+    <span
+      className={`inline-flex items-center gap-2 whitespace-nowrap align-top ${tone === "neutral" ? "text-muted" : ""}`}
+    >
       <span className={`size-2 shrink-0 rounded-full ${DOTS[tone]}`} />
       {children}
     </span>

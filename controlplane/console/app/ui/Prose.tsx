@@ -6,7 +6,7 @@ import { Mono } from "./Mono";
 export function Prose({ text }: { text: string }): ReactNode {
   return splitAtNames(text).map(({ start, text, isName }) =>
     isName ? (
-      <span key={start} className="rounded-sm bg-ink/6 box-decoration-clone px-1 font-normal text-ink">
+      <span key={start} className="inline-block max-w-full rounded-sm bg-ink/6 px-1 leading-tight font-normal text-ink">
         <Mono text={text} wraps />
       </span>
     ) : (

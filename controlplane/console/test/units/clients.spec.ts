@@ -2,7 +2,7 @@ import { expect, test } from "@playwright/test";
 import type { DeliveryCheck, TraceRecord } from "tessera-sdk";
 import { splitAtNames } from "../../app/format/text";
 import { dropInSteps } from "../../app/pages/clients/dropQueued";
-import { outcomeOfStage, stagesOf } from "../../app/pages/clients/explain/checks";
+import { stagesOf, wayOf } from "../../app/pages/clients/explain/checks";
 import { topicMatching } from "../../app/pages/clients/names";
 import { EMPTY_LOG, isProblem, jsonLinesOf, RECORDS_MAX, withRecords } from "../../app/pages/clients/trace/log";
 import { LIVE_EVENTS_MAX, withStreamed } from "../../app/parts/events/merge";
@@ -14,6 +14,8 @@ const record = (members: Partial<TraceRecord>) => ({
   detail: "",
   ...members,
 });
+
+const check = (name: string, result: DeliveryCheck["result"]) => ({ name, result, detail: "" });
 
 test("a stream that begins before the history ends in the true order", () => {
   const events = (ids: string) => [...ids].map((id) => ({ id }));
@@ -45,7 +47,6 @@ test("dropping a queue ends although publishers keep it full", async () => {
 });
 
 test("checks keep their order, and a stage has the gravest outcome of its checks", () => {
-  const check = (name: string, result: DeliveryCheck["result"]) => ({ name, result, detail: "" });
   const checks = [
     check("tenant", "passed"),
     check("publisher", "unknown"),
@@ -54,8 +55,19 @@ test("checks keep their order, and a stage has the gravest outcome of its checks
     check("subscription", "unknown"),
   ];
   const stages = stagesOf({ checks, verdict: "queued", cause: "added_later" });
-  expect(stages.map(outcomeOfStage)).toEqual(["passes", "delays", "open"]);
-  expect(stages[1]?.steps[1]).toMatchObject({ title: "Added later", isCause: true });
+  expect(wayOf(stages).map(({ outcome }) => outcome)).toEqual(["passes", "delays", "open"]);
+  expect(stages[1]?.steps[1]).toMatchObject({ title: "Added later", outcome: "delays" });
+});
+
+test("a sleeping client only delays a message that a missing subscription stops", () => {
+  const checks = [
+    check("admission", "passed"),
+    check("connection", "failed"),
+    check("subscription", "failed"),
+    check("qos", "passed"),
+  ];
+  const way = wayOf(stagesOf({ checks, verdict: "not_delivered", cause: "subscription" }));
+  expect(way.map(({ outcome }) => outcome)).toEqual(["delays", "stops", "unreached"]);
 });
 
 test("a topic is made from a filter", () => {

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Client, ClientPresence } from "tessera-sdk";
-import { formatNumber } from "../../format/numbers";
+import { formatCount, formatNumber } from "../../format/numbers";
 import { sentence } from "../../format/text";
 import { formatDuration } from "../../format/time";
 import { disconnectCause, NEVER_EXPIRES } from "../../parts/events/sentences";
@@ -63,7 +63,7 @@ function KnownFacts({ client, presence }: { client: Client | null; presence: Cli
       <Facts>
         <Fact name="Session">{client ? <Session client={client} /> : <None>None is stored</None>}</Fact>
         <Fact name="Subscriptions">{formatNumber(client?.subscriptions ?? 0)}</Fact>
-        <Fact name="Queued messages">{formatNumber(client?.queued_messages ?? 0)}</Fact>
+        <Fact name="Queue">{formatCount(client?.queued_messages ?? 0, "message")}</Fact>
         {client?.node && (
           <Fact name="Node">
             <Copyable text={client.node} />

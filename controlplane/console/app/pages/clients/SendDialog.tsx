@@ -78,7 +78,7 @@ function SendForm({ clientId, topics, onClose }: Props & { topics: readonly stri
         suggestions={topics}
         {...bind("topic")}
       />
-      <TextArea label="Payload" isOptional isMono {...bind("payload")} />
+      <TextArea label="Payload" isOptional isMono autoFocus {...bind("payload")} />
       <SelectField label="QoS" choices={QOS_OVER_HTTP} {...bind("qos")} />
       <Checkbox label="Retain it for clients that subscribe later" {...bind("retain")} />
       {unheardTopic === draft.topic && (

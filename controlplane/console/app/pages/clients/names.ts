@@ -1,8 +1,8 @@
 import { visible } from "../../format/text";
 
-/** What confirms a deletion: the client identifier, or `otherwise` if it has hidden characters that nobody can type. */
+/** What confirms a deletion: the client identifier, or `otherwise` if it has characters that nobody can see. */
 export function nameToType(clientId: string, otherwise: string): string {
-  return visible(clientId) === clientId ? clientId : otherwise;
+  return visible(clientId).trim() === clientId ? clientId : otherwise;
 }
 
 /** A topic that matches a subscription's filter. Each wildcard is replaced by the level `test`. */

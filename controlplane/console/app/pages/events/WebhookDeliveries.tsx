@@ -33,8 +33,8 @@ const COLUMNS: readonly Column<NumberedAttempt>[] = [
     wraps: true,
     cell: (attempt) => (
       <>
-        <Status tone={attempt.accepted ? "good" : "bad"}>{attempt.accepted ? "Accepted" : "Failed"}</Status>
-        <p className="text-muted text-xs">{outcomeOf(attempt)}</p>
+        <Status tone={attempt.accepted ? "good" : "bad"}>{attempt.accepted ? "Accepted" : "Failed"}</Status>{" "}
+        <span className="ml-1 text-muted">{outcomeOf(attempt)}</span>
       </>
     ),
   },

@@ -45,7 +45,7 @@ export function EventLog({ clientId }: { clientId?: string }): ReactNode {
       <Toolbar>
         {clientId === undefined && <SearchBox label="Client identifier is" value={searched} onChange={setSearched} />}
         <Select aria-label="Type of event" choices={TYPES} value={type} onChange={setType} />
-        <div className="ml-auto">
+        <div className="sm:ml-auto">
           <Segments label="View" choices={VIEWS} value={view} onChange={setView} />
         </div>
       </Toolbar>
@@ -56,18 +56,15 @@ export function EventLog({ clientId }: { clientId?: string }): ReactNode {
 
 function LiveEvents({ filter }: { filter: EventFilter }): ReactNode {
   const { events, stream, retry } = useLiveEvents(filter);
-  if (events === undefined) {
-    return (
-      <Table {...EVENT_TABLE} rows={[]}>
-        {stream.kind === "failed" ? <Failed error={stream.error} onRetry={retry} /> : <Skeleton className="m-4 h-40" />}
-      </Table>
-    );
+  if (events === undefined && stream.kind === "failed") {
+    return <Table {...EVENT_TABLE} rows={[]} empty={<Failed error={stream.error} onRetry={retry} />} />;
   }
+  const empty = events ? <NoEvents filter={filter} /> : <Skeleton className="m-4 h-40" />;
   return (
     <>
       <StreamLine stream={stream} onRetry={retry} />
-      <Table {...EVENT_TABLE} rows={events} empty={<NoEvents filter={filter} />} />
-      <EventPanel events={events} />
+      <Table {...EVENT_TABLE} rows={events ?? []} empty={empty} />
+      {events && <EventPanel events={events} />}
     </>
   );
 }
@@ -111,7 +108,7 @@ function NoEvents({ filter }: { filter: EventFilter }): ReactNode {
   if (filter.type === undefined && filter.clientId === undefined) {
     return (
       <Empty icon={Activity} title="There are no events yet">
-        Connect a device, and it appears here within a second.
+        Connect a device, and it appears here at once.
       </Empty>
     );
   }

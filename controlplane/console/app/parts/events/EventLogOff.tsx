@@ -17,8 +17,8 @@ export function EventLogOff(): ReactNode {
   return (
     <Card>
       <Empty icon={History} title="The event log is off" action={<TurnOnEventLog variant="primary" />}>
-        With the log, Tessera keeps for up to 30 days when each client connects and disconnects, and why. It begins with
-        the next connection.
+        The log records when each client connects and disconnects, and why. It begins with the next connection, and
+        keeps up to 30 days.
       </Empty>
     </Card>
   );

@@ -23,7 +23,7 @@ export const EVENT_TABLE: TableProps<Event> = {
   columns: [
     {
       title: "Time",
-      width: "w-24 @2xl:w-48",
+      width: "w-24 @2xl:w-46",
       cell: ({ time }) => (
         <time dateTime={time} title={formatDateTime(time)} className="font-normal">
           <span className="@max-2xl:hidden text-muted">{formatDate(time)} </span>
@@ -81,7 +81,7 @@ export function EventPanel({ events }: { events: readonly Event[] }): ReactNode 
         )}
       </div>
       <Section title="As JSON" description="Webhooks and the API give events in this form.">
-        <CodeBlock text={JSON.stringify(event, null, 2)} what="the event" wraps />
+        <CodeBlock text={JSON.stringify(event, null, 2)} what="the event" />
       </Section>
     </Panel>
   );

@@ -25,7 +25,7 @@ export function CheckList({ explanation }: { explanation: DeliveryExplanation })
   );
 }
 
-function CheckRow({ step: { title, outcome, detail, advice, isCause } }: { step: Step }): ReactNode {
+function CheckRow({ step: { title, outcome, detail, advice } }: { step: Step }): ReactNode {
   const { word } = OUTCOME_LOOKS[outcome];
   const isNotable = outcome !== "passes" && outcome !== "open";
   return (
@@ -34,7 +34,7 @@ function CheckRow({ step: { title, outcome, detail, advice, isCause } }: { step:
       <div className="grid min-w-0 grow @lg:grid-cols-[9rem_minmax(0,1fr)] gap-x-3 gap-y-1">
         <p className="flex flex-wrap content-start items-start gap-x-2 gap-y-1 font-medium">
           <span className="@lg:w-full">{title} </span>
-          {isCause ? (
+          {isNotable ? (
             <Badge tone={outcome === "stops" ? "bad" : "warn"}>{word}</Badge>
           ) : (
             <span className="sr-only">{word}</span>

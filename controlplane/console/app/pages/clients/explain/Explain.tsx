@@ -6,6 +6,7 @@ import { cache } from "../../../api/cache";
 import { useTenant } from "../../../api/context";
 import { useRead } from "../../../api/read";
 import { useChangeSearch } from "../../../api/search";
+import { visible } from "../../../format/text";
 import type { Binding } from "../../../ui/draft";
 import { Empty } from "../../../ui/Empty";
 import { Form } from "../../../ui/Form";
@@ -43,6 +44,9 @@ export function Explain({ clientId }: { clientId?: string }): ReactNode {
         <QuestionForm question={question} asksForClient={clientId === undefined} onAnswer={show} />
       </div>
       <div className="flex flex-col gap-6">
+        <p role="status" className="sr-only">
+          {read.data && visible(read.data.summary)}
+        </p>
         {isAsked ? (
           <Loaded read={read} skeleton={<Skeleton className="h-96" />}>
             {(explanation) => (
@@ -100,7 +104,7 @@ function QuestionForm({ question, asksForClient, onAnswer }: FormProps): ReactNo
         {...bind("publisher")}
       />
       {(asked.publisher ?? asked.publisher_client_id) && (
-        <TextField label="Its client identifier" isOptional isMono {...bind("publisher_client_id")} />
+        <TextField label="Publisher's client identifier" isOptional isMono {...bind("publisher_client_id")} />
       )}
       <Checkbox
         label="It is published as retained"

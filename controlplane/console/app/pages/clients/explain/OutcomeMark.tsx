@@ -8,6 +8,7 @@ export const OUTCOME_LOOKS: Record<Outcome, { word: string; Icon: LucideIcon; ma
   delays: { word: "Waits", Icon: Clock, mark: "bg-warn text-on-accent" },
   warns: { word: "Take note", Icon: TriangleAlert, mark: "bg-warn text-on-accent" },
   open: { word: "Not decided", Icon: Minus, mark: "bg-subtle text-muted" },
+  unreached: { word: "Not reached", Icon: Minus, mark: "bg-subtle text-muted" },
 };
 
 /** It only illustrates: put the outcome's word beside it. */

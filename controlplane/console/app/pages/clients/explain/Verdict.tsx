@@ -8,7 +8,7 @@ import { Toolbar } from "../../../ui/Page";
 import { Prose } from "../../../ui/Prose";
 import { useTenantLink } from "../links";
 import { useClient, useCredentialName } from "../reads";
-import { outcomeOfStage, type Stage, stagesOf, withoutVerdict } from "./checks";
+import { type Stage, stagesOf, wayOf, withoutVerdict } from "./checks";
 import { OUTCOME_LOOKS, OutcomeMark } from "./OutcomeMark";
 import { remediesOf } from "./remedies";
 
@@ -34,7 +34,7 @@ export function Verdict({ question, explanation }: Props): ReactNode {
   useEffect(() => void heading.current?.scrollIntoView({ block: "nearest" }), []);
   return (
     <section aria-label="Verdict" className="overflow-hidden rounded-lg border">
-      <div ref={heading} role="status" className={`flex gap-3 border-b p-4 ${box}`}>
+      <div ref={heading} className={`flex gap-3 border-b p-4 ${box}`}>
         <Icon className={`size-6 shrink-0 ${color}`} />
         <div className="min-w-0">
           <h2 className="font-semibold text-lg">{title}</h2>
@@ -63,21 +63,18 @@ export function Verdict({ question, explanation }: Props): ReactNode {
 function Way({ stages }: { stages: readonly Stage[] }): ReactNode {
   return (
     <ol aria-label="The way of the message" className="flex p-4">
-      {stages.map((stage) => {
-        const outcome = outcomeOfStage(stage);
-        return (
-          <li key={stage.title} className="group min-w-0 flex-1 last:flex-none">
-            <div className="flex items-center">
-              <OutcomeMark outcome={outcome} />
-              <span
-                className={`mx-2 grow border-t group-last:hidden ${outcome === "passes" ? "border-good/50" : "border-control/60 border-dashed"}`}
-              />
-            </div>
-            <p className="mt-2 font-medium max-sm:text-xs">{stage.title}</p>
-            <p className="text-muted text-xs">{OUTCOME_LOOKS[outcome].word}</p>
-          </li>
-        );
-      })}
+      {wayOf(stages).map(({ title, outcome }) => (
+        <li key={title} className="group min-w-0 flex-1 last:flex-none">
+          <div className="flex items-center">
+            <OutcomeMark outcome={outcome} />
+            <span
+              className={`mx-2 grow border-t group-last:hidden ${outcome === "passes" ? "border-good/50" : "border-control/60 border-dashed"}`}
+            />
+          </div>
+          <p className="mt-2 font-medium max-sm:text-xs">{title}</p>
+          <p className="text-muted text-xs">{OUTCOME_LOOKS[outcome].word}</p>
+        </li>
+      ))}
     </ol>
   );
 }

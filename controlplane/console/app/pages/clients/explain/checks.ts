@@ -2,7 +2,7 @@ import type { DeliveryCheck, DeliveryExplanation } from "tessera-sdk";
 import { titleOf } from "../../../format/text";
 
 /** What a check means for the message, the gravest first. */
-const OUTCOMES = ["stops", "delays", "warns", "passes", "open"] as const;
+const OUTCOMES = ["stops", "delays", "warns", "passes", "open", "unreached"] as const;
 
 export type Outcome = (typeof OUTCOMES)[number];
 
@@ -26,8 +26,6 @@ const CHECKS: ReadonlyMap<string, { title: string; begins?: string }> = new Map(
 export interface Step extends DeliveryCheck {
   title: string;
   outcome: Outcome;
-  /** It decides the verdict, or warns despite it. */
-  isCause: boolean;
 }
 
 export interface Stage {
@@ -42,7 +40,7 @@ export function stagesOf(explanation: Judged): Stage[] {
   const stages: Stage[] = [];
   for (const check of explanation.checks) {
     const { title = titleOf(check.name), begins } = CHECKS.get(check.name) ?? {};
-    const step = { ...check, title, outcome: outcomeOf(check, explanation), isCause: check.name === explanation.cause };
+    const step = { ...check, title, outcome: outcomeOf(check, explanation) };
     const stage = stages.at(-1);
     if (stage && begins === undefined) stage.steps.push(step);
     else stages.push({ title: begins ?? title, steps: [step] });
@@ -50,15 +48,23 @@ export function stagesOf(explanation: Judged): Stage[] {
   return stages;
 }
 
-/** A check fails also if it only makes the message wait. That is so for all of them unless the verdict is no. */
-function outcomeOf({ name, result }: DeliveryCheck, { verdict, cause }: Judged): Outcome {
+function outcomeOf({ name, result }: DeliveryCheck, { verdict, cause, checks }: Judged): Outcome {
   if (result === "passed") return "passes";
-  if (result === "failed") return verdict === "not_delivered" ? "stops" : "delays";
-  return name === cause ? "warns" : "open";
+  if (result === "unknown") return name === cause ? "warns" : "open";
+  // A check fails also if it only makes the message wait. The cause is the first check that stops the message, except
+  // that the client's policy is named in place of a missing subscription.
+  const names = checks.map((check) => check.name);
+  const isBeforeCause = names.indexOf(name) < names.indexOf(cause ?? "") && name !== "subscription";
+  return verdict === "not_delivered" && !isBeforeCause ? "stops" : "delays";
 }
 
-export function outcomeOfStage({ steps }: Stage): Outcome {
-  return OUTCOMES.find((outcome) => steps.some((step) => step.outcome === outcome)) ?? "open";
+/** Each stage with the gravest outcome of its checks. The message does not reach those after one that stops it. */
+export function wayOf(stages: readonly Stage[]): { title: string; outcome: Outcome }[] {
+  const last = stages.findLastIndex(({ steps }) => steps.some(({ outcome }) => outcome === "stops"));
+  return stages.map(({ title, steps }, index) => {
+    const gravest = OUTCOMES.find((outcome) => steps.some((step) => step.outcome === outcome)) ?? "open";
+    return { title, outcome: last >= 0 && index > last ? "unreached" : gravest };
+  });
 }
 
 /** A summary begins with its verdict, which the page has as a heading. */

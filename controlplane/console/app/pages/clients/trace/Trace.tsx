@@ -81,9 +81,7 @@ function StateLine({ state, hasWaiting }: { state: TraceState; hasWaiting: boole
     case "open":
       return line(
         <Status tone="good">Recording</Status>,
-        isPaused
-          ? `Paused${hasWaiting ? ", with new records waiting" : ""}.`
-          : "It ends after 10 minutes, or when you leave.",
+        isPaused ? `Paused${hasWaiting ? ", with new records waiting" : ""}.` : "It runs for up to 10 minutes.",
       );
     case "stopped":
       return line(<Status tone="neutral">Ended</Status>, `You stopped it at ${formatTimeOfDay(state.at)}.`);

@@ -19,7 +19,7 @@ export const FILTER_TRACE_COLUMNS: readonly Column<TraceRecord>[] = [
   { title: "Time", width: "w-24 @lg:w-32", cell: ({ at }) => <ExactTime at={at} /> },
   { title: "Packet", width: "w-30 @lg:w-54", cell: (record) => <Packet record={record} /> },
   CLIENT,
-  { title: "Details", cell: (record) => <Details record={record} /> },
+  { title: "Details", wraps: true, cell: (record) => <Details record={record} /> },
 ];
 
 export const CLIENT_TRACE_COLUMNS = FILTER_TRACE_COLUMNS.filter((column) => column !== CLIENT);
@@ -48,18 +48,17 @@ function Details({ record }: { record: TraceRecord }): ReactNode {
   const { topic, payload_bytes, detail, reason, packet_id } = record;
   const words = detail || (reason && titleOf(reason));
   return (
-    <span className="space-x-3 text-muted">
+    <div className="text-muted">
       {topic && (
-        <span className="text-ink">
-          <Mono text={topic} />{" "}
-        </span>
+        <p className="truncate">
+          <span className="mr-2 text-ink">
+            <Mono text={topic} />
+          </span>{" "}
+          {typeof payload_bytes === "number" && <PayloadLine bytes={bytesOf(record)} size={payload_bytes} />}
+        </p>
       )}
-      {typeof payload_bytes === "number" && (
-        <span>
-          <PayloadLine bytes={bytesOf(record)} size={payload_bytes} />{" "}
-        </span>
-      )}
-      {words ? <span>{visible(words)}</span> : !topic && packet_id && <span>Packet {packet_id}</span>}
-    </span>
+      {words && <p className={`line-clamp-2 ${topic ? "text-xs" : ""}`}>{visible(words)}</p>}
+      {!words && !topic && typeof packet_id === "number" && <p>Packet {packet_id}</p>}
+    </div>
   );
 }
