@@ -1,3 +1,1 @@
-export { OrganizationAuditPage } from "./audit/OrganizationAuditPage";
-export { PlatformAuditPage } from "./audit/PlatformAuditPage";
-export { TenantAuditPage } from "./audit/TenantAuditPage";
+export { OrganizationAuditPage, PlatformAuditPage, TenantAuditPage } from "./audit/AuditPage";

@@ -1,3 +1,1 @@
-export { OrganizationKeysPage } from "./keys/OrganizationKeysPage";
-export { PlatformKeysPage } from "./keys/PlatformKeysPage";
-export { TenantKeysPage } from "./keys/TenantKeysPage";
+export { OrganizationKeysPage, PlatformKeysPage, TenantKeysPage } from "./keys/KeysPage";

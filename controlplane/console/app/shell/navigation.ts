@@ -140,13 +140,13 @@ export const PLATFORM_TOPICS: readonly Topic[] = [
     title: "Tenants",
     icon: Boxes,
     pages: [
-      { title: "All tenants", to: "/platform/tenants" },
+      { title: "All tenants", to: "/platform/tenants", needs: "tenants:read" },
       { title: "By load", to: "/platform/usage" },
-      { title: "Near limits", to: "/platform/near-limits" },
-      { title: "Unknown tenants", to: "/platform/unknown-tenants" },
+      { title: "Near limits", to: "/platform/near-limits", needs: "platform:read" },
+      { title: "Unknown tenants", to: "/platform/unknown-tenants", needs: "platform:read" },
     ],
   },
-  single("Organizations", Building2, "/platform/organizations"),
+  single("Organizations", Building2, "/platform/organizations", "organizations:read"),
   {
     title: "Billing",
     icon: Receipt,
@@ -155,17 +155,17 @@ export const PLATFORM_TOPICS: readonly Topic[] = [
       { title: "Invoices", to: "/platform/invoices" },
     ],
   },
-  single("Cluster", Server, "/platform/cluster"),
+  single("Cluster", Server, "/platform/cluster", "platform:read"),
   {
     title: "People",
     icon: Users,
     pages: [
-      { title: "Users", to: "/platform/users" },
-      { title: "Sign-in and sign-up", to: "/platform/sign-in" },
+      { title: "Users", to: "/platform/users", needs: "users:read" },
+      { title: "Sign-in and sign-up", to: "/platform/sign-in", needs: "users:read" },
     ],
   },
-  single("API keys", KeyRound, "/platform/keys"),
-  single("Audit log", ScrollText, "/platform/audit-log"),
+  single("API keys", KeyRound, "/platform/keys", "platform_api_keys:read"),
+  single("Audit log", ScrollText, "/platform/audit-log", "audit:read"),
 ];
 
 export const ACCOUNT_TOPICS: readonly Topic[] = [single("Account", CircleUser, "/account")];

@@ -8,12 +8,14 @@ export const TYPING_PAUSE_MS = 200;
 interface Props {
   /** Says what it finds, such as "Client identifier begins with". */
   label: string;
+  /** The id of a `datalist` with suggestions. */
+  list?: string;
   value: string;
   onChange: (value: string) => void;
 }
 
 /** The text filter of a list. Give it what `useFilter` returns. */
-export function SearchBox({ label, value, onChange }: Props): ReactNode {
+export function SearchBox({ label, list, value, onChange }: Props): ReactNode {
   const [typed, setTyped] = useState(value);
   const reported = useRef(value);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
@@ -38,6 +40,7 @@ export function SearchBox({ label, value, onChange }: Props): ReactNode {
         type="search"
         aria-label={label}
         placeholder={label}
+        list={list}
         spellCheck={false}
         autoCapitalize="off"
         className={`${CONTROL} h-8 pl-8`}

@@ -1,6 +1,69 @@
+import { Gauge } from "lucide-react";
 import type { ReactNode } from "react";
+import type { NearLimit } from "tessera-sdk";
+import { useList } from "../../api/list";
+import { formatNumber } from "../../format/numbers";
+import { titleOf } from "../../format/text";
+import { formatAmount } from "../../parts/limits/amounts";
+import { usePlans } from "../../parts/limits/reads";
+import { Empty } from "../../ui/Empty";
+import { ListTable } from "../../ui/ListTable";
+import { Meter } from "../../ui/Meter";
+import { Mono } from "../../ui/Mono";
 import { Page } from "../../ui/Page";
+import type { Column } from "../../ui/Table";
+
+const NEAR_LIMITS_REFRESH_MS = 15_000;
 
 export function NearLimitsPage(): ReactNode {
-  return <Page title="NearLimitsPage">PLACEHOLDER</Page>;
+  const list = useList(["listNearLimits"], (api, options) => api.listNearLimits(options), {
+    refreshMs: NEAR_LIMITS_REFRESH_MS,
+  });
+  // A limit has the same unit in every plan.
+  const limits = usePlans().data?.[0]?.limits ?? [];
+  const unitOf = (limit: string): string => limits.find(({ name }) => name === limit)?.unit ?? "";
+  const columns: readonly Column<NearLimit>[] = [
+    { title: "Tenant", cell: ({ tenant }) => <Mono text={tenant} /> },
+    { title: "Limit", wraps: true, cell: ({ name }) => titleOf(name) },
+    {
+      title: "In use",
+      width: "w-32",
+      isNumber: true,
+      from: "sm",
+      cell: ({ usage, name }) => formatAmount(usage, unitOf(name)),
+    },
+    {
+      title: "Share",
+      width: "w-20 @2xl:w-56",
+      isNumber: true,
+      cell: ({ percent }) => (
+        <div className="flex items-center justify-end gap-3">
+          <div className="grow @max-2xl:hidden">
+            <Meter share={percent / 100} />
+          </div>
+          <span className="min-w-10">{formatNumber(percent)}%</span>
+        </div>
+      ),
+    },
+  ];
+  return (
+    <Page
+      title="Near limits"
+      description="Tenants that use 80% of a limit or more. Open a row to override that limit."
+      isLive
+    >
+      <ListTable
+        label="Near limits"
+        list={list}
+        columns={columns}
+        rowKey={({ tenant, name }) => `${tenant} ${name}`}
+        rowLink={({ tenant, name }) => ({ to: "/tenants/$tenant/limits", params: { tenant }, search: { limit: name } })}
+        empty={
+          <Empty icon={Gauge} title="No tenant is near a limit">
+            A tenant appears here before its devices are slowed or refused.
+          </Empty>
+        }
+      />
+    </Page>
+  );
 }

@@ -1,6 +1,64 @@
+import { DatabaseZap } from "lucide-react";
 import type { ReactNode } from "react";
+import type { UnknownTenant } from "tessera-sdk";
+import { useList } from "../../api/list";
+import { useOpenRow } from "../../api/openRow";
+import { searchLink } from "../../api/search";
+import { formatNumber } from "../../format/numbers";
+import { Empty } from "../../ui/Empty";
+import { ListTable } from "../../ui/ListTable";
+import { Mono } from "../../ui/Mono";
 import { Page } from "../../ui/Page";
+import type { Column } from "../../ui/Table";
+import { UnknownTenantPanel } from "./UnknownTenantPanel";
+
+/** Several nodes have a copy of the same data, so their figures must not be added. */
+function mostOf({ nodes }: UnknownTenant, figure: "sessions" | "queued_messages" | "retained_messages"): string {
+  return formatNumber(Math.max(0, ...nodes.map((node) => node[figure])));
+}
+
+const COLUMNS: readonly Column<UnknownTenant>[] = [
+  { title: "Id", cell: ({ id }) => <Mono text={id} /> },
+  { title: "Sessions", width: "w-24", isNumber: true, cell: (tenant) => mostOf(tenant, "sessions") },
+  {
+    title: "Queued messages",
+    width: "w-36",
+    isNumber: true,
+    from: "md",
+    cell: (tenant) => mostOf(tenant, "queued_messages"),
+  },
+  {
+    title: "Retained messages",
+    width: "w-40",
+    isNumber: true,
+    from: "sm",
+    cell: (tenant) => mostOf(tenant, "retained_messages"),
+  },
+  { title: "Nodes", width: "w-20", isNumber: true, from: "md", cell: ({ nodes }) => nodes.length },
+];
 
 export function UnknownTenantsPage(): ReactNode {
-  return <Page title="UnknownTenantsPage">PLACEHOLDER</Page>;
+  const list = useList(["listUnknownTenants"], (api, options) => api.listUnknownTenants(options));
+  const open = useOpenRow("tenant", list.read.data?.data ?? [], ({ id }) => id);
+  return (
+    <Page
+      title="Unknown tenants"
+      description="Nodes have data of these tenants, but the database does not know them. Their devices are refused."
+    >
+      <ListTable
+        label="Unknown tenants"
+        list={list}
+        columns={COLUMNS}
+        rowKey={({ id }) => id}
+        rowLink={({ id }) => searchLink({ tenant: id })}
+        empty={
+          <Empty icon={DatabaseZap} title="The database knows every tenant">
+            Tenants appear here after it was restored from a copy that is older than they are. You can then adopt or
+            delete them.
+          </Empty>
+        }
+      />
+      {open.row && <UnknownTenantPanel tenant={open.row} onClose={open.close} />}
+    </Page>
+  );
 }

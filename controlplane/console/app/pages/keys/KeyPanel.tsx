@@ -1,0 +1,82 @@
+import { ScrollText } from "lucide-react";
+import type { ReactNode } from "react";
+import type { ApiKey } from "tessera-sdk";
+import { useCaller } from "../../api/context";
+import { useRead } from "../../api/read";
+import { ScopeList } from "../../parts/scopes/ScopeList";
+import { titleOfKeyRole } from "../../parts/scopes/scopes";
+import { ButtonLink } from "../../ui/Button";
+import { ConfirmButton } from "../../ui/ConfirmButton";
+import { Copyable } from "../../ui/Copy";
+import { Fact, Facts, None } from "../../ui/Facts";
+import { Loaded } from "../../ui/Loaded";
+import { Panel } from "../../ui/Modal";
+import { Section, Toolbar } from "../../ui/Page";
+import { Time } from "../../ui/Time";
+import { KeyExpiry, KeyStart } from "./keyFacts";
+import { type KeyOwner, scopesOfRole } from "./owners";
+
+interface Props {
+  owner: KeyOwner;
+  onClose: () => void;
+}
+
+export function KeyPanel({ owner, id, onClose }: Props & { id: string }): ReactNode {
+  const read = useRead(["getApiKey", owner.id, id], (api, signal) => owner.get(api, id, signal));
+  return (
+    <Panel kind="API key" title={read.data?.data.name ?? id} onClose={onClose}>
+      <Loaded read={read}>{({ data }) => <KeyDetails {...{ owner, onClose }} apiKey={data} />}</Loaded>
+    </Panel>
+  );
+}
+
+function KeyDetails({ owner, apiKey, onClose }: Props & { apiKey: ApiKey }): ReactNode {
+  const { id, name, role, scopes, created_at, created_by, last_used_at } = apiKey;
+  const caller = useCaller();
+  const callerId = caller.kind === "user" ? caller.user.id : caller.key.api_key;
+  return (
+    <>
+      <Facts>
+        <Fact name="Key">
+          <KeyStart apiKey={apiKey} />
+        </Fact>
+        <Fact name="Role">{titleOfKeyRole(role)}</Fact>
+        <Fact name="Last used">
+          <Time at={last_used_at} />
+        </Fact>
+        <Fact name="Expires">
+          <KeyExpiry apiKey={apiKey} />
+        </Fact>
+        <Fact name="Created">
+          <Time at={created_at} />
+        </Fact>
+        <Fact name="Created by">
+          {created_by === callerId ? "You" : created_by ? <Copyable text={created_by} /> : <None>Not known</None>}
+        </Fact>
+        <Fact name="Id">
+          <Copyable text={id} />
+        </Fact>
+      </Facts>
+      <Toolbar>
+        <ButtonLink icon={ScrollText} needs="audit:read" link={{ ...owner.auditLog, search: { actor: id } }}>
+          See what it did
+        </ButtonLink>
+        <ConfirmButton
+          label="Delete"
+          title="Delete this API key?"
+          name={name}
+          needs={owner.writeScope}
+          send={(api) => owner.remove(api, id)}
+          done="The API key is deleted."
+          onDone={onClose}
+        >
+          <p>Programs that use it are refused at once. The credentials and keys that it has created stay.</p>
+          {id === callerId && <p>You are using this key, so you will be signed out.</p>}
+        </ConfirmButton>
+      </Toolbar>
+      <Section title="What it may do" description="This cannot be changed. For other rights, create another key.">
+        <ScopeList scopes={scopes ?? scopesOfRole(owner, role)} />
+      </Section>
+    </>
+  );
+}

@@ -1,0 +1,45 @@
+import { Link } from "@tanstack/react-router";
+import { Building2 } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Me, Membership } from "tessera-sdk";
+import { visible } from "../../../format/text";
+import { titleOfRole } from "../../../parts/people/roles";
+import { Empty } from "../../../ui/Empty";
+import { Section } from "../../../ui/Page";
+import { type Column, Table } from "../../../ui/Table";
+import { LeaveButton } from "../LeaveButton";
+
+export function Memberships({ user }: { user: Me }): ReactNode {
+  const columns: readonly Column<Membership>[] = [
+    {
+      title: "Name",
+      cell: ({ name, slug }) => (
+        <Link to="/organizations/$organization" params={{ organization: slug }} className="link">
+          {visible(name)}
+        </Link>
+      ),
+    },
+    { title: "Your role", width: "w-32", cell: ({ role }) => titleOfRole(role) },
+    {
+      title: "Actions",
+      width: "w-22",
+      isActions: true,
+      cell: ({ organization: id, name }) => <LeaveButton organization={{ id, name }} user={user.id} isSmall />,
+    },
+  ];
+  return (
+    <Section title="Organizations">
+      <Table
+        label="Organizations"
+        columns={columns}
+        rows={user.memberships}
+        rowKey={({ organization }) => organization}
+        empty={
+          <Empty icon={Building2} title="You are in no organization">
+            An owner or an administrator of one can invite {user.email}.
+          </Empty>
+        }
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,37 @@
+import { type ReactNode, useState } from "react";
+import { useChangeSearch } from "../../../api/search";
+import { SLUG_RULE, withFreeSlug } from "../../../parts/tenants/slug";
+import { Form } from "../../../ui/Form";
+import { TextField } from "../../../ui/fields";
+import { Panel } from "../../../ui/Modal";
+import { proposedSlug } from "./proposedSlug";
+
+export function NewOrganizationPanel({ onClose }: { onClose: () => void }): ReactNode {
+  const change = useChangeSearch();
+  const [name, setName] = useState("");
+  const [typedSlug, setTypedSlug] = useState<string>();
+  const slug = typedSlug ?? proposedSlug(name);
+  return (
+    <Panel title="New organization" onClose={onClose}>
+      <Form
+        submit="Create organization"
+        needs="organizations:write"
+        send={(api) => withFreeSlug(api.createOrganization({ slug, name: name.trim() }))}
+        done="The organization is created."
+        onDone={({ data }) => change({ new: undefined, organization: data.slug }, { replace: true })}
+        onCancel={onClose}
+      >
+        <TextField label="Name" placeholder="Acme Corporation" pointer="/name" value={name} onChange={setName} />
+        <TextField
+          label="Short name"
+          hint={`It stands in addresses, so it cannot be changed. ${SLUG_RULE}`}
+          pointer="/slug"
+          isMono
+          value={slug}
+          onChange={setTypedSlug}
+        />
+        <p className="text-muted">Next, you can set its limits and invite its owner.</p>
+      </Form>
+    </Panel>
+  );
+}

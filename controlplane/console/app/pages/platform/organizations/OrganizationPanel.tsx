@@ -1,0 +1,117 @@
+import { type ReactNode, useState } from "react";
+import type { Organization, OrganizationLimits, Versioned } from "tessera-sdk";
+import { useRead } from "../../../api/read";
+import { visible, visibleLines } from "../../../format/text";
+import { usePlans } from "../../../parts/limits/reads";
+import { sizeOfPlan } from "../../../parts/tenants/plans";
+import { ButtonLink } from "../../../ui/Button";
+import { Copyable } from "../../../ui/Copy";
+import { type Binding, useDraft } from "../../../ui/draft";
+import { Fact, Facts } from "../../../ui/Facts";
+import { FieldGroup } from "../../../ui/Field";
+import { Form } from "../../../ui/Form";
+import { Checkbox, TextField } from "../../../ui/fields";
+import { Loaded, Skeleton } from "../../../ui/Loaded";
+import { Panel } from "../../../ui/Modal";
+import { Section, Toolbar } from "../../../ui/Page";
+import { Time } from "../../../ui/Time";
+
+export function OrganizationPanel({ slug, onClose }: { slug: string; onClose: () => void }): ReactNode {
+  const read = useRead(["organization", slug], (api, signal) => api.getOrganization(slug, { signal }));
+  return (
+    <Panel kind="Organization" title={read.data?.data.slug ?? slug} onClose={onClose}>
+      <Loaded read={read}>{({ data }) => <OrganizationDetails organization={data} />}</Loaded>
+    </Panel>
+  );
+}
+
+function OrganizationDetails({ organization }: { organization: Organization }): ReactNode {
+  const { id, slug, name, billing_address, created_at } = organization;
+  const params = { organization: slug };
+  // A form must begin with what is stored now, not with what another page has read.
+  const limits = useRead(
+    ["getOrganizationLimits", id, "to edit"],
+    (api, signal) => api.getOrganizationLimits(id, { signal }),
+    { isKept: false },
+  );
+  return (
+    <>
+      <Facts>
+        <Fact name="Name">{visible(name)}</Fact>
+        <Fact name="Address for bills">
+          {billing_address && <span className="whitespace-pre-line">{visibleLines(billing_address)}</span>}
+        </Fact>
+        <Fact name="Created">
+          <Time at={created_at} />
+        </Fact>
+        <Fact name="Id">
+          <Copyable text={id} />
+        </Fact>
+      </Facts>
+      <Toolbar>
+        <ButtonLink link={{ to: "/organizations/$organization", params }}>Open organization</ButtonLink>
+        <ButtonLink
+          needs="members:write"
+          link={{ to: "/organizations/$organization/members", params, search: { new: "" } }}
+        >
+          Invite a member
+        </ButtonLink>
+      </Toolbar>
+      <Section
+        title="Limits"
+        description="They bind the customer, not you. A lower limit removes no tenant and no member."
+      >
+        <Loaded read={limits} skeleton={<Skeleton className="h-72" />}>
+          {(stored) => <LimitsForm {...{ id, stored }} />}
+        </Loaded>
+      </Section>
+    </>
+  );
+}
+
+const COUNT = { type: "number", min: 0, placeholder: "Unlimited", isOptional: true };
+
+function LimitsForm({ id, stored }: { id: string; stored: Versioned<OrganizationLimits> }): ReactNode {
+  const [ifMatch, setIfMatch] = useState(stored.etag);
+  const { tenants, members, plans } = stored.data;
+  const [draft, bind] = useDraft({ tenants: String(tenants ?? ""), members: String(members ?? ""), plans });
+  const limitOf = (text: string): number | null => (text === "" ? null : Number(text));
+  const body = { tenants: limitOf(draft.tenants), members: limitOf(draft.members), plans: draft.plans };
+  return (
+    <Form
+      submit="Save limits"
+      needs="organizations:write"
+      send={(api) => api.putOrganizationLimits(id, body, { ifMatch })}
+      done="The limits are saved."
+      onDone={({ etag }) => setIfMatch(etag)}
+    >
+      <div className="grid gap-4 sm:grid-cols-2">
+        <TextField label="Tenants at most" {...COUNT} {...bind("tenants")} />
+        <TextField label="Members at most" {...COUNT} {...bind("members")} />
+      </div>
+      <AllowedPlansField {...bind("plans")} />
+    </Form>
+  );
+}
+
+function AllowedPlansField({ value, onChange, pointer }: Binding<string[]>): ReactNode {
+  return (
+    <FieldGroup label="Plans for new tenants" pointer={pointer}>
+      <Loaded read={usePlans()}>
+        {(plans) =>
+          plans.map((plan) => (
+            <Checkbox
+              key={plan.slug}
+              label={plan.slug}
+              hint={sizeOfPlan(plan)}
+              value={value.includes(plan.slug)}
+              onChange={(isAllowed) =>
+                onChange(isAllowed ? [...value, plan.slug] : value.filter((slug) => slug !== plan.slug))
+              }
+            />
+          ))
+        }
+      </Loaded>
+    </FieldGroup>
+  );
+}

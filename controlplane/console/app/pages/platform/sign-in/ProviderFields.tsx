@@ -1,0 +1,56 @@
+import type { ReactNode } from "react";
+import type { IdentityProvider, IdentityProviderPut } from "tessera-sdk";
+import { OrganizationField } from "../../../parts/organizations/OrganizationField";
+import type { Bind } from "../../../ui/draft";
+import { TextField } from "../../../ui/fields";
+
+export type ProviderDraft = Record<"display_name" | "issuer" | "client_id" | "client_secret" | "organization", string>;
+
+export function providerDraftOf(provider?: IdentityProvider): ProviderDraft {
+  return {
+    display_name: provider?.display_name ?? "",
+    issuer: provider?.issuer ?? "",
+    client_id: provider?.client_id ?? "",
+    client_secret: "",
+    organization: provider?.organization ?? "",
+  };
+}
+
+export function providerRequestOf(draft: ProviderDraft): IdentityProviderPut {
+  return {
+    display_name: draft.display_name.trim() || undefined,
+    issuer: draft.issuer.trim(),
+    client_id: draft.client_id.trim(),
+    client_secret: draft.client_secret,
+    organization: draft.organization.trim() || undefined,
+  };
+}
+
+export function ProviderFields({ bind }: { bind: Bind<ProviderDraft> }): ReactNode {
+  return (
+    <>
+      <TextField label="Name on the button" isOptional placeholder="Acme SSO" {...bind("display_name")} />
+      <TextField
+        label="Issuer"
+        hint="Exactly as in its ID tokens. It is not contacted until somebody signs in."
+        placeholder="https://sso.example.com"
+        isMono
+        {...bind("issuer")}
+      />
+      <TextField label="Client id" isMono {...bind("client_id")} />
+      <TextField
+        label="Client secret"
+        hint="It is never shown again, so each change needs it anew."
+        type="password"
+        autoComplete="new-password"
+        {...bind("client_secret")}
+      />
+      <OrganizationField
+        label="Only for the organization"
+        isOptional
+        hint="Everybody whom the provider signs in then joins it as a viewer, also while sign-up is closed. Without one, the sign-in page offers the provider to all."
+        {...bind("organization")}
+      />
+    </>
+  );
+}

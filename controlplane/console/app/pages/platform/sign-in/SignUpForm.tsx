@@ -1,0 +1,63 @@
+import { type ReactNode, useState } from "react";
+import type { SignUpSettings, Versioned } from "tessera-sdk";
+import { linesOf } from "../../../format/text";
+import { usePlans } from "../../../parts/limits/reads";
+import { useDraft } from "../../../ui/draft";
+import { Form } from "../../../ui/Form";
+import { Checkbox, SelectField, TextArea, TextField } from "../../../ui/fields";
+
+export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): ReactNode {
+  const { enabled, plan, mail_domains, sign_ups_per_day } = stored.data;
+  const [ifMatch, setIfMatch] = useState(stored.etag);
+  const [draft, bind] = useDraft({
+    enabled,
+    plan,
+    mail_domains: mail_domains.join("\n"),
+    sign_ups_per_day: String(sign_ups_per_day),
+  });
+  const plans = usePlans().data?.map(({ slug }) => slug) ?? [plan];
+  const body = {
+    ...draft,
+    mail_domains: linesOf(draft.mail_domains.toLowerCase()),
+    sign_ups_per_day: Number(draft.sign_ups_per_day),
+  };
+  return (
+    <Form
+      submit="Save"
+      needs="users:write"
+      send={(api) => api.putSignUpSettings(body, { ifMatch })}
+      done="The sign-up settings are saved."
+      onDone={({ etag }) => setIfMatch(etag)}
+    >
+      <Checkbox
+        label="Let newcomers sign up"
+        hint="This needs mail, or an identity provider for everybody."
+        {...bind("enabled")}
+      />
+      <div className="grid gap-4 sm:grid-cols-2">
+        <SelectField
+          label="Plan"
+          hint="The only one that a new organization may choose."
+          choices={plans.map((slug) => ({ value: slug, label: slug }))}
+          {...bind("plan")}
+        />
+        <TextField
+          label="Sign-ups in 24 hours"
+          hint="Further ones are refused."
+          type="number"
+          min={0}
+          {...bind("sign_ups_per_day")}
+        />
+      </div>
+      <TextArea
+        label="Allowed email domains"
+        isOptional
+        hint="One on each line. Subdomains are not included. Without any, every address may sign up."
+        placeholder="example.com"
+        rows={3}
+        isMono
+        {...bind("mail_domains")}
+      />
+    </Form>
+  );
+}

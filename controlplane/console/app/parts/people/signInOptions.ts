@@ -1,0 +1,6 @@
+import type { SignInOptions } from "tessera-sdk";
+import { type Read, useRead } from "../../api/read";
+
+export function useSignInOptions(): Read<SignInOptions> {
+  return useRead(["getSignInOptions", "data"], async (api, signal) => (await api.getSignInOptions({ signal })).data);
+}

@@ -1,0 +1,65 @@
+import { useNavigate } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import type { Plan } from "tessera-sdk";
+import { APPLIED } from "../../api/client";
+import { useDraft } from "../../ui/draft";
+import { Form } from "../../ui/Form";
+import { Loaded, Skeleton } from "../../ui/Loaded";
+import { Panel } from "../../ui/Modal";
+import { Notice } from "../../ui/Notice";
+import { usePlans } from "../limits/reads";
+import { OrganizationField } from "../organizations/OrganizationField";
+import { PlanField, TenantNameField } from "./fields";
+import { proposedPlan } from "./plans";
+import { withFreeSlug } from "./slug";
+
+interface Props {
+  /** The id of its owner. Without one, the form asks for it. */
+  organization?: string;
+  /** The plans to choose from, unless all may be chosen. */
+  allowedPlans?: readonly string[];
+  onClose: () => void;
+}
+
+/** Creates a tenant, and leads on to connecting its first device. */
+export function NewTenantPanel({ allowedPlans, ...props }: Props): ReactNode {
+  const read = usePlans();
+  return (
+    <Panel title="New tenant" onClose={props.onClose}>
+      <Loaded read={read} skeleton={<Skeleton className="h-72" />}>
+        {(all) => {
+          const plans = all.filter(({ slug }) => allowedPlans?.includes(slug) ?? true);
+          if (plans.length > 0) return <TenantForm {...props} plans={plans} />;
+          return <Notice tone="warn">This organization may not choose any plan. Ask the operator to allow one.</Notice>;
+        }}
+      </Loaded>
+    </Panel>
+  );
+}
+
+function TenantForm({ organization, plans, onClose }: Props & { plans: readonly Plan[] }): ReactNode {
+  const navigate = useNavigate();
+  const [draft, bind] = useDraft({ slug: "", plan: proposedPlan(plans), organization: organization ?? "" });
+  const body = { ...draft, organization: draft.organization.trim() || undefined };
+  return (
+    <Form
+      submit="Create tenant"
+      needs="tenants:create"
+      send={(api) => withFreeSlug(api.createTenant(body, APPLIED))}
+      done="The tenant is created."
+      onDone={({ data }) => navigate({ to: "/tenants/$tenant/start", params: { tenant: data.slug }, replace: true })}
+      onCancel={onClose}
+    >
+      <TenantNameField autoFocus {...bind("slug")} />
+      <PlanField plans={plans} {...bind("plan")} />
+      {organization === undefined && (
+        <OrganizationField
+          label="Organization"
+          isOptional
+          hint="The short name of the customer that owns it. Without one, only the platform manages the tenant."
+          {...bind("organization")}
+        />
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,24 @@
+import type { ReactNode } from "react";
+import type { Plan } from "tessera-sdk";
+import type { Binding } from "../../ui/draft";
+import { RadioField, TextField } from "../../ui/fields";
+import { sizeOfPlan } from "./plans";
+import { SLUG_RULE } from "./slug";
+
+export function TenantNameField(binding: Binding<string> & { autoFocus?: boolean }): ReactNode {
+  return (
+    <TextField
+      label="Name"
+      hint={`The user names of its devices begin with it, so it cannot be changed. ${SLUG_RULE}`}
+      placeholder="acme-production"
+      maxLength={63}
+      isMono
+      {...binding}
+    />
+  );
+}
+
+export function PlanField({ plans, ...binding }: Binding<string> & { plans: readonly Plan[] }): ReactNode {
+  const choices = plans.map((plan) => ({ value: plan.slug, label: plan.slug, hint: sizeOfPlan(plan) }));
+  return <RadioField label="Plan" choices={choices} {...binding} />;
+}
