@@ -7,10 +7,13 @@ import { useOpenRow } from "../../api/openRow";
 import { searchLink } from "../../api/search";
 import { showToast } from "../../api/toasts";
 import { formatBytes, formatCount } from "../../format/numbers";
+import { PropertyFacts } from "../../parts/message/PropertyFacts";
+import { propertiesOfStored } from "../../parts/message/stored";
 import { bytesOf } from "../../parts/payload/bytes";
 import { Payload, PayloadLine } from "../../parts/payload/Payload";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { Empty } from "../../ui/Empty";
+import { Fact, Facts } from "../../ui/Facts";
 import { ListTable } from "../../ui/ListTable";
 import { Panel } from "../../ui/Modal";
 import { Mono } from "../../ui/Mono";
@@ -19,7 +22,6 @@ import type { Column } from "../../ui/Table";
 import { Time } from "../../ui/Time";
 import { dropInSteps } from "./dropQueued";
 import { nameToType } from "./names";
-import { QueuedFacts } from "./QueuedFacts";
 import { REFRESH_MS } from "./reads";
 import { TabIntro } from "./TabIntro";
 
@@ -82,6 +84,22 @@ function QueuedMessages({ client: { client_id: clientId } }: { client: Client })
         </Panel>
       )}
     </div>
+  );
+}
+
+function QueuedFacts({ message }: { message: QueuedMessage }): ReactNode {
+  return (
+    <Facts>
+      <Fact name="Queued">
+        <Time at={message.stored_at} />
+      </Fact>
+      <Fact name="Expires">
+        <Time at={message.expires_at} />
+      </Fact>
+      <Fact name="QoS">{message.qos}</Fact>
+      <PropertyFacts properties={propertiesOfStored(message)} />
+      {message.properties_omitted && <Fact name="Properties">They are too large to be shown.</Fact>}
+    </Facts>
   );
 }
 

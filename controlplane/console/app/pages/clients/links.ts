@@ -11,7 +11,6 @@ export type TenantPage =
   | "limits"
   | "policies"
   | "refusals"
-  | "retained"
   | "receivers"
   | "settings"
   | "start"

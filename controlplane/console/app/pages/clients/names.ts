@@ -1,4 +1,5 @@
 import { visible } from "../../format/text";
+import { filterLevels } from "../../parts/mqtt/topics";
 
 /** What confirms a deletion: the client identifier, or `otherwise` if it has characters that nobody can see. */
 export function nameToType(clientId: string, otherwise: string): string {
@@ -7,6 +8,7 @@ export function nameToType(clientId: string, otherwise: string): string {
 
 /** A topic that matches a subscription's filter. Each wildcard is replaced by the level `test`. */
 export function topicMatching(filter: string): string {
-  const levels = filter.replace(/^\$(o?share\/[^/]+|queue)\//, "").split("/");
-  return levels.map((level) => (level === "+" || level === "#" ? "test" : level)).join("/");
+  return filterLevels(filter)
+    .map((level) => (level === "+" || level === "#" ? "test" : level))
+    .join("/");
 }

@@ -2,6 +2,7 @@ import type { RetainedMessagePut, StoredMessage, Tessera } from "tessera-sdk";
 import { InvalidField, unlessMissing } from "../../api/failure";
 import { type Read, useRead } from "../../api/read";
 import { type Message, qosOf } from "../../parts/message/message";
+import { propertiesOfStored } from "../../parts/message/stored";
 import { base64Of, bytesOf, printableOf } from "../../parts/payload/bytes";
 
 /** Reads the start of a topic's retained message, which is `null` if it has none. */
@@ -28,20 +29,15 @@ export async function readPayload(api: Tessera, tenant: string, topic: string): 
 
 /** Its expiry is the time that is left at `now`, so that an edit does not prolong it. */
 export function messageOfStored(stored: StoredMessage, now: number): Message {
-  const { correlation_data: payload, correlation_data_base64: payload_base64, expires_at } = stored;
-  const hasCorrelationData = payload !== undefined || payload_base64 !== undefined;
+  const { expires_at } = stored;
   return {
     topic: stored.topic,
     payload: bytesOf(stored),
     qos: qosOf(stored.qos),
     retain: true,
     properties: {
-      contentType: stored.content_type,
-      responseTopic: stored.response_topic,
-      correlationData: hasCorrelationData ? bytesOf({ payload, payload_base64 }) : undefined,
-      isUtf8: stored.payload_is_utf8,
+      ...propertiesOfStored(stored),
       expirySeconds: expires_at ? Math.max(1, Math.round((Date.parse(expires_at) - now) / 1000)) : undefined,
-      userProperties: stored.user_properties,
     },
   };
 }
