@@ -115,7 +115,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   await signInAs("platform-viewer");
   await page.goto("/console/platform/invoices?by=tenant");
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").first().click();
-  await expect(page.getByRole("dialog").getByRole("cell", { name: "Base price" })).toBeVisible();
+  await expect(page.getByRole("dialog")).toContainText(/of the plan|by the plan/);
 
   await signInAs("viewer", customer.organization);
   await page.goto(customer.path("billing"));

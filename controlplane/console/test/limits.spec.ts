@@ -55,6 +55,7 @@ test("an owner changes a setting and the labels, and deletes the tenant once its
 }) => {
   const login = await customer.addCredential("pump");
   const tenant = async () => (await platform.getTenant(customer.tenant)).data;
+  await platform.patchTenant(customer.tenant, { labels: { site: "oslo" } });
   await page.goto(customer.path("settings"));
   await expect(page.getByLabel("Protocol versions")).toHaveAccessibleDescription(/versions of MQTT/);
   await page.getByLabel("Protocol versions").selectOption("Only 5");
@@ -63,14 +64,13 @@ test("an owner changes a setting and the labels, and deletes the tenant once its
   await expect(connect(login, "old", { protocolVersion: 4 })).rejects.toThrow("Unacceptable protocol version");
 
   await page.getByRole("button", { name: "Edit the labels" }).click();
-  await page.getByRole("textbox", { name: "Labels" }).fill("stage = live\nquery=a=b");
+  await page.getByRole("button", { name: "Remove label 1" }).click();
+  await page.getByRole("button", { name: "Add a label" }).click();
+  await page.getByLabel("Label 1: name").fill("stage");
+  await page.getByLabel("Label 1: value").fill("live");
   await page.getByRole("button", { name: "Save the labels" }).click();
-  await expect(page.getByRole("dialog")).toBeHidden();
-  await page.getByRole("button", { name: "Edit the labels" }).click();
-  await page.getByRole("textbox", { name: "Labels" }).fill("query=a=b");
-  await page.getByRole("button", { name: "Save the labels" }).click();
-  await expect(page.getByRole("dialog")).toBeHidden();
-  expect((await tenant()).labels).toEqual({ query: "a=b" });
+  await expect(page.getByText("stage=live", { exact: true })).toBeVisible();
+  expect((await tenant()).labels).toEqual({ stage: "live" });
 
   await page.getByRole("button", { name: "Protect", exact: true }).click();
   await expect(page.getByRole("button", { name: "Delete the tenant" })).toBeDisabled();

@@ -9,7 +9,7 @@ async function downloadCsv(page: Page) {
   const [header = [], ...rows] = (await text(await (await download).createReadStream()))
     .trim()
     .split(/\r?\n/)
-    .map((line) => line.split(","));
+    .map((line) => line.replaceAll('"', "").split(","));
   return rows.map((row) => Object.fromEntries(header.map((name, index) => [name, row[index]])));
 }
 

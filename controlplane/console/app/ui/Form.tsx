@@ -57,12 +57,15 @@ interface Props<R> extends WriteOptions<R>, Pick<ButtonLook, "variant" | "needs"
   onCancel?: () => void;
   /** It is a form that only a browser can send, such as the sign-in: its one button is as wide as the form. */
   isForBrowser?: boolean;
+  /** Its buttons and its failure stay at the lower edge of the window while the fields scroll. */
+  hasStickyButtons?: boolean;
   children: ReactNode;
 }
 
 /** Fields and the request that they make. Each error stands at the field whose `pointer` it has. */
 export function Form<R>(props: Props<R>): ReactNode {
   const { send, check, submit, variant = "primary", needs, onCancel, isForBrowser = false, children } = props;
+  const { hasStickyButtons = false } = props;
   const write = useWrite<R>({
     ...props,
     send: async (api) => {
@@ -81,15 +84,23 @@ export function Form<R>(props: Props<R>): ReactNode {
     if (!write.isPending) write.mutate();
   };
   return (
-    <form ref={element} className="flex flex-col gap-4" onSubmit={onSubmit}>
+    <form
+      ref={element}
+      className={`flex flex-col gap-4 ${hasStickyButtons ? "**:scroll-mb-20" : ""}`}
+      onSubmit={onSubmit}
+    >
       <FormContext value={{ error: write.error, pointers, clearError: write.reset }}>{children}</FormContext>
-      {write.error && <FormFailure error={write.error} pointers={pointers} />}
-      <div className="flex flex-wrap items-center gap-2 pt-1">
-        <Button type="submit" {...{ variant, needs }} isBusy={write.isPending} className={isForBrowser ? "grow" : ""}>
-          {submit}
-        </Button>
-        {onCancel && <Button onClick={onCancel}>Cancel</Button>}
-        {!isForBrowser && <CurlButton send={send} />}
+      <div
+        className={`flex flex-col ${hasStickyButtons ? "sticky bottom-3 gap-2 rounded-lg border bg-surface p-2 shadow-lg" : "gap-4"}`}
+      >
+        {write.error && <FormFailure error={write.error} pointers={pointers} />}
+        <div className={`flex flex-wrap items-center gap-2 ${hasStickyButtons ? "" : "pt-1"}`}>
+          <Button type="submit" {...{ variant, needs }} isBusy={write.isPending} className={isForBrowser ? "grow" : ""}>
+            {submit}
+          </Button>
+          {onCancel && <Button onClick={onCancel}>Cancel</Button>}
+          {!isForBrowser && <CurlButton send={send} />}
+        </div>
       </div>
     </form>
   );

@@ -57,26 +57,51 @@ export function InvoiceLines({ invoice, children }: { invoice: Invoice; children
   const firstLines = lines.filter(({ tenant }, index) => tenant !== lines[index - 1]?.tenant);
   return (
     <div className="flex flex-col gap-4">
-      {firstLines.map(({ tenant, tenant_slug, plan, plan_version }) => (
-        <div key={tenant} className="flex flex-col gap-2">
-          <p className="text-muted wrap-anywhere">
-            <span className="text-ink">
-              <Mono text={tenant_slug} wraps />
-            </span>{" "}
-            at the prices of the plan {plan}, version {plan_version}
-          </p>
-          <Table
-            label={`Charges of ${tenant_slug}`}
-            columns={columnsIn(invoice.currency)}
-            rows={lines.filter((line) => line.tenant === tenant)}
-            rowKey={({ item }) => item}
-          />
-        </div>
+      {firstLines.map((first) => (
+        <TenantLines
+          key={first.tenant}
+          first={first}
+          lines={lines.filter(({ tenant }) => tenant === first.tenant)}
+          currency={invoice.currency}
+        />
       ))}
       <div className="flex flex-wrap items-start gap-4">
         {children}
         <Sums invoice={invoice} />
       </div>
+    </div>
+  );
+}
+
+function TenantLines({
+  first,
+  lines,
+  currency,
+}: {
+  first: InvoiceLine;
+  lines: readonly InvoiceLine[];
+  currency: Currency;
+}): ReactNode {
+  const { tenant_slug, plan, plan_version } = first;
+  const hasPrices = lines.some(({ price }) => price > 0);
+  return (
+    <div className="flex flex-col gap-2">
+      <p className="text-muted wrap-anywhere">
+        <span className="text-ink">
+          <Mono text={tenant_slug} wraps />
+        </span>{" "}
+        {hasPrices
+          ? `is charged by the plan ${plan}, version ${plan_version}.`
+          : `is free: version ${plan_version} of the plan ${plan} has no prices.`}
+      </p>
+      {hasPrices && (
+        <Table
+          label={`Charges of ${tenant_slug}`}
+          columns={columnsIn(currency)}
+          rows={lines}
+          rowKey={({ item }) => item}
+        />
+      )}
     </div>
   );
 }

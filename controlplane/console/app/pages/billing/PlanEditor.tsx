@@ -47,7 +47,7 @@ export function PlanEditor({ plan, onSaved, onClose }: Props): ReactNode {
         {([newest]) =>
           newest && (
             <PlanForm
-              key={`${newest.slug} ${newest.version}`}
+              key={newest.slug}
               origin={newest}
               currency={currency.data ?? ""}
               newName={plan === undefined ? { value: name, onChange: setName, pointer: "/plan" } : undefined}
@@ -81,6 +81,7 @@ function PlanForm({ origin, currency, newName, onSaved, onClose }: FormProps): R
   return (
     <Form
       submit={newName ? "Create the plan" : "Create the version"}
+      hasStickyButtons
       check={(api) => newName && checkIsFree(api, slug)}
       send={(api) => api.createPlanVersion(slug, changeOf(origin, texts, hasPrices, newName !== undefined))}
       done={newName ? "The plan is created." : "The version is saved. New tenants get it, and the others keep theirs."}

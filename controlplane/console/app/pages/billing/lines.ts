@@ -20,8 +20,10 @@ export function formatQuantity(amount: number, unit: string): string {
       return formatBytes(amount);
     case "seconds":
       return formatCount(amount / 60, "minute");
-    case "byte_days":
-      return `${formatBytes(amount)}-days`;
+    case "byte_days": {
+      const size = formatBytes(amount);
+      return /^1\s/.test(size) ? `${size}-day` : `${size}-days`;
+    }
     default:
       return `${formatNumber(amount)} ${unit.replaceAll("_", " ")}`;
   }

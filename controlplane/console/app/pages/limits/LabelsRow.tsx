@@ -1,14 +1,14 @@
 import { type ReactNode, useState } from "react";
-import { visible } from "../../format/text";
-import { Badge } from "../../ui/Badge";
+import { LabelBadges } from "../../parts/labels/LabelBadges";
+import { LabelsField } from "../../parts/labels/LabelsField";
+import { labelsPatch, rowsOf } from "../../parts/labels/labels";
 import { Form } from "../../ui/Form";
-import { TextArea } from "../../ui/fields";
-import { labelsPatch, labelsText } from "./labels";
 import { EditButton, SettingRow } from "./SettingRows";
 import { rememberTenant, type TenantProps } from "./versionedTenant";
 
+const PURPOSE = "Labels such as stage=live help you find a tenant among many.";
+
 export function LabelsRow({ tenant, etag }: TenantProps): ReactNode {
-  const labels = Object.entries(tenant.labels);
   const edit = (
     <EditButton id="labels" label="Edit the labels" needs="tenants:write">
       {(close) => <LabelsForm tenant={tenant} etag={etag} onClose={close} />}
@@ -16,26 +16,18 @@ export function LabelsRow({ tenant, etag }: TenantProps): ReactNode {
   );
   return (
     <SettingRow title="Labels" control={edit}>
-      {labels.length === 0 ? (
-        "There are none. Labels such as stage=live help you find a tenant among many."
-      ) : (
-        <span className="flex flex-wrap gap-1">
-          {labels.map(([name, value]) => (
-            <Badge key={name}>{visible(value ? `${name}=${value}` : name)}</Badge>
-          ))}
-        </span>
-      )}
+      {Object.keys(tenant.labels).length === 0 ? `There are none. ${PURPOSE}` : <LabelBadges labels={tenant.labels} />}
     </SettingRow>
   );
 }
 
 function LabelsForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void }): ReactNode {
   const [ifMatch] = useState(etag);
-  const [text, setText] = useState(labelsText(tenant.labels));
+  const [rows, setRows] = useState(rowsOf(tenant.labels));
   return (
     <Form
       submit="Save the labels"
-      send={(api) => api.patchTenant(tenant.id, { labels: labelsPatch(tenant.labels, text) }, { ifMatch })}
+      send={(api) => api.patchTenant(tenant.id, { labels: labelsPatch(tenant.labels, rows) }, { ifMatch })}
       done="The labels are saved."
       onDone={(written) => {
         rememberTenant(written);
@@ -43,15 +35,7 @@ function LabelsForm({ tenant, etag, onClose }: TenantProps & { onClose: () => vo
       }}
       onCancel={onClose}
     >
-      <TextArea
-        label="Labels"
-        hint="One name=value on each line. A name has lower-case letters, digits and . _ -"
-        pointer="/labels"
-        required={false}
-        isMono
-        value={text}
-        onChange={setText}
-      />
+      <LabelsField hint={PURPOSE} value={rows} onChange={setRows} />
     </Form>
   );
 }

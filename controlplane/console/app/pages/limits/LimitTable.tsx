@@ -15,7 +15,7 @@ const NAME: Column<Quota> = { title: "Name", wraps: true, cell: (quota) => <Name
 
 const USAGE_COLUMNS: readonly Column<Quota>[] = [
   { title: "Share", width: "w-36", from: "md", cell: (quota) => <UsageMeter quota={quota} /> },
-  { title: "Used", width: "w-20 @lg:w-24", isNumber: true, cell: ({ usage, unit }) => amount(usage, unit) },
+  { title: "Used", width: "w-24", isNumber: true, cell: ({ usage, unit }) => amount(usage, unit) },
   { title: "Peak", width: "w-24", isNumber: true, from: "lg", cell: ({ peak, unit }) => amount(peak, unit) },
 ];
 
@@ -28,7 +28,7 @@ const LAST_COLUMNS: readonly Column<Quota>[] = [
     wraps: true,
     cell: (quota) => <Exceeded quota={quota} />,
   },
-  { title: "Limit", width: "w-28 @lg:w-32", isNumber: true, cell: (quota) => <Limit quota={quota} /> },
+  { title: "Limit", width: "w-30 @lg:w-32", isNumber: true, cell: (quota) => <Limit quota={quota} /> },
 ];
 
 export function LimitTable({ group: { title, quotas } }: { group: LimitGroup }): ReactNode {

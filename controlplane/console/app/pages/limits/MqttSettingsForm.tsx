@@ -31,6 +31,7 @@ export function MqttSettingsForm({
     <Form
       submit="Save the settings"
       needs="tenants:write"
+      hasStickyButtons={draft !== undefined}
       send={(api) =>
         api.patchTenant(tenant.id, { settings: draft?.settings ?? {} }, { ...APPLIED, ifMatch: draft?.ifMatch ?? etag })
       }

@@ -5,6 +5,7 @@ import { useRead } from "../../api/read";
 import { visible } from "../../format/text";
 import { Form } from "../../ui/Form";
 import { Checkbox, TextField } from "../../ui/fields";
+import { Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
 import { EditButton, SettingRow } from "./SettingRows";
 import { rememberTenant, type TenantProps } from "./versionedTenant";
@@ -27,7 +28,12 @@ export function OrganizationRow({ tenant, etag }: TenantProps): ReactNode {
 
 function Owner({ id }: { id: string }): ReactNode {
   const enabled = useHasScope("organizations:read");
-  const owner = useRead(["organization", id], (api, signal) => api.getOrganization(id, { signal }), { enabled }).data;
+  const { data: owner, isLoading } = useRead(
+    ["organization", id],
+    (api, signal) => api.getOrganization(id, { signal }),
+    { enabled },
+  );
+  if (isLoading) return <Skeleton className="h-5 w-32" />;
   if (!owner) return <Mono text={id} wraps />;
   return (
     <Link to="/organizations/$organization" params={{ organization: owner.data.slug }} className="link">

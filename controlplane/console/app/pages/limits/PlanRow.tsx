@@ -26,11 +26,12 @@ export function PlanRow({ tenant, etag }: TenantProps): ReactNode {
   );
   return (
     <SettingRow title="Plan" control={buttons}>
+      Limits and prices come from the plan{" "}
       <span className="text-ink">
         {tenant.plan}
         {version !== undefined && `, version ${version}`}
       </span>
-      . It decides the limits and prices.{!mayAssign && " Only the operator can change it."}
+      .{!mayAssign && " Only the operator can change it."}
     </SettingRow>
   );
 }

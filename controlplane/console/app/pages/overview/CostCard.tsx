@@ -4,6 +4,7 @@ import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { formatMonth } from "../../format/months";
 import { Money } from "../../parts/money/Money";
+import { Fact, Facts } from "../../ui/Facts";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { SummaryCard } from "./SummaryCard";
 
@@ -18,26 +19,28 @@ export function CostCard(): ReactNode {
   );
   return (
     <SummaryCard title="Cost so far" more={{ title: "Billing", to: "/tenants/$tenant/billing" }}>
-      <Loaded read={read} skeleton={<Skeleton className="h-13" />}>
+      <Loaded read={read} skeleton={<Skeleton className="h-23.5" />}>
         {({ data }) => <Cost invoice={data} />}
       </Loaded>
     </SummaryCard>
   );
 }
 
-function Cost({ invoice: { total, forecast, currency, month, lines } }: { invoice: Invoice }): ReactNode {
+function Cost({ invoice: { total, forecast, base_charges, currency, month, lines } }: { invoice: Invoice }): ReactNode {
   const { plan } = useTenant();
   // A tenant that has used nothing has no lines.
   const isFree = !currency || (!!lines?.length && lines.every(({ price }) => price === 0));
-  if (isFree) return <p className="min-h-13 text-muted">The plan {plan} has no prices, so nothing is charged.</p>;
+  if (isFree) return <p className="min-h-23.5 text-muted">The plan {plan} has no prices, so nothing is charged.</p>;
+  const money = (amount: number): ReactNode => <Money amount={amount} currency={currency} />;
   return (
-    <div>
-      <p className="font-semibold text-xl tracking-tight">
-        <Money amount={total} currency={currency} />
-      </p>
-      <p className="text-muted">
-        The forecast for {formatMonth(month)} is <Money amount={forecast ?? total} currency={currency} />.
-      </p>
-    </div>
+    <>
+      <p className="font-semibold text-xl tracking-tight">{money(total)}</p>
+      <Facts>
+        <Fact name="Of that, for usage">{money(total - base_charges)}</Fact>
+        <Fact name="Forecast">
+          {money(forecast ?? total)} for {formatMonth(month)}
+        </Fact>
+      </Facts>
+    </>
   );
 }

@@ -2,22 +2,24 @@ import type { ReactNode } from "react";
 import type { ConnectAttempt } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
-import { formatCount } from "../../format/numbers";
-import { sentence, visible } from "../../format/text";
+import { sentence } from "../../format/text";
+import { RefusalMend } from "../../parts/refusal/RefusalMend";
 import { None } from "../../ui/Facts";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
+import { Prose } from "../../ui/Prose";
 import { Time } from "../../ui/Time";
 import { SummaryCard } from "./SummaryCard";
 
 const SHOWN = 3;
+const ATTEMPTS_READ = 50;
 const REFRESH_MS = 10_000;
 
 export function RefusalsCard(): ReactNode {
   const { id } = useTenant();
   const read = useRead(
-    ["listConnectAttempts", id, { limit: SHOWN }],
-    (api, signal) => api.listConnectAttempts(id, { limit: SHOWN, signal }).page(),
+    ["listConnectAttempts", id, "newest for the overview"],
+    (api, signal) => api.listConnectAttempts(id, { limit: ATTEMPTS_READ, signal }).page(),
     { refreshMs: REFRESH_MS },
   );
   return (
@@ -28,7 +30,7 @@ export function RefusalsCard(): ReactNode {
             <p className="min-h-36 text-muted">No device was refused. If one cannot connect, the reason shows here.</p>
           ) : (
             <ul className="flex min-h-36 flex-col gap-3">
-              {data.map((attempt) => (
+              {newestOfEach(data).map((attempt) => (
                 <Refusal key={keyOf(attempt)} attempt={attempt} />
               ))}
             </ul>
@@ -39,29 +41,34 @@ export function RefusalsCard(): ReactNode {
   );
 }
 
-function keyOf({ first_at, cause, client_id, username, address }: ConnectAttempt): string {
-  return JSON.stringify([first_at, cause, client_id, username, address]);
+function keyOf({ cause, client_id, username }: ConnectAttempt): string {
+  return JSON.stringify([cause, client_id, username]);
 }
 
-function Refusal({
-  attempt: { client_id, username, count, last_at, explanation },
-}: {
-  attempt: ConnectAttempt;
-}): ReactNode {
-  const name = client_id || username;
-  const reason = visible(sentence(explanation));
+/** A device that keeps trying has an entry for each minute, and would crowd out the others. */
+function newestOfEach(attempts: readonly ConnectAttempt[]): ConnectAttempt[] {
+  const keys = attempts.map(keyOf);
+  return attempts.filter((attempt, index) => keys.indexOf(keyOf(attempt)) === index).slice(0, SHOWN);
+}
+
+function Refusal({ attempt }: { attempt: ConnectAttempt }): ReactNode {
+  const name = attempt.client_id || attempt.username;
+  // The first sentence says what was wrong. The button takes the place of the others, which say what to do.
+  const [fault = ""] = attempt.explanation.split(/(?<=\.) (?=[A-Z])/);
   return (
-    <li className="flex flex-col gap-1">
-      <div className="flex items-baseline justify-between gap-3">
-        <span className="truncate">{name ? <Mono text={name} /> : <None>Without a name</None>}</span>
-        <span className="shrink-0 text-muted text-xs">
-          {count > 1 && `${formatCount(count, "time")}, last `}
-          <Time at={last_at} />
-        </span>
+    <li className="flex flex-wrap items-center gap-x-4 gap-y-2">
+      <div className="min-w-0 grow basis-56">
+        <div className="flex items-baseline gap-2">
+          <span className="truncate">{name ? <Mono text={name} /> : <None>Without a name</None>}</span>
+          <span className="shrink-0 text-muted text-xs">
+            <Time at={attempt.last_at} />
+          </span>
+        </div>
+        <p className="mt-1 line-clamp-2 text-muted text-xs">
+          <Prose text={sentence(fault)} />
+        </p>
       </div>
-      <p title={reason} className="truncate text-muted text-xs">
-        {reason}
-      </p>
+      <RefusalMend attempt={attempt} />
     </li>
   );
 }

@@ -37,7 +37,8 @@ export function plotOptions(look: Look, onHover: (index: number | undefined) => 
     axes: [
       {
         ...axis,
-        size: 24,
+        size: 26,
+        gap: 8,
         space: 76,
         grid: { show: false },
         values: (_, moments, __, ___, distance) => moments.map((at) => formatTick(at, distance, isUtc)),

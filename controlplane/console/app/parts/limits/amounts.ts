@@ -4,6 +4,7 @@ import { formatDuration } from "../../format/time";
 type Multiples = readonly (readonly [name: string, factor: number])[];
 
 const BYTE_MULTIPLES: Multiples = [
+  ["PiB", 1024 ** 5],
   ["TiB", 1024 ** 4],
   ["GiB", 1024 ** 3],
   ["MiB", 1024 ** 2],
@@ -57,7 +58,6 @@ export function parseAmount(text: string, unit: string): number | undefined {
 
 /** Says what `parseAmount` takes. */
 export function amountAdvice(unit: string): string {
-  const names = multiplesOf(unit).map(([name]) => name);
-  const multiples = names.length > 0 ? `, or a number with ${names.slice(0, -1).reverse().join(", ")}` : "";
-  return `Enter a whole number of ${unit}${multiples}.`;
+  const example = unit === "seconds" ? "30 min, 12 h or 7 d" : "512 KiB, 10 MiB or 2 GiB";
+  return `Enter a whole number of ${unit}${multiplesOf(unit).length > 0 ? `, or an amount such as ${example}` : ""}.`;
 }
