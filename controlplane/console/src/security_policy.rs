@@ -24,7 +24,7 @@ pub(crate) fn header(websockets: &[WebSocketAddress]) -> HeaderValue {
     let policy = sources
         .iter()
         .fold(POLICY.to_owned(), |policy, source| policy + " " + source);
-    HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static(POLICY))
+    HeaderValue::try_from(policy).unwrap_or_else(|_| HeaderValue::from_static(POLICY))
 }
 
 impl WebSocketAddress {
