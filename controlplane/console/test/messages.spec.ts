@@ -76,7 +76,7 @@ test("a long level is paged, a large payload downloaded, and a purge counted fir
   await expect(row("1049")).toHaveCount(1);
 
   await page.getByRole("link", { name: "List", exact: true }).click();
-  await page.getByRole("searchbox").fill("+");
+  await page.getByRole("searchbox", { name: "Topic filter" }).fill("+");
   await page.getByRole("link", { name: "firmware" }).click();
   const download = page.waitForEvent("download");
   await page.getByRole("button", { name: "Download" }).click();

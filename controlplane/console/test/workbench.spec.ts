@@ -48,7 +48,8 @@ test("the workbench receives, publishes with properties, and asks a device", asy
   await expect(panel).toContainText(`site: ${MARKUP}`);
   await expect(page.locator("img")).toHaveCount(0);
   await click("Close");
-  await page.keyboard.press("Escape");
+  await expect(panel).toBeHidden();
+  await page.getByRole("listbox").press("Escape");
 
   await fill("Topic", "down/valve");
   await page.getByRole("group", { name: "Format of the payload" }).getByLabel("Hex").check();
@@ -81,6 +82,8 @@ test("the workbench receives, publishes with properties, and asks a device", asy
   await fill("Topic", "nobody/listens");
   await click("Send the request");
   await expect(page.getByText("nobody subscribes to its topic")).toBeVisible();
+  await subscribe("$SYS/broker/uptime");
+  await expect(subscription("$SYS/broker/uptime")).toContainText(/QoS \d · \d+ message/);
   await page.reload();
   await expect(subscription("up/#")).toContainText("QoS 1 · Waits for the connection");
 });
@@ -107,6 +110,7 @@ test("a viewer logs in as a device, and reads each refusal in words", async ({
     await fill("Client identifier", "lamp");
     await expect(page.getByText("takes its session over")).toBeVisible();
     await page.getByRole("dialog").getByRole("button", { name: "Connect" }).click();
+    await expect(page.getByRole("dialog")).toBeHidden();
   };
   await logIn("wrong");
   await expect(page.getByRole("alert")).toContainText("(0x87). User name and password name no credential.");

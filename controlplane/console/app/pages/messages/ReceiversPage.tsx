@@ -102,9 +102,9 @@ function Totals({ receivers }: { receivers: Receivers }): ReactNode {
       )}
       <Stats>
         <Stat name="Clients" value={formatNumber(clients)} note="Each counts once" />
-        <Stat name="Online" value={formatNumber(online)} note="They get it at once" />
+        <Stat name="Online" value={formatNumber(online)} note="Connected now" />
         <Stat name="Offline" value={formatNumber(offline)} note="QoS 1 and 2 wait for them" />
-        <Stat name="Shared subscriptions" value={formatNumber(groups)} note="One member of each gets it" />
+        <Stat name="Shared subscriptions" value={formatNumber(groups)} note="One receiver in each" />
       </Stats>
     </>
   );
@@ -137,7 +137,7 @@ function columnsOf(tenant: string, topic: string): Column<Receiver>[] {
 function Subscriptions({ receiver }: { receiver: Receiver }): ReactNode {
   return (
     <>
-      {receiver.direct && <p>Its own</p>}
+      {receiver.direct && <p>Not shared</p>}
       {receiver.groups.map((group) => (
         <p key={group}>
           <Mono text={group} wraps />

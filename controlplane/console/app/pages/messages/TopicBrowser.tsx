@@ -132,7 +132,7 @@ function Matching({ filter, topic = "" }: { filter: string; topic?: string }): R
         )}
         {hasAny && filter !== "#" && (
           <ButtonLink icon={Trash2} needs="messages:write" link={searchLink({ purge: filter })}>
-            Purge all of these
+            Purge all that match
           </ButtonLink>
         )}
       </Toolbar>

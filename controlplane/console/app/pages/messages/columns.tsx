@@ -7,7 +7,7 @@ import type { Column } from "../../ui/Table";
 import { Time } from "../../ui/Time";
 
 export const RETAINED_COLUMNS: readonly Column<StoredMessage>[] = [
-  { title: "Topic", cell: ({ topic }) => <Mono text={topic} /> },
+  { title: "Topic", wraps: true, cell: ({ topic }) => <Mono text={topic} wraps /> },
   { title: "Payload", cell: (message) => <PayloadLine bytes={bytesOf(message)} size={message.size} /> },
   { title: "Size", width: "w-24", isNumber: true, from: "md", cell: ({ size }) => formatBytes(size) },
   { title: "QoS", width: "w-16", isNumber: true, from: "lg", cell: ({ qos }) => qos },

@@ -3,11 +3,16 @@ import { type Read, useRead } from "../../api/read";
 
 const LEVELS_PER_PAGE = 100;
 
+const alphabet = new Intl.Collator("en", { numeric: true });
+
 /** Reads one page of the levels that follow a prefix, which is empty or ends with a slash. */
 export function useLevels(tenant: string, topicPrefix: string, cursor?: string): Read<Page<RetainedLevel>> {
-  return useRead(["listRetainedLevels", tenant, topicPrefix, cursor], (api, signal) =>
-    api.listRetainedLevels(tenant, { topicPrefix, cursor, limit: LEVELS_PER_PAGE, signal }).page(),
-  );
+  return useRead(["listRetainedLevels", tenant, topicPrefix, cursor], async (api, signal) => {
+    const page = await api.listRetainedLevels(tenant, { topicPrefix, cursor, limit: LEVELS_PER_PAGE, signal }).page();
+    // The API lists shorter names first. Only a level that is known whole can be put into the usual order.
+    if (cursor || page.next_cursor) return page;
+    return { ...page, data: page.data.toSorted((one, other) => alphabet.compare(one.name, other.name)) };
+  });
 }
 
 /** Reads the level that a topic ends with, without the pages before it. It is `null` if the tree does not have it. */

@@ -91,7 +91,7 @@ function Summary({ state, mayUseTokens }: { state: ConnectionState; mayUseTokens
         <Status tone="neutral">Not connected</Status>
         <p className="text-muted text-xs">
           {mayUseTokens
-            ? "Connect uses a token for all topics, which lasts 15 minutes and is renewed. It needs no credential."
+            ? "You need no credential: the workbench gets a token of 15 minutes, and renews it by itself."
             : "Your role cannot create tokens, so you connect with the login of a device."}
         </p>
       </>

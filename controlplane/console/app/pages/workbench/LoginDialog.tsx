@@ -35,7 +35,7 @@ export function LoginDialog({ isOpen, onClose, onLogin }: Props): ReactNode {
         <TextField
           label="Client identifier"
           isMono
-          hint="Keep this one, unless the policy depends on it."
+          hint="Change it only if the policy depends on it."
           {...bind("clientId")}
         />
         {clientId !== ownClientId && (

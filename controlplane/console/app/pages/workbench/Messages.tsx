@@ -75,10 +75,10 @@ function LiveMessages({ workbench, ...list }: LiveProps): ReactNode {
         <Figure value={sent} unit="sent" />
         <Figure value={entries.length} unit="kept" />
         <span className="ml-auto">
-          <Figure value={perSecond} unit="a second" />
+          <Figure value={perSecond} unit="per second" />
         </span>
       </p>
-      <MessageList key={clears} entries={entries} empty={empty} {...list} />
+      <MessageList key={`${clears} ${list.query}`} entries={entries} empty={empty} {...list} />
     </div>
   );
 }

@@ -49,7 +49,8 @@ async function createToken(tenant: string): Promise<Token> {
   const { data } = await currentClient().createToken(tenant, {
     username: "workbench",
     expires_in_seconds: TOKEN_SECONDS,
-    statements: [{ effect: "allow", actions: ["publish", "subscribe"], topics: ["#"] }],
+    // In a policy too, `#` leaves out topics that begin with `$`.
+    statements: [{ effect: "allow", actions: ["publish", "subscribe"], topics: ["#", "$SYS/#"] }],
   });
   return data;
 }

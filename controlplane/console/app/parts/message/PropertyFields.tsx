@@ -26,7 +26,7 @@ export function PropertyFields({ draft, bind, omitsResponseTopic = false }: Prop
     draft.correlation_data.text,
     draft.expiry_seconds,
     draft.payload_is_utf8,
-    ...draft.user_properties,
+    ...draft.user_properties.map(({ name, value }) => name + value),
   ].filter(Boolean).length;
   const [isOpen, setIsOpen] = useState(count > 0);
   return (
