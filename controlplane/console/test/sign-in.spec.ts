@@ -12,6 +12,12 @@ async function signIn(page: Page, email: string, password: string) {
   await page.keyboard.press("Enter");
 }
 
+/** A page that stays open would notice it, and go to the sign-in page while the test goes elsewhere. */
+async function forgetSession(page: Page) {
+  await page.goto("about:blank");
+  await page.context().clearCookies();
+}
+
 async function signedInAddress(page: Page) {
   return (await (await page.request.get("/v1/me")).json()).email;
 }
@@ -22,8 +28,8 @@ function inConsole(url: string) {
   return pathname + hash;
 }
 
-test("a password leads back to the page that was asked for, and can be reset", async ({ page, context, customer }) => {
-  await context.clearCookies();
+test("a password leads back to the page that was asked for, and can be reset", async ({ page, customer }) => {
+  await forgetSession(page);
   await page.goto(customer.path("start?code=go"));
   await signIn(page, customer.email, "not the password");
   await expect(page.getByRole("alert")).toContainText("password is wrong");
@@ -31,7 +37,7 @@ test("a password leads back to the page that was asked for, and can be reset", a
   await signIn(page, customer.email, PASSWORD);
   await expect(page).toHaveURL(customer.path("start?code=go"));
 
-  await context.clearCookies();
+  await forgetSession(page);
   await page.goto("/console/login");
   await page.getByRole("link", { name: "Forgot it?" }).click();
   await expect(page.getByRole("heading", { name: "Reset your password" })).toBeVisible();
@@ -48,14 +54,14 @@ test("a password leads back to the page that was asked for, and can be reset", a
   await page.keyboard.press("Enter");
   await expect(page).toHaveURL(new RegExp(`/tenants/${customer.tenant}`));
 
-  await context.clearCookies();
+  await forgetSession(page);
   await page.goto(`/console/login?next=${encodeURIComponent("/../v1/me")}`);
   await signIn(page, customer.email, "another phrase of the tests");
   await expect(page).toHaveURL(new RegExp(`/console/tenants/${customer.tenant}`));
 });
 
-test("a sign-in link signs in once", async ({ page, context, customer, platform }) => {
-  await context.clearCookies();
+test("a sign-in link signs in once", async ({ page, customer, platform }) => {
+  await forgetSession(page);
   const link = inConsole((await platform.createSignInLink(customer.email)).data.url);
   const uses: string[] = [];
   page.on("request", (request) => request.url().endsWith("/v1/login/link") && uses.push(request.method()));
@@ -64,7 +70,7 @@ test("a sign-in link signs in once", async ({ page, context, customer, platform 
   expect(uses).toEqual(["POST"]);
   expect(await signedInAddress(page)).toBe(customer.email);
 
-  await context.clearCookies();
+  await forgetSession(page);
   await page.goto(link);
   await expect(page.getByRole("heading", { name: "This link no longer works" })).toBeVisible();
   await expect(page.getByText("tessera console")).toBeVisible();
@@ -72,12 +78,7 @@ test("a sign-in link signs in once", async ({ page, context, customer, platform 
   await expectAccessible(page);
 });
 
-test("an invitation asks an account for its password, unless it is signed in", async ({
-  page,
-  context,
-  customer,
-  platform,
-}) => {
+test("an invitation asks an account for its password, unless it is signed in", async ({ page, customer, platform }) => {
   const invite = async () => {
     const organization = uniqueName("globex");
     await platform.createOrganization({ slug: organization, name: organization });
@@ -92,7 +93,7 @@ test("an invitation asks an account for its password, unless it is signed in", a
   await page.getByRole("button", { name: "Accept the invitation" }).click();
   await expect(page).toHaveURL(first);
 
-  await context.clearCookies();
+  await forgetSession(page);
   const second = await invite();
   await page.getByLabel("Password").fill(PASSWORD);
   await page.getByRole("button", { name: "Accept the invitation" }).click();
@@ -100,8 +101,8 @@ test("an invitation asks an account for its password, unless it is signed in", a
   expect((await (await page.request.get("/v1/me")).json()).memberships).toHaveLength(3);
 });
 
-test("an API key stays in the page's memory", async ({ page, context, customer, platform }) => {
-  await context.clearCookies();
+test("an API key stays in the page's memory", async ({ page, customer, platform }) => {
+  await forgetSession(page);
   const { secret } = (await platform.createApiKey(customer.tenant, { name: "console", role: "tenant-admin" })).data;
   await page.goto(customer.path("start"));
   await page.getByRole("link", { name: "an API key" }).click();
@@ -113,7 +114,7 @@ test("an API key stays in the page's memory", async ({ page, context, customer, 
   await expect(page.getByRole("heading", { name: "Get started" })).toBeVisible();
   await expect(page).toHaveURL(customer.path("start"));
   expect(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(secret);
-  expect(await context.cookies()).toEqual([]);
+  expect(await page.context().cookies()).toEqual([]);
 
   await page.reload();
   await expect(page.getByRole("heading", { name: "Sign in" })).toBeVisible();
@@ -134,8 +135,8 @@ test("the page says what works without a public URL, and under another one", asy
   );
 });
 
-test("a customer's own provider signs a newcomer in", async ({ page, context, customer, platform, baseURL }) => {
-  await context.clearCookies();
+test("a customer's own provider signs a newcomer in", async ({ page, customer, platform, baseURL }) => {
+  await forgetSession(page);
   const [name, email] = [uniqueName("sso"), `${uniqueName("grace")}@example.com`];
   const provider = await startProvider(email, baseURL);
   try {
