@@ -46,7 +46,7 @@ test("a narrowed policy is tested and previewed before saving disconnects the de
   await expect(panel.getByText("Denied", { exact: true })).toBeVisible();
   await button(panel, "Preview").click();
   await expect(panel.getByRole("list", { name: "Affected connections" })).toContainText(
-    /valve-7.*Disconnected.*down\/valve\/#/,
+    /valve-7.*Would be disconnected.*down\/valve\/#/,
   );
   await expectAccessible(page);
   expect(device.connected).toBe(true);

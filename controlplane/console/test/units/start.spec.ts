@@ -2,8 +2,8 @@ import { expect, test } from "@playwright/test";
 import type { ConnectAttempt, Endpoint } from "tessera-sdk";
 import { addressOfNext } from "../../app/pages/sign-in/next";
 import { espIdf } from "../../app/pages/start/code/espIdf";
-import { chooseEndpoint } from "../../app/pages/start/code/languages";
 import { currentRefusal } from "../../app/pages/start/device";
+import { chooseEndpoint } from "../../app/parts/mqtt/endpoints";
 
 function endpoints(host: string, ...schemes: string[]): Endpoint[] {
   return schemes.map((scheme) => ({ scheme, host, port: 1, url: `${scheme}://${host}:1` }));

@@ -14,7 +14,7 @@ import { RefusalPanel } from "./refusals/RefusalPanel";
 const ATTEMPTS_MAX = 200;
 const REFRESH_MS = 5_000;
 
-const MISSING_DEVICE = "A device that fails in TLS, or whose user name names no tenant, does not show here.";
+const MISSING_DEVICE = "A device that fails in TLS, or that names no tenant, is not listed here.";
 
 export function RefusalsPage(): ReactNode {
   const { id } = useTenant();

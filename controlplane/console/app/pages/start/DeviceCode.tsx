@@ -3,6 +3,7 @@ import type { Credential, CredentialWithSecret, Endpoint, TenantSettings } from 
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { useChangeSearch, useSearchParam } from "../../api/search";
+import { bestEndpoints, chooseEndpoint, hasTls, isLoopback } from "../../parts/mqtt/endpoints";
 import { Button, ButtonLink } from "../../ui/Button";
 import { CodeBlock } from "../../ui/CodeBlock";
 import { Copyable } from "../../ui/Copy";
@@ -13,8 +14,8 @@ import { Notice } from "../../ui/Notice";
 import { Card } from "../../ui/Page";
 import { Prose } from "../../ui/Prose";
 import { Segments } from "../../ui/Segments";
-import { type Device, hasTls } from "./code/device";
-import { bestEndpoints, chooseEndpoint, isLoopback, LANGUAGES, type Language } from "./code/languages";
+import type { Device } from "./code/device";
+import { LANGUAGES, type Language } from "./code/languages";
 import { commandTopic, helloTopic } from "./device";
 import { NewSecretButton } from "./NewSecretButton";
 

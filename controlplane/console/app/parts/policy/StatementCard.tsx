@@ -6,7 +6,7 @@ import { CONTROL, FieldNotes } from "../../ui/Field";
 import { useFieldErrors } from "../../ui/Form";
 import { Checkbox } from "../../ui/fields";
 import { Segments } from "../../ui/Segments";
-import { ACTION_TITLES, ACTIONS, isAboutConnect, type StatementDraft, withAction } from "./statements";
+import { ACTION_TITLES, ACTIONS, isAboutConnect, isCovered, type StatementDraft, withAction } from "./statements";
 
 const EFFECTS = [
   { value: "allow", label: "Allow" },
@@ -49,7 +49,8 @@ export function StatementCard({ number, pointer, value, onChange, onRemove }: Pr
           <Checkbox
             key={action}
             label={ACTION_TITLES[action]}
-            value={value.actions.includes(action)}
+            value={value.actions.includes(action) || isCovered(value.actions, action)}
+            disabled={isCovered(value.actions, action)}
             onChange={(isChosen) => onChange({ ...value, actions: withAction(value.actions, action, isChosen) })}
           />
         ))}
@@ -61,7 +62,7 @@ export function StatementCard({ number, pointer, value, onChange, onRemove }: Pr
             required
             autoCapitalize="off"
             spellCheck={false}
-            rows={Math.max(value.topics.split("\n").length, 1)}
+            rows={value.topics.split("\n").length}
             aria-describedby={notes}
             aria-invalid={errors.some((one) => one.pointer.startsWith(`${pointer}/topics`))}
             className={`${CONTROL} mono resize-none whitespace-pre py-1.5`}

@@ -83,7 +83,7 @@ function Templates({ json, onChoose }: { json?: string; onChoose: (draft: Statem
   if (json !== "[]" && !TEMPLATES.some(({ statements }) => JSON.stringify(statements) === json)) return null;
   return (
     <div className="flex flex-wrap items-center gap-1.5">
-      <span className="mr-0.5 text-muted text-xs">Start from a template</span>
+      <span className="mr-0.5 text-muted text-xs">Templates</span>
       {TEMPLATES.map(({ title, statements }) => (
         <Button key={title} isSmall onClick={() => onChoose(draftOf(statements))}>
           {title}

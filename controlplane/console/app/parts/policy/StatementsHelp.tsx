@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 
 const LEVELS = {
-  "{username}": "The device's own user name. One policy can so give each device its own topics.",
+  "{username}": "The device's own user name. It gives each device its own topics.",
   "{client_id}": "Its client identifier. A device chooses that itself, so prefer the user name.",
   "+": "Any one level.",
   "#": "All further levels.",
@@ -11,8 +11,8 @@ export function StatementsHelp(): ReactNode {
   return (
     <div className="flex flex-col gap-2 rounded-lg bg-canvas p-3 text-muted text-xs">
       <p>
-        What no statement allows is denied, except connecting, and Deny wins over Allow. Publish covers retained
-        messages and wills, and Subscribe covers shared subscriptions. A whole level of a topic filter may be:
+        What no statement allows is denied, except connecting, and Deny wins over Allow. A whole level of a topic filter
+        may be:
       </p>
       <dl className="grid grid-cols-[auto_minmax(0,1fr)] gap-x-3 gap-y-1">
         {Object.entries(LEVELS).map(([level, meaning]) => (

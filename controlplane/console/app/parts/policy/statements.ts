@@ -83,6 +83,12 @@ export function isAboutConnect({ actions }: Pick<PolicyStatement, "actions">): b
   return actions.length === 1 && actions[0] === "connect";
 }
 
+/** Whether a wider action of a statement includes this one. */
+export function isCovered(actions: readonly PolicyAction[], action: PolicyAction): boolean {
+  if (action === "publish_retained" || action === "will") return actions.includes("publish");
+  return action === "subscribe_shared" && actions.includes("subscribe");
+}
+
 /** `connect` stands alone in a statement, so choosing it ends the other actions, and the reverse. */
 export function withAction(actions: readonly PolicyAction[], action: PolicyAction, isChosen: boolean): PolicyAction[] {
   if (!isChosen) return actions.filter((other) => other !== action);

@@ -3,7 +3,6 @@ import type { CertificateAuthority, CertificateAuthorityPut, CertificateField } 
 import { useHasScope, useTenant } from "../../../api/context";
 import { useRead } from "../../../api/read";
 import { shellWord } from "../../../format/text";
-import { formatDateTime } from "../../../format/time";
 import { choiceOf, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
 import { CodeBlock } from "../../../ui/CodeBlock";
@@ -12,6 +11,8 @@ import { useDraft } from "../../../ui/draft";
 import { FieldGroup } from "../../../ui/Field";
 import { type Choice, SelectField } from "../../../ui/fields";
 import { Loaded, Skeleton } from "../../../ui/Loaded";
+import { Prose } from "../../../ui/Prose";
+import { Time } from "../../../ui/Time";
 import { FileTextArea } from "../FileTextArea";
 import type { EditorProps, Whole } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";
@@ -54,7 +55,7 @@ export function AuthorityEditor(props: EditorProps<CertificateAuthority>): React
       {needsProof && (
         <FileTextArea
           label="Verification certificate"
-          hint="The command writes it to proof.pem."
+          hint={<Prose text="The command writes it to `proof.pem`." />}
           {...bind("verification")}
         />
       )}
@@ -79,10 +80,12 @@ function ProofSteps(): ReactNode {
         {({ data: { code, expires_at } }) => (
           <>
             <p className="text-muted">
-              Let it issue a certificate with this code as the common name, before {formatDateTime(expires_at)}.
+              Let it issue a certificate with this code as the common name. The code ends <Time at={expires_at} />.
             </p>
             <Copyable text={code} wraps />
-            <p className="text-muted">With OpenSSL 3, and the authority in ca.pem and ca.key:</p>
+            <p className="text-muted">
+              <Prose text="This command does that. It needs OpenSSL 3, `ca.pem` and `ca.key`." />
+            </p>
             <CodeBlock text={proofCommand(code)} what="the command" />
           </>
         )}

@@ -53,9 +53,9 @@ export function CredentialPanel({ username }: { username: string }): ReactNode {
               <HistoryFacts of={credential} />
             </Facts>
             <LoginMethods credential={credential} />
-            <CredentialClients username={credential.username} />
             <PolicySection of={credential} />
             <PolicyTest credential={credential.username} policy={credential.policy} />
+            <CredentialClients username={credential.username} />
           </>
         )}
       </ViewOrEdit>

@@ -16,7 +16,7 @@ export function HowToConnect({ credential }: { credential: CredentialWithSecret 
   const hasCertificate = (credential.certificates ?? []).length > 0;
   const password = credential.secret ? "The secret above" : hasCertificate ? undefined : "The one that you chose";
   return (
-    <Section title="How to connect" description="Any MQTT client works.">
+    <Section title="How to connect" description="Any MQTT client works. Give it these values.">
       <Loaded read={read} skeleton={<Skeleton className="h-64" />}>
         {({ data: { data: all } }) => {
           // A device can show a certificate only in TLS, and `mqtts` is where nodes ask for one.
@@ -38,7 +38,7 @@ export function HowToConnect({ credential }: { credential: CredentialWithSecret 
                 </Fact>
                 <Fact name="Password">{password}</Fact>
               </Facts>
-              {command && <CodeBlock text={command} what="the command" />}
+              {command && <CodeBlock text={command} what="the command" wraps />}
             </>
           );
         }}

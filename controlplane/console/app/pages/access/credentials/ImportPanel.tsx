@@ -36,11 +36,11 @@ type Outcome = Result<ImportedCredentials> & { sent: ImportedCredential[] };
 export function ImportPanel(): ReactNode {
   const tenant = useTenant();
   const changeSearch = useChangeSearch();
-  const [draft, bind] = useDraft({ credentials: "", policy: choiceOf() });
+  const [draft, bind] = useDraft({ text: "", policy: choiceOf() });
   const [outcome, setOutcome] = useState<Outcome>();
   const close = (): void => changeSearch({ import: undefined });
   const send = async (api: Tessera): Promise<Outcome> => {
-    const sent = readImport(draft.credentials, policyMembers(draft.policy));
+    const sent = readImport(draft.text, policyMembers(draft.policy));
     return { ...(await api.importCredentials(tenant.id, { credentials: sent }, APPLIED)), sent };
   };
   return (
@@ -61,10 +61,12 @@ export function ImportPanel(): ReactNode {
           </p>
           <FileTextArea
             label="Credentials as JSON"
-            hint="Hashes may be of Argon2id, bcrypt, PBKDF2 or salted SHA. An entry with a policy_name or a policy keeps that; the others get the one below."
+            hint={
+              <Prose text="Hashes may be of Argon2id, bcrypt, PBKDF2 or salted SHA. An entry without `policy_name` and `policy` gets the policy below." />
+            }
             rows={10}
             placeholder={EXAMPLE}
-            {...bind("credentials")}
+            {...bind("text")}
           />
           <PolicyField {...bind("policy")} />
           <Notice>

@@ -50,7 +50,7 @@ export function NewCredentialPanel(): ReactNode {
           </p>
           {created.secret && <SecretOnce secret={created.secret} what="the secret" />}
           <HowToConnect credential={created} />
-          <Button autoFocus variant="primary" className="w-fit" onClick={close}>
+          <Button variant="primary" className="w-fit" onClick={close}>
             Done
           </Button>
         </>

@@ -5,7 +5,8 @@ import { formatNumber } from "../../../format/numbers";
 import { sentence, titleOf } from "../../../format/text";
 import type { HasPolicy } from "../../../parts/policy/choice";
 
-const IMPORT_POINTER = "/credentials";
+/** No member of the request, because the API's errors need their whole pointer to say which entry is wrong. */
+const IMPORT_POINTER = "/text";
 const IMPORT_MAX = 1_000;
 
 export interface RefusedImport {

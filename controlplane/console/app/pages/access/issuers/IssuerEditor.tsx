@@ -6,6 +6,7 @@ import { type Bind, type Binding, useDraft } from "../../../ui/draft";
 import { FieldGroup } from "../../../ui/Field";
 import { Checkbox, RadioField, TextField } from "../../../ui/fields";
 import { Notice } from "../../../ui/Notice";
+import { Prose } from "../../../ui/Prose";
 import { Segments } from "../../../ui/Segments";
 import { FileTextArea } from "../FileTextArea";
 import type { EditorProps } from "../objects/kind";
@@ -43,7 +44,7 @@ export function IssuerEditor(props: EditorProps<TokenIssuer>): ReactNode {
       {former && <IssuerWarnings issuer={former} />}
       <TextField
         label="Issuer"
-        hint="What the claim iss of each token must be."
+        hint={<Prose text="The claim `iss` of each token must be exactly this." />}
         isMono
         placeholder="https://login.example.com"
         {...bind("issuer")}
@@ -79,7 +80,7 @@ export function IssuerEditor(props: EditorProps<TokenIssuer>): ReactNode {
 export function IssuerWarnings({ issuer: { warnings = [] } }: { issuer: TokenIssuer }): ReactNode {
   return warnings.map((warning) => (
     <Notice key={warning} tone="warn">
-      {warning}
+      <Prose text={warning} />
     </Notice>
   ));
 }
@@ -107,7 +108,9 @@ function KeyFields({ draft, bind }: FieldsProps): ReactNode {
       ) : (
         <FileTextArea
           label="Key set (JWKS)"
-          hint='The value "k" of a shared key is never shown again. Give each key a "kid", and an edit keeps its value.'
+          hint={
+            <Prose text="The value `k` of a shared key is never shown again. Give each key a `kid`, and an edit keeps its value." />
+          }
           rows={8}
           {...bind("keys")}
         />
@@ -149,12 +152,12 @@ function AudienceFields({ draft, bind }: FieldsProps): ReactNode {
           {
             value: "named",
             label: "Those for one application",
-            hint: "The claim aud must have the name that you give.",
+            hint: <Prose text="The claim `aud` must have the audience that you enter." />,
           },
           {
             value: "tenant",
             label: "Those for this tenant",
-            hint: `The claim aud must be absent, or have tessera:${slug}.`,
+            hint: <Prose text={`The claim \`aud\` must be absent, or have \`tessera:${slug}\`.`} />,
           },
           {
             value: "any",

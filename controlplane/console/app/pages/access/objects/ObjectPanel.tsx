@@ -24,7 +24,7 @@ export function NewObjectPanel<T extends NamedObject>({ kind }: { kind: ObjectKi
         <>
           <p>The {kind.noun} is created. Your service verifies the signature of each request with this secret.</p>
           <SecretOnce secret={created.secret} what="the secret" />
-          <Button autoFocus variant="primary" className="w-fit" onClick={() => open(created)}>
+          <Button variant="primary" className="w-fit" onClick={() => open(created)}>
             Done
           </Button>
         </>

@@ -2,7 +2,6 @@ import { type ReactNode, useState } from "react";
 import type { AffectedConnection, PolicyPreview as Preview } from "tessera-sdk";
 import { useTenant } from "../../../api/context";
 import { formatCount } from "../../../format/numbers";
-import { titleOf } from "../../../format/text";
 import { StatementErrors } from "../../../parts/policy/StatementErrors";
 import { ACTION_TITLES, compactJson, type StatementsDraft, statementsOf } from "../../../parts/policy/statements";
 import { Badge } from "../../../ui/Badge";
@@ -72,11 +71,11 @@ function Affected({ connection: { client_id, effect, action, topic } }: { connec
       <div className="flex items-start justify-between gap-2">
         <Mono text={client_id} wraps />
         <span className="shrink-0">
-          <Badge tone={effect === "disconnected" ? "bad" : "warn"}>{titleOf(effect)}</Badge>
+          <Badge tone={effect === "disconnected" ? "bad" : "warn"}>Would be {effect}</Badge>
         </span>
       </div>
       <p className="text-muted">
-        {ACTION_TITLES[action]} {topic && <Mono text={topic} wraps />}
+        Not allowed: {ACTION_TITLES[action].toLowerCase()} {topic && <Mono text={topic} wraps />}
       </p>
     </li>
   );

@@ -25,6 +25,6 @@ export function summarize(preview: PolicyPreview): Summary {
   if (examined === 0 && isComplete) {
     return { tone: "info", title: "No connected device uses this policy", sentences, affected };
   }
-  const title = `${formatNumber(affected)} of ${formatCount(examined, "connection")} would be affected`;
+  const title = `This would affect ${formatNumber(affected)} of ${formatCount(examined, "connection")}`;
   return { tone: affected === 0 && isComplete ? "good" : "warn", title, sentences, affected };
 }

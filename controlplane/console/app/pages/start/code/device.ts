@@ -14,12 +14,3 @@ export interface Device {
 export function quoted(text: string): string {
   return JSON.stringify(text);
 }
-
-export function hasTls({ scheme }: Endpoint): boolean {
-  return scheme === "mqtts" || scheme === "wss";
-}
-
-/** An IPv6 address has brackets only in a URL. */
-export function bareHost({ host }: Endpoint): string {
-  return host.replace(/^\[(.*)\]$/, "$1");
-}

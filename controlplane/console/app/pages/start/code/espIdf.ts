@@ -1,4 +1,5 @@
-import { type Device, hasTls } from "./device";
+import { hasTls } from "../../../parts/mqtt/endpoints";
+import type { Device } from "./device";
 
 /** A string literal of C, in which two question marks could begin a trigraph. Names have no control characters. */
 function quotedForC(text: string): string {

@@ -1,5 +1,6 @@
 import type { Endpoint } from "tessera-sdk";
-import { bareHost, type Device, hasTls } from "./device";
+import { isTcp } from "../../../parts/mqtt/endpoints";
+import type { Device } from "./device";
 import { espIdf } from "./espIdf";
 import { go } from "./go";
 import { node } from "./node";
@@ -17,7 +18,6 @@ export interface Language {
   authorityVariable?: string;
 }
 
-const isTcp = ({ scheme }: Endpoint): boolean => scheme === "mqtt" || scheme === "mqtts";
 const isMqtt = ({ scheme }: Endpoint): boolean => ["mqtt", "mqtts", "ws", "wss"].includes(scheme);
 
 export const LANGUAGES: readonly Language[] = [
@@ -69,24 +69,3 @@ export const LANGUAGES: readonly Language[] = [
     authorityVariable: "CURL_CA_BUNDLE",
   },
 ];
-
-/** The best address with TLS and the best without. Plain MQTT comes before WebSocket. */
-export function bestEndpoints(endpoints: readonly Endpoint[]): { secure?: Endpoint; plain?: Endpoint } {
-  const ranked = [...endpoints.filter(isTcp), ...endpoints];
-  return { secure: ranked.find(hasTls), plain: ranked.find((endpoint) => !hasTls(endpoint)) };
-}
-
-/** What is sent to such an address does not leave the machine. */
-export function isLoopback(endpoint: Endpoint): boolean {
-  return /^(127(\.\d+){3}|::1|(.+\.)?localhost)$/.test(bareHost(endpoint));
-}
-
-/**
- * TLS unless the user has chosen otherwise. On loopback it protects nothing, and no public authority signs the
- * certificate, so the code would fail at first.
- */
-export function chooseEndpoint(endpoints: readonly Endpoint[], wantsTls: boolean | undefined): Endpoint | undefined {
-  const { secure, plain } = bestEndpoints(endpoints);
-  if (!secure || !plain) return secure ?? plain;
-  return (wantsTls ?? !isLoopback(plain)) ? secure : plain;
-}

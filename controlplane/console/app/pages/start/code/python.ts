@@ -1,4 +1,5 @@
-import { bareHost, type Device, hasTls, quoted } from "./device";
+import { bareHost, hasTls } from "../../../parts/mqtt/endpoints";
+import { type Device, quoted } from "./device";
 
 export function python({ endpoint, clientId, username, password, helloTopic, commandTopic }: Device): string {
   const transport = endpoint.scheme.startsWith("ws") ? ', transport="websockets"' : "";

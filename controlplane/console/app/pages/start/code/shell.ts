@@ -1,5 +1,6 @@
 import { shellWord } from "../../../format/text";
-import { bareHost, type Device, hasTls } from "./device";
+import { bareHost, hasTls } from "../../../parts/mqtt/endpoints";
+import type { Device } from "./device";
 
 // These commands have no comments, because zsh does not accept one that is pasted.
 
