@@ -6,8 +6,8 @@ import { Button, ButtonLink } from "../../ui/Button";
 import { Mono } from "../../ui/Mono";
 import { Address, BackToSignIn, Entrance, FailureNotice, Working } from "./Entrance";
 import { LinkForm } from "./LinkForm";
+import { OriginNotice } from "./OriginNotice";
 import { useOnce } from "./once";
-import { OriginNotice } from "./options";
 
 function tokenIn(hash: string): string | undefined {
   return new URLSearchParams(hash).get("token") || undefined;

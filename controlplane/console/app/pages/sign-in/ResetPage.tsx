@@ -1,4 +1,5 @@
 import { type ReactNode, useState } from "react";
+import { useSignInOptions } from "../../parts/people/signInOptions";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { Loaded } from "../../ui/Loaded";
@@ -6,7 +7,7 @@ import { Notice } from "../../ui/Notice";
 import { Address, BackToSignIn, Entrance } from "./Entrance";
 import { AddressField } from "./fields";
 import { MailSent } from "./MailSent";
-import { OriginNotice, useSignInOptions } from "./options";
+import { OriginNotice } from "./OriginNotice";
 
 export function ResetPage(): ReactNode {
   const read = useSignInOptions();

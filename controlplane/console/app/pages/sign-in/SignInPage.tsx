@@ -3,6 +3,7 @@ import { type ReactNode, useEffect, useState } from "react";
 import { type SignInOptions, Tessera } from "tessera-sdk";
 import { changeCaller, useCallerRead } from "../../api/caller";
 import { type Search, searchLink, useSearchParam } from "../../api/search";
+import { useSignInOptions } from "../../parts/people/signInOptions";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
@@ -12,7 +13,7 @@ import { Notice } from "../../ui/Notice";
 import { Entrance } from "./Entrance";
 import { AddressField, PasswordField } from "./fields";
 import { addressOfNext } from "./next";
-import { OriginNotice, useSignInOptions } from "./options";
+import { OriginNotice } from "./OriginNotice";
 import { leaveFor, Or, ProviderButtons } from "./ProviderButtons";
 
 export function SignInPage(): ReactNode {

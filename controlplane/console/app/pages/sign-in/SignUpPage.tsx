@@ -1,5 +1,6 @@
 import { type ReactNode, useState } from "react";
 import type { SignInOptions } from "tessera-sdk";
+import { useSignInOptions } from "../../parts/people/signInOptions";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
@@ -7,7 +8,7 @@ import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Address, BackToSignIn, Entrance } from "./Entrance";
 import { AddressField } from "./fields";
 import { MailSent } from "./MailSent";
-import { OriginNotice, useSignInOptions } from "./options";
+import { OriginNotice } from "./OriginNotice";
 import { Or, ProviderButtons } from "./ProviderButtons";
 
 export function SignUpPage(): ReactNode {

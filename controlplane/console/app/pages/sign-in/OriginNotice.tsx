@@ -1,13 +1,8 @@
 import { useLocation } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import type { SignInOptions } from "tessera-sdk";
-import { type Read, useRead } from "../../api/read";
+import { useSignInOptions } from "../../parts/people/signInOptions";
 import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
-
-export function useSignInOptions(): Read<SignInOptions> {
-  return useRead(["getSignInOptions"], async (api, signal) => (await api.getSignInOptions({ signal })).data);
-}
 
 /** The API accepts a sign-in only from the origin of its public URL. `hash` is added to the link that leads there. */
 export function OriginNotice({ hash = "" }: { hash?: string }): ReactNode {
