@@ -16,12 +16,12 @@ async function downloadCsv(page: Page) {
 test("the overview and the usage count a real device", async ({ page, customer, platform, connect }) => {
   const main = page.getByRole("main");
   const login = await customer.addCredential("pump");
+  await expect(connect({ username: `${customer.tenant}.pump`, password: "wrong" }, "<b>door</b>")).rejects.toThrow();
   await page.goto(customer.path());
   await expect(main.getByRole("link", { name: "Get started" })).toHaveAttribute("href", customer.path("start"));
 
   const device = await connect(login, "pump");
   for (const payload of ["1", "2", "3"]) await device.publishAsync("level", payload, { qos: 1 });
-  await expect(connect({ username: `${customer.tenant}.pump`, password: "wrong" }, "<b>door</b>")).rejects.toThrow();
   await expect(main.getByRole("term").filter({ hasText: "Connections" }).locator("+ dd")).toHaveText("1");
   await expect(main.getByRole("listitem").filter({ hasText: "1 of 10,000" })).toContainText("Connections");
   await expect(main.getByText("<b>door</b>", { exact: true })).toBeVisible();

@@ -13,7 +13,7 @@ interface Props {
 export function LoadStats({ live, history }: Props): ReactNode {
   const now = live?.samples.at(-1);
   const sum = (meter: "messages_in" | "messages_out"): string =>
-    history ? `${formatCompact(history.reduce((total, step) => total + step[meter], 0))} in 24 hours` : "";
+    history ? `24-hour total: ${formatCompact(history.reduce((total, step) => total + step[meter], 0))}` : "";
   const peak = history && Math.max(now?.connections ?? 0, ...history.map((step) => step.connections_peak));
   const retained = live?.quotas.find(({ name }) => name === "retained_messages")?.usage;
   return (
@@ -21,7 +21,7 @@ export function LoadStats({ live, history }: Props): ReactNode {
       <Stat
         name="Connections"
         value={now && formatNumber(now.connections)}
-        note={peak === undefined ? "" : `Peak of ${formatNumber(peak)} in 24 hours`}
+        note={peak === undefined ? "" : `24-hour peak: ${formatNumber(peak)}`}
       />
       <Stat name="Messages in" value={now && <PerSecond rate={now.inPerSecond} />} note={sum("messages_in")} />
       <Stat name="Messages out" value={now && <PerSecond rate={now.outPerSecond} />} note={sum("messages_out")} />

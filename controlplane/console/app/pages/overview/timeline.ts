@@ -14,7 +14,7 @@ const REPORT_DELAY_MS = 70_000;
 const SAMPLE_GAP_MS = 3 * SAMPLE_MS;
 
 /** The time axis of a new tenant is at least this long. */
-const RANGE_MS_MIN = 30_000;
+const RANGE_MS_MIN = 10_000;
 
 /** The load of a tenant at one moment, or in one step of its history. */
 export interface Load {
