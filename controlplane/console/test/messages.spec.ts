@@ -107,7 +107,7 @@ test("a viewer sees who would receive a topic, but no payload", async ({ page, c
   await page.goto(customer.path("retained"));
   await expect(page.getByText("Your role does not allow this")).toBeVisible();
 
-  await page.getByRole("link", { name: "Receivers" }).click();
+  await page.getByRole("link", { name: "Messages", exact: true }).click();
   await page.getByRole("searchbox").fill("Jobs/1");
   await expect(page.getByText("Nobody subscribes to this topic")).toBeVisible();
   await page.getByRole("searchbox").fill("jobs/1");
