@@ -71,7 +71,7 @@ test("neither a new policy nor an edit replaces somebody else's, and a viewer on
   signInAs,
 }) => {
   const { tenant } = customer;
-  const theirs: PolicyStatement[] = [{ effect: "deny", actions: ["connect"] }];
+  const theirs: PolicyStatement[] = [{ effect: "deny", actions: ["connect"], topics: [] }];
   await platform.putPolicy(tenant, "device", { statements: [] });
   await page.goto(customer.path("policies?policy=device&edit"));
   await button(page, "Backend").click();

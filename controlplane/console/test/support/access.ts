@@ -31,5 +31,5 @@ export async function deleteShown(panel: Locator, name: string, choose?: (confir
 }
 
 export async function shownSecret(within: Locator) {
-  return within.getByText(/^(tsd|whsec)_\S{20,}$/).innerText();
+  return within.getByText(/^(tsd|whsec_)\S{20,}$/).innerText();
 }

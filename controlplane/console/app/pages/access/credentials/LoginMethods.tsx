@@ -24,7 +24,7 @@ export function LoginMethods({ credential }: { credential: Credential }): ReactN
   const methods: Method[] = [
     ...secrets.map(({ key_id, created_at }, age) => ({
       kind: age === 0 ? "Secret" : "Former secret",
-      detail: `tsd_${key_id}…`,
+      detail: `Key id ${key_id}`,
       created_at,
     })),
     ...passwords.map(({ method, created_at }, age) => ({
