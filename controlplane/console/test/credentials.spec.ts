@@ -64,11 +64,15 @@ test("a credential that the page creates connects, and is edited, rotated and de
   expect([edited.policy ?? null, edited.labels, edited.secrets.length]).toEqual([null, { hall: "north" }, 2]);
   await logIn("a chosen password", "third");
 
-  const retained = () => platform.listRetainedMessages(tenant).toArray();
-  expect(await retained()).toHaveLength(1);
+  const reader = await connect(await customer.addCredential("reader"), "reader");
+  await reader.publishAsync("up/state/last", "on", { qos: 1, retain: true });
+  const received: string[] = [];
+  reader.on("message", (topic) => received.push(topic));
   await deleteShown(panel, name, (confirmation) => confirmation.getByRole("checkbox").check());
   await expect.poll(() => device.connected).toBe(false);
-  await expect.poll(retained).toEqual([]);
+  // The purged message would come before the one below its topic.
+  await reader.subscribeAsync("up/#", { qos: 1 });
+  await expect.poll(() => received).toEqual(["up/state/last"]);
 });
 
 test("the copied curl command creates the credential of the form", async ({ page, customer, platform, ready }) => {

@@ -102,8 +102,8 @@ function DeleteButton({ username, onDeleted }: { username: string; onDeleted: ()
       <p>Its devices are disconnected at once, and cannot log in with it again.</p>
       <div className="text-ink">
         <Checkbox
-          label="Also remove what its devices have published"
-          hint="These are retained messages, and messages in the queues of other clients."
+          label="Also purge what its devices have published"
+          hint="Their retained messages, and their messages in the queues of other clients, are no longer delivered."
           value={purges}
           onChange={setPurges}
         />
