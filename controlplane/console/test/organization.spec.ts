@@ -108,7 +108,7 @@ test("an owner creates a tenant within the limits, and changes and deletes the o
     .poll(async () => (await platform.getOrganization(organization)).data.billing_address)
     .toBe("1 Main Street\nSpringfield");
 
-  await Promise.all([slug, customer.tenant].map((tenant) => platform.deleteTenant(tenant)));
+  await Promise.all([slug, customer.tenant].map((tenant) => platform.deleteTenant(tenant, { wait: "applied" })));
   await clickAndConfirm(page, "Delete organization", organization);
   await expect(page.getByText("You are in no organization")).toBeVisible();
 });
@@ -120,7 +120,7 @@ test("a user changes name and password, ends a session, links a provider, leaves
   signInAs,
   platform,
   ready,
-  baseURL = "",
+  baseURL,
 }) => {
   const email = await signInAs("developer", customer.organization);
   const signIn = (password: string) =>

@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useEffect, useId, useState } from "react";
 import type { AuditEntry } from "tessera-sdk";
 import { useChangeSearch, useFilter } from "../../api/search";
 import { visible } from "../../format/text";
@@ -22,8 +22,6 @@ interface Props {
 export function AuditFilters({ log, entries, isFiltered }: Props): ReactNode {
   const [actor, setActor] = useFilter("actor");
   const [operation, setOperation] = useFilter("operation");
-  const [resource, setResource] = useFilter("resource");
-  const [tenant, setTenant] = useFilter("tenant");
   const change = useChangeSearch();
   const operations = [{ value: "", label: "Any action" }, ...operationChoices(log.operations)];
   return (
@@ -42,8 +40,10 @@ export function AuditFilters({ log, entries, isFiltered }: Props): ReactNode {
         value={operation}
         onChange={setOperation}
       />
-      <SearchBox label="Resource, as bans/name" value={resource} onChange={setResource} />
-      {log.kind === "platform" && <SearchBox label="Tenant, exactly" value={tenant} onChange={setTenant} />}
+      <ExactFilter name="resource" label="Resource" seen={entries.map(({ resource }) => resource)} />
+      {log.kind === "platform" && (
+        <ExactFilter name="tenant" label="Tenant" seen={entries.flatMap(({ tenant_slug }) => tenant_slug ?? [])} />
+      )}
       <div className="flex gap-2 max-sm:w-full">
         <DayFilter name="from" label="From" />
         <DayFilter name="to" label="To" />
@@ -57,16 +57,38 @@ export function AuditFilters({ log, entries, isFiltered }: Props): ReactNode {
   );
 }
 
+/** The API finds only whole names, so those of the entries that are shown are suggested. */
+function ExactFilter({ name, label, seen }: { name: "resource" | "tenant"; label: string; seen: string[] }): ReactNode {
+  const [value, onChange] = useFilter(name);
+  const list = useId();
+  return (
+    <>
+      <SearchBox {...{ label, list, value, onChange }} />
+      <datalist id={list}>
+        {[...new Set(seen)].map((suggestion) => (
+          <option key={suggestion} value={suggestion} />
+        ))}
+      </datalist>
+    </>
+  );
+}
+
 function DayFilter({ name, label }: { name: "from" | "to"; label: string }): ReactNode {
   const [day, setDay] = useFilter(name);
+  // The address follows a moment later. An input that waited for it would lose the digits typed so far.
+  const [typed, setTyped] = useState(day);
+  useEffect(() => setTyped(day), [day]);
   return (
     <label className="flex min-w-0 grow items-center gap-2">
       <span className="text-muted">{label}</span>
       <input
         type="date"
         className={`${CONTROL} h-8 sm:w-35`}
-        value={day}
-        onChange={(event) => setDay(event.target.value)}
+        value={typed}
+        onChange={({ target }) => {
+          setTyped(target.value);
+          setDay(target.value);
+        }}
       />
     </label>
   );

@@ -27,6 +27,7 @@ export const TENANT_OPERATIONS: Operations = {
   put_ban: [PUT, "ban"],
   delete_ban: ["Lifted", "ban"],
   put_token_issuer: [PUT, "token issuer"],
+  create_token: ["Began to issue tokens with", "token issuer"],
   delete_token_issuer: ["Deleted", "token issuer"],
   put_certificate_authority: [PUT, "certificate authority"],
   delete_certificate_authority: ["Deleted", "certificate authority"],

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { useSearchParam } from "../../api/search";
+import { Skeleton } from "../../ui/Loaded";
 import { Page, Section } from "../../ui/Page";
 import { FindingList } from "./attention/FindingList";
 import { worstFirst } from "./attention/finding";
@@ -35,6 +36,11 @@ export function ClusterPage(): ReactNode {
       <Section title="Nodes">
         <NodeTable {...{ machines, revision, isReading }} />
       </Section>
+      {!clusterRead.isFetched && (
+        <Section title="Ranges" description="The nodes are being asked for their state.">
+          <Skeleton className="h-72" />
+        </Section>
+      )}
       {cluster && <Ranges ranges={cluster.ranges} machines={machines} />}
       {cluster && <Maintenance cluster={cluster} />}
       {nodeId !== undefined && (

@@ -47,7 +47,7 @@ export function PlatformTenantsPage(): ReactNode {
           <SearchBox label="Search by name" value={q} onChange={setQ} />
           <SearchBox label="Organization" list={suggestions} value={organization} onChange={setOrganization} />
           <OrganizationSuggestions id={suggestions} typed={organization} />
-          <SearchBox label="Label, as name=value" value={label} onChange={setLabel} />
+          <SearchBox label="Label=value" value={label} onChange={setLabel} />
           <Segments<TenantStatus | ""> label="Status" choices={STATUSES} value={status} onChange={setStatus} />
         </Toolbar>
         <TenantTable

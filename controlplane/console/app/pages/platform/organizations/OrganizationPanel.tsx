@@ -69,7 +69,13 @@ function OrganizationDetails({ organization }: { organization: Organization }): 
   );
 }
 
-const COUNT = { type: "number", min: 0, placeholder: "Unlimited", isOptional: true };
+const COUNT = {
+  type: "number",
+  min: 0,
+  placeholder: "Unlimited",
+  required: false,
+  hint: "Leave it empty for no limit.",
+};
 
 function LimitsForm({ id, stored }: { id: string; stored: Versioned<OrganizationLimits> }): ReactNode {
   const [ifMatch, setIfMatch] = useState(stored.etag);

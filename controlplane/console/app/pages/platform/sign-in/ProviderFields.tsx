@@ -48,7 +48,7 @@ export function ProviderFields({ bind }: { bind: Bind<ProviderDraft> }): ReactNo
       <OrganizationField
         label="Only for the organization"
         isOptional
-        hint="Everybody whom the provider signs in then joins it as a viewer, also while sign-up is closed. Without one, the sign-in page offers the provider to all."
+        hint="Its short name or id. Everybody whom the provider signs in joins it as a viewer, also while sign-up is closed. Without one, the sign-in page offers the provider to all."
         {...bind("organization")}
       />
     </>

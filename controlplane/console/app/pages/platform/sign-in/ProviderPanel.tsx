@@ -1,6 +1,7 @@
 import { type ReactNode, useState } from "react";
 import type { IdentityProvider, Versioned } from "tessera-sdk";
 import { useRead } from "../../../api/read";
+import { OrganizationSlug } from "../../../parts/organizations/OrganizationSlug";
 import { ConfirmButton } from "../../../ui/ConfirmButton";
 import { Copyable } from "../../../ui/Copy";
 import { useDraft } from "../../../ui/draft";
@@ -24,6 +25,9 @@ export function ProviderPanel({ name, onClose }: { name: string; onClose: () => 
             <Facts>
               <Fact name="Redirect URI">
                 {stored.data.redirect_uri && <Copyable text={stored.data.redirect_uri} wraps />}
+              </Fact>
+              <Fact name="For">
+                {stored.data.organization ? <OrganizationSlug id={stored.data.organization} /> : "Everybody"}
               </Fact>
               <Fact name="Created">
                 <Time at={stored.data.created_at} />

@@ -11,8 +11,8 @@ export function UserLinks({ user }: { user: User }): ReactNode {
   const [made, setMade] = useState<{ url: string; what: string }>();
   return (
     <Section
-      title="Help them in"
-      description="A link works once, within an hour, and opens the account to whoever has it. Make sure whom you give it to."
+      title="Links into this account"
+      description="A link works once, within an hour, and opens the account to whoever has it. Give it only to this user."
     >
       <Toolbar>
         <WriteButton
