@@ -15,8 +15,8 @@ const DIGEST_LEN: usize = 8;
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=dist");
-    let out = PathBuf::from(env::var("OUT_DIR")?);
-    let dist = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("dist");
+    let out = folder_in("OUT_DIR")?;
+    let dist = folder_in("CARGO_MANIFEST_DIR")?.join("dist");
     let mut paths =
         files_below(&dist).map_err(|error| format!("cannot read {}: {error}", dist.display()))?;
     paths.sort();
@@ -40,9 +40,14 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let index = dist.join("index.html");
     let source = format!(
-        "Bundle {{ digest: {digest:?}, index: include_str!({index:?}), files: &[\n{files}] }}"
+        "Self {{ digest: {digest:?}, index: include_str!({index:?}), files: &[\n{files}] }}"
     );
     Ok(fs::write(out.join("bundle.rs"), source)?)
+}
+
+fn folder_in(variable: &str) -> Result<PathBuf, String> {
+    let folder = env::var_os(variable).map(PathBuf::from);
+    folder.ok_or_else(|| format!("cargo has not set {variable}"))
 }
 
 fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {

@@ -35,7 +35,7 @@ pub(super) async fn start(
     let mut secrets = Secrets::read(secrets_file);
     // The user may have changed the tenant so that a step is refused. The rest of the fleet is still worth running.
     let report = |outcome: anyhow::Result<()>| {
-        outcome.unwrap_or_else(|error| say(&format!("the demo is incomplete: {error:#}")))
+        outcome.unwrap_or_else(|error| say(&format!("the demo is incomplete: {error:#}")));
     };
     report(setup.prepare_tenant().await);
     report(setup.ensure_credentials(&mut secrets).await);

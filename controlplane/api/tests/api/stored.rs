@@ -126,6 +126,29 @@ impl Setup {
 }
 
 #[tokio::test]
+async fn levels_of_retained_topics_are_read_in_pages() {
+    let setup = Setup::start().await;
+    let rig = &setup.rig;
+    let levels = format!("{T}/retained/levels?topic_prefix=a/");
+    let first = rig.get(&levels).expect(200).await;
+    assert_eq!(
+        first.json()["data"],
+        json!([{"name": "b", "topic": "a/b", "has_message": true, "has_children": false}])
+    );
+    let cursor = first.field("/next_cursor");
+    rig.get(&format!("{levels}&cursor={cursor}"))
+        .expect(200)
+        .await;
+    assert_eq!(
+        setup.asked()["request"],
+        json!({"kind": "list_retained_levels", "prefix": "a/", "from": "next/水", "limit": 50})
+    );
+    rig.get(&format!("{T}/retained/levels?cursor={cursor}"))
+        .refused(400, "invalid_cursor")
+        .await;
+}
+
+#[tokio::test]
 async fn retained_messages_are_read_in_pages_and_the_first_read_is_audited() {
     let setup = Setup::start().await;
     let rig = &setup.rig;
@@ -145,24 +168,6 @@ async fn retained_messages_are_read_in_pages_and_the_first_read_is_audited() {
     );
     assert_eq!(setup.asked()["request"]["from"], "next/水");
     rig.get(&format!("{next}&filter=a"))
-        .refused(400, "invalid_cursor")
-        .await;
-
-    let levels = format!("{T}/retained/levels?topic_prefix=a/");
-    let first = rig.get(&levels).expect(200).await;
-    assert_eq!(
-        first.json()["data"],
-        json!([{"name": "b", "topic": "a/b", "has_message": true, "has_children": false}])
-    );
-    let cursor = first.field("/next_cursor");
-    rig.get(&format!("{levels}&cursor={cursor}"))
-        .expect(200)
-        .await;
-    assert_eq!(
-        setup.asked()["request"],
-        json!({"kind": "list_retained_levels", "prefix": "a/", "from": "next/水", "limit": 50})
-    );
-    rig.get(&format!("{T}/retained/levels?cursor={cursor}"))
         .refused(400, "invalid_cursor")
         .await;
 

@@ -40,16 +40,14 @@ async fn described(rig: &Rig, token: &str, cookie: &str) -> Value {
 }
 
 #[tokio::test]
-async fn a_link_creates_one_account_once_and_only_in_time() {
+async fn a_link_is_described_without_being_used() {
     let rig = Rig::start().await;
-    rig.organization("corp").await;
     let admin = json!({"email": "Ada@example.com", "role": "platform-admin"});
     let invited = rig
         .post("/v1/platform/invitations", &admin)
         .expect(201)
         .await;
     let token = invited.field("/link/token");
-    assert_eq!(invited.field("/link/url"), format!("{PAGE}{token}"));
     assert_eq!(
         described(&rig, &token, "").await,
         json!([
@@ -61,6 +59,32 @@ async fn a_link_creates_one_account_once_and_only_in_time() {
             "new_password"
         ])
     );
+    use_link(&rig, &token, Some(PASSWORD)).expect(200).await;
+    let reset = reset_link(&rig, "ada@example.com").await;
+    assert_eq!(
+        described(&rig, &reset, "").await,
+        json!([
+            "password_reset",
+            "ada@example.com",
+            null,
+            null,
+            true,
+            "new_password"
+        ])
+    );
+}
+
+#[tokio::test]
+async fn a_link_creates_one_account_once_and_only_in_time() {
+    let rig = Rig::start().await;
+    rig.organization("corp").await;
+    let admin = json!({"email": "Ada@example.com", "role": "platform-admin"});
+    let invited = rig
+        .post("/v1/platform/invitations", &admin)
+        .expect(201)
+        .await;
+    let token = invited.field("/link/token");
+    assert_eq!(invited.field("/link/url"), format!("{PAGE}{token}"));
     for password in [None, Some("too short")] {
         use_link(&rig, &token, password)
             .refused(422, "validation_failed")
@@ -81,17 +105,6 @@ async fn a_link_creates_one_account_once_and_only_in_time() {
     let in_time = invitation(&rig, &ada.cookie(), "bob@example.com", "viewer").await;
     let late = invitation(&rig, &ada.cookie(), "carl@example.com", "viewer").await;
     let reset = reset_link(&rig, "ada@example.com").await;
-    assert_eq!(
-        described(&rig, &reset, "").await,
-        json!([
-            "password_reset",
-            "ada@example.com",
-            null,
-            null,
-            true,
-            "new_password"
-        ])
-    );
     let_pass(&rig, "1 hour").await;
     for token in [
         &replaced,
