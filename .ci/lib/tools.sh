@@ -52,6 +52,11 @@ need_terraform_and_helm() {
     export CHECKPOINT_DISABLE=1 TF_IN_AUTOMATION=1 TF_INPUT=0 TF_CLI_CONFIG_FILE=/dev/null
 }
 
+# Debian 12 has Node.js 18, and Vite needs 20.19 or 22.12.
+need_node() {
+    node --eval 'process.exit(process.features.require_module ? 0 : 1)' || need_conda 'nodejs>=22.12'
+}
+
 need_go() {
     command -v go >/dev/null || need_conda 'go-nocgo>=1.26'
     # Most of the time goes into compiling dependencies, so they are not optimised.

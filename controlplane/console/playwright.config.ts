@@ -1,12 +1,18 @@
 import { execFileSync } from "node:child_process";
 import { defineConfig } from "@playwright/test";
 
-const chromium = process.env.CHROMIUM ?? execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+/** Chromium without its windows needs far less processor time. */
+const FIND_CHROMIUM = "command -v chromium-headless-shell || command -v chromium";
+const chromium = process.env.CHROMIUM ?? execFileSync("sh", ["-c", FIND_CHROMIUM], { encoding: "utf8" }).trim();
 
 export default defineConfig({
   testDir: "test",
   tsconfig: "tsconfig.json",
   globalSetup: "./test/support/installation.ts",
+  projects: [
+    { name: "tests", testMatch: "*.spec.ts" },
+    { name: "pictures", testMatch: "pictures.ts" },
+  ],
   forbidOnly: true,
   fullyParallel: true,
   workers: 2,

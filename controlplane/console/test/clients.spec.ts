@@ -1,5 +1,6 @@
 import type { Locator, Page } from "@playwright/test";
 import type { MqttClient } from "mqtt";
+import { isInnerConnection } from "../app/parts/mqtt/clients";
 import { expectAccessible } from "./support/checks";
 import { expect, test } from "./support/fixtures";
 import { rowsOf } from "./support/tables";
@@ -184,7 +185,8 @@ test("what devices write is only text, and each action reaches the right client"
   await page.getByRole("link", { name: "a\\u{202e}+/#" }).click();
   await confirm(page, "End session", "end");
   await expect.poll(() => reversed.connected).toBe(false);
-  expect(await platform.listClients(tenant).toArray()).toMatchObject([{ client_id: MARKUP }]);
+  const left = (await platform.listClients(tenant).toArray()).map(({ client_id }) => client_id);
+  expect(left.filter((id) => !isInnerConnection(id))).toEqual([MARKUP]);
   await openTab(page, "Events");
   await expect(rowsOf(page, "Events").filter({ hasText: "a\\u{202e}+/# went offline" })).toHaveCount(1);
 

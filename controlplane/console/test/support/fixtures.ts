@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type BrowserContext, test as base, expect } from "@playwright/test";
+import { type BrowserContext, test as base, expect, request } from "@playwright/test";
 import mqtt, { type IClientOptions, type MqttClient } from "mqtt";
 import { type Login, type MemberRole, mqttOptions, Tessera } from "tessera-sdk";
 import { watchForFaults } from "./checks";
@@ -90,11 +90,14 @@ export const test = base.extend<Fixtures, { ready: Ready; platform: Tessera }>({
   },
 });
 
+/** The browser's cookie is replaced in one step. An open page that found itself without one would go to the sign-in. */
 async function acceptInvitation(context: BrowserContext, ready: Ready, token: string | undefined) {
-  await context.clearCookies();
-  const response = await context.request.post(`${ready.api_url}/v1/login/link`, {
+  const visitor = await request.newContext();
+  const response = await visitor.post(`${ready.api_url}/v1/login/link`, {
     headers: { origin: ready.api_url },
     data: { token, password: PASSWORD, name: "Ada Lovelace" },
   });
   await expect(response).toBeOK();
+  await context.addCookies((await visitor.storageState()).cookies);
+  await visitor.dispose();
 }

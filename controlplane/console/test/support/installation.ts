@@ -12,6 +12,7 @@ export interface Ready {
   platform_api_key: string;
   organization: string;
   tenant: string;
+  admin: { email: string };
   mqtt_ports: number[];
 }
 

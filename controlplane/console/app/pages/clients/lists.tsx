@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { useFilter } from "../../api/search";
-import { Status } from "../../ui/Badge";
+import { isInnerConnection } from "../../parts/mqtt/clients";
+import { Badge, Status } from "../../ui/Badge";
 import { Mono } from "../../ui/Mono";
 import { Segments } from "../../ui/Segments";
 import type { Column } from "../../ui/Table";
@@ -22,7 +23,7 @@ interface Listed {
 
 /** The first columns of both lists of clients. */
 export const CLIENT_COLUMNS: readonly Column<Listed>[] = [
-  { title: "Client identifier", cell: ({ client_id }) => <Mono text={client_id} /> },
+  { title: "Client identifier", cell: ({ client_id }) => <ClientName id={client_id} /> },
   { title: "State", width: "w-24", cell: ({ online }) => <OnlineStatus isOnline={online} /> },
   { title: "Since", width: "w-28", cell: ({ since }) => <Time at={since} none="Not known" /> },
   { title: "User name", width: "w-[17%]", from: "md", cell: ({ username }) => username && <Mono text={username} /> },
@@ -50,4 +51,8 @@ export function StateFilter(): ReactNode {
       <Segments label="State" choices={STATES} value={state} onChange={setState} />
     </div>
   );
+}
+
+function ClientName({ id }: { id: string }): ReactNode {
+  return isInnerConnection(id) ? <Badge>Messages over HTTP</Badge> : <Mono text={id} />;
 }

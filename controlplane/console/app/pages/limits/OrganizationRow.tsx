@@ -1,17 +1,17 @@
 import { Link } from "@tanstack/react-router";
-import { type ReactNode, useId, useState } from "react";
+import { type ReactNode, useState } from "react";
 import { useHasScope } from "../../api/context";
 import { useRead } from "../../api/read";
 import { visible } from "../../format/text";
+import { OrganizationField } from "../../parts/organizations/OrganizationField";
 import { Form } from "../../ui/Form";
-import { Checkbox, TextField } from "../../ui/fields";
+import { Checkbox } from "../../ui/fields";
 import { Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
 import { EditButton, SettingRow } from "./SettingRows";
 import { rememberTenant, type TenantProps } from "./versionedTenant";
 
 const SCOPE = "tenants:manage";
-const SUGGESTIONS_MAX = 10;
 
 export function OrganizationRow({ tenant, etag }: TenantProps): ReactNode {
   const move = useHasScope(SCOPE) && (
@@ -46,7 +46,6 @@ function MoveForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void
   const [ifMatch] = useState(etag);
   const [slug, setSlug] = useState("");
   const [hasNoOwner, setHasNoOwner] = useState(false);
-  const suggestions = useId();
   return (
     <Form
       submit="Move the tenant"
@@ -64,34 +63,15 @@ function MoveForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void
         The former owner's members lose access, and the tenant's spend limit is removed. Its credentials and API keys
         stay, so delete those that the former owner knows.
       </p>
-      <TextField
+      <OrganizationField
         label="New owner"
         hint="The short name or the id of an organization."
         pointer="/organization"
-        list={suggestions}
-        isMono
         disabled={hasNoOwner}
         value={slug}
         onChange={setSlug}
       />
-      <Suggestions id={suggestions} search={slug.trim()} />
       <Checkbox label="Give it to no organization" value={hasNoOwner} onChange={setHasNoOwner} />
     </Form>
-  );
-}
-
-function Suggestions({ id, search }: { id: string; search: string }): ReactNode {
-  const options = { q: search || undefined, limit: SUGGESTIONS_MAX };
-  const read = useRead(
-    ["listOrganizations", "suggestions", options],
-    (api, signal) => api.listOrganizations({ ...options, signal }).page(),
-    { keepsFormer: true },
-  );
-  return (
-    <datalist id={id}>
-      {read.data?.data.map(({ slug, name }) => (
-        <option key={slug} value={slug} label={visible(name)} />
-      ))}
-    </datalist>
   );
 }

@@ -21,7 +21,7 @@ export function TenantSettingsPage(): ReactNode {
           <>
             <SettingRows>
               <SettingRow title="Name and id">
-                <span className="flex flex-wrap gap-x-2">
+                <span className="flex flex-wrap gap-x-2 gap-y-1">
                   <Copyable text={tenant.slug} />
                   <Copyable text={tenant.id} />
                 </span>

@@ -1,12 +1,12 @@
 import { Link, Navigate, useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { ApiError, type Membership, type Plan, type Tenant, type Tessera } from "tessera-sdk";
+import type { Membership, Plan, Tenant, Tessera } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useCaller } from "../../api/context";
-import { InvalidField } from "../../api/failure";
 import { useRead } from "../../api/read";
-import { formatNumber } from "../../format/numbers";
 import { visible } from "../../format/text";
+import { sizeOfPlan } from "../../parts/tenants/plans";
+import { withFreeSlug } from "../../parts/tenants/slug";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { RadioField, TextField } from "../../ui/fields";
@@ -82,14 +82,8 @@ function TenantForm(props: { membership: Membership; offers: readonly Offer[]; p
   const { membership, offers, proposedPlan } = props;
   const navigate = useNavigate();
   const [draft, bind] = useDraft({ slug: membership.slug, plan: proposedPlan });
-  const create = async (api: Tessera): Promise<Tenant> => {
-    try {
-      return (await api.createTenant({ ...draft, organization: membership.organization }, APPLIED)).data;
-    } catch (error) {
-      if (!(error instanceof ApiError && error.code === "slug_taken")) throw error;
-      throw new InvalidField("/slug", "Somebody else has a tenant with this name. Choose another one.");
-    }
-  };
+  const create = async (api: Tessera): Promise<Tenant> =>
+    (await withFreeSlug(api.createTenant({ ...draft, organization: membership.organization }, APPLIED))).data;
   return (
     <Form
       send={create}
@@ -114,10 +108,5 @@ function TenantForm(props: { membership: Membership; offers: readonly Offer[]; p
 }
 
 function summaryOf({ plan, hasPrices }: Offer): string {
-  const amount = (quota: string): string => {
-    const limit = plan.limits.find(({ name }) => name === quota)?.limit;
-    return limit == null ? "any number of" : formatNumber(limit);
-  };
-  const size = `It allows ${amount("connections")} connections and ${amount("publishes_per_second")} messages a second.`;
-  return hasPrices ? `${size} Its use is billed.` : size;
+  return hasPrices ? `${sizeOfPlan(plan)} Its use is billed.` : sizeOfPlan(plan);
 }

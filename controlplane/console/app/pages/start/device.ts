@@ -1,4 +1,5 @@
 import type { Client, ConnectAttempt, Credential } from "tessera-sdk";
+import { isInnerConnection } from "../../parts/mqtt/clients";
 
 /** Marks the credentials of this page, so that it finds the last one again. */
 export const LABEL = { name: "created-with", value: "get-started" };
@@ -31,7 +32,7 @@ export function proposeName(taken: readonly string[]): string {
 /** The client that stands for the device, of those with its user name. */
 export function chooseClient(clients: readonly Client[], name: string): Client | undefined {
   // A node publishes HTTP requests on such connections of its own, and they outlast the request.
-  const devices = clients.filter(({ client_id }) => !client_id.startsWith("$http-"));
+  const devices = clients.filter(({ client_id }) => !isInnerConnection(client_id));
   const ranked = [...devices.filter(({ client_id }) => client_id === name), ...devices];
   return ranked.find(({ online }) => online) ?? ranked[0];
 }

@@ -8,7 +8,7 @@ const SLUGS_MAX = 500;
 
 /**
  * The slug of an organization of which a row has only the id. All rows share one request for one page of the
- * organizations, so one beyond that page is shown by its id.
+ * organizations. Only one beyond that page needs a request of its own.
  */
 export function OrganizationSlug({ id }: { id: string }): ReactNode {
   const read = useRead(
@@ -19,5 +19,9 @@ export function OrganizationSlug({ id }: { id: string }): ReactNode {
     },
     { enabled: useHasScope("organizations:read") },
   );
-  return read.isLoading ? null : <Mono text={read.data?.get(id) ?? id} />;
+  const listed = read.data?.get(id);
+  const own = useRead(["organization", id], (api, signal) => api.getOrganization(id, { signal }), {
+    enabled: read.isSuccess && listed === undefined,
+  });
+  return read.isLoading || own.isLoading ? null : <Mono text={listed ?? own.data?.data.slug ?? id} />;
 }
