@@ -12,6 +12,7 @@ export default defineConfig({
   projects: [
     { name: "tests", testMatch: "*.spec.ts" },
     { name: "pictures", testMatch: "pictures.ts" },
+    { name: "measure", testMatch: "measure.ts" },
   ],
   forbidOnly: true,
   fullyParallel: true,

@@ -59,14 +59,14 @@ test("a dead node needs attention, also while the cluster does not answer, and c
   const answers = answersOf(state);
   const writes = await mockPlatform(page, answers);
   await page.goto("/console/platform");
-  await expect(page.getByText("All is well")).toBeVisible();
+  await expect(page.getByText("The nodes are healthy")).toBeVisible();
 
   state.nodes[2].live = false;
   state.members[2].is_reachable = false;
   answers.cluster = undefined;
   await page.reload();
   await expect(findings(page)).toContainText(["Node 3 is down", "The state of the cluster cannot be read"]);
-  await expect(page.getByText("All is well")).toBeHidden();
+  await expect(page.getByText("The nodes are healthy")).toBeHidden();
   await expectAccessible(page);
 
   answers.cluster = state.cluster;

@@ -7,7 +7,7 @@ import { serve, startProvider } from "./support/provider";
 const CLIENT = { client_id: "tessera", client_secret: "a secret of the test" };
 
 async function signIn(page: Page, email: string, password: string) {
-  await page.getByLabel("Mail address").fill(email);
+  await page.getByLabel("Email address").fill(email);
   await page.getByLabel("Password").fill(password);
   await page.keyboard.press("Enter");
 }
@@ -41,9 +41,9 @@ test("a password leads back to the page that was asked for, and can be reset", a
   await page.goto("/console/login");
   await page.getByRole("link", { name: "Forgot it?" }).click();
   await expect(page.getByRole("heading", { name: "Reset your password" })).toBeVisible();
-  await page.getByLabel("Mail address").fill(customer.email);
-  await page.getByRole("button", { name: "Mail me a link" }).click();
-  await expect(page.getByRole("heading", { name: "Check your mail" })).toBeVisible();
+  await page.getByLabel("Email address").fill(customer.email);
+  await page.getByRole("button", { name: "Email me a link" }).click();
+  await expect(page.getByRole("heading", { name: "Check your email" })).toBeVisible();
 
   await page.goto(await mailedLink(customer.email));
   await page.getByLabel("New password").fill("short");

@@ -58,9 +58,9 @@ test("the first five minutes lead from sign-up to a message and one back", async
     await page.goto("/console/");
     await page.getByRole("link", { name: "Create an account" }).click();
     await page.getByLabel("Organization").fill(tenant);
-    await page.getByLabel("Mail address").fill(email);
+    await page.getByLabel("Email address").fill(email);
     await page.getByRole("button", { name: "Sign up" }).click();
-    await expect(page.getByRole("heading", { name: "Check your mail" })).toBeVisible();
+    await expect(page.getByRole("heading", { name: "Check your email" })).toBeVisible();
     await page.goto(await mailedLink(email));
     await page.getByLabel("Your name").fill("Ada Lovelace");
     await page.getByLabel("New password").fill(PASSWORD);

@@ -14,7 +14,7 @@ const DOTS: Record<Tone, string> = {
   neutral: "border border-control",
   info: "bg-accent",
   good: "bg-good",
-  warn: "bg-warn",
+  warn: "bg-warn-fill",
   bad: "bg-bad",
 };
 

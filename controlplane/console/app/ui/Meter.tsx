@@ -5,7 +5,7 @@ export const NEAR = 0.8;
 
 /** How much of a limit is used. It only illustrates: put the figures beside it as text. */
 export function Meter({ share }: { share: number }): ReactNode {
-  const color = share >= 1 ? "bg-bad" : share >= NEAR ? "bg-warn" : "bg-accent";
+  const color = share >= 1 ? "bg-bad" : share >= NEAR ? "bg-warn-fill" : "bg-accent";
   return (
     <div aria-hidden className="h-1.5 w-full overflow-hidden rounded-full bg-subtle">
       <div

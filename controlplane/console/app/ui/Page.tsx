@@ -36,7 +36,7 @@ export function Page({
   useDocumentTitle(title);
   return (
     <div className="mx-auto flex w-full max-w-6xl flex-col gap-6 px-4 pt-6 pb-20 sm:px-8 sm:pt-8">
-      <header className="flex flex-wrap items-start justify-between gap-x-6 gap-y-3">
+      <header className="relative flex flex-wrap items-start justify-between gap-x-6 gap-y-3">
         <div className="min-w-0 grow basis-72">
           {parent && (
             <Link
@@ -48,13 +48,13 @@ export function Page({
               {parent.title}
             </Link>
           )}
-          <h1 className="text-xl tracking-tight wrap-anywhere">
+          <h1 className="text-xl tracking-tight wrap-anywhere max-sm:pr-12">
             <span className={isMono ? "mono" : "font-semibold"}>{visible(title)}</span>
           </h1>
-          {description && <div className="mt-1 max-w-2xl text-muted">{description}</div>}
+          {description && <div className="mt-1 max-w-3xl text-pretty text-muted">{description}</div>}
         </div>
         <div className="flex flex-wrap items-center gap-2 empty:hidden">
-          {isLive && <PauseButton />}
+          {isLive && <PauseButton className="top-0 right-0 max-sm:absolute" />}
           {actions}
         </div>
       </header>

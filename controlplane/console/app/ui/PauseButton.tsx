@@ -4,16 +4,17 @@ import { paused, useIsPaused } from "../api/pause";
 import { Button } from "./Button";
 
 /** Pauses all that changes by itself. The pause ends with the page, since the next one may have no such button. */
-export function PauseButton(): ReactNode {
+export function PauseButton({ className }: { className?: string }): ReactNode {
   const isPaused = useIsPaused();
   useEffect(() => () => paused.set(false), []);
   return (
     <Button
       variant={isPaused ? "secondary" : "quiet"}
       icon={isPaused ? Play : Pause}
+      className={className}
       onClick={() => paused.set(!isPaused)}
     >
-      {isPaused ? "Resume updates" : "Pause updates"}
+      <span className="max-sm:sr-only">{isPaused ? "Resume updates" : "Pause updates"}</span>
     </Button>
   );
 }

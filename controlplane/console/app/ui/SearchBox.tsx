@@ -34,7 +34,7 @@ export function SearchBox({ label, list, value, onChange }: Props): ReactNode {
     }, TYPING_PAUSE_MS);
   };
   return (
-    <div className="relative min-w-40 max-w-80 grow basis-40">
+    <div className="relative min-w-40 grow basis-52 sm:max-w-80 sm:basis-40">
       <Search className="pointer-events-none absolute top-2 left-2.5 size-4 text-muted" />
       <input
         type="search"

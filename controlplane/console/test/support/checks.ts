@@ -28,6 +28,10 @@ export async function expectLoaded(page: Page) {
 /** Checks what is shown now against WCAG 2.2 AA, and that it is no wider than the window. */
 export async function expectAccessible(page: Page) {
   await expectLoaded(page);
+  // A toast lies above the page for some seconds. The result must not depend on whether it is still there.
+  await page.evaluate(() => {
+    for (const button of document.querySelectorAll<HTMLElement>("[aria-label=Dismiss]")) button.click();
+  });
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
   const violations = await page.evaluate(async (values) => {
     const options: axe.RunOptions = { runOnly: { type: "tag", values }, resultTypes: ["violations"], preload: false };

@@ -50,6 +50,7 @@ export const TENANT_OPERATIONS: Operations = {
   delete_retained_message: ["Deleted", "retained message"],
   purge_retained_messages: ["Purged", "retained messages"],
   get_retained_message: ["Read", "a retained message"],
+  list_retained_levels: ["Read", "the topics of retained messages"],
   list_retained_messages: ["Read", "retained messages"],
   list_queued_messages: ["Read", "queued messages"],
   create_api_key: ["Created", "API key"],

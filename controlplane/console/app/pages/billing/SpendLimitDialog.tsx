@@ -13,7 +13,7 @@ const ACTIONS: readonly Choice<SpendAction>[] = [
   {
     value: "notify",
     label: "Notify",
-    hint: "Owners get a mail at 50, 80 and 100 percent. Devices go on, and all usage is charged.",
+    hint: "Owners get an email at 50, 80 and 100 percent. Devices go on, and all usage is charged.",
   },
   {
     value: "stop",

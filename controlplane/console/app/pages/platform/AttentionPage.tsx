@@ -49,7 +49,7 @@ export function AttentionPage(): ReactNode {
     <Page title="Overview" description="How this installation is doing, and who uses it most." isLive>
       <Section title="What needs attention">
         {!isReading && findings.every(({ tone }) => tone === "info") && (
-          <Notice tone="good" title="All is well">
+          <Notice tone="good" title="The nodes are healthy">
             Every node runs and has the newest configuration.
           </Notice>
         )}

@@ -44,7 +44,7 @@ export function SignInSettingsPage(): ReactNode {
         </Notice>
       )}
       {options?.mail === false && (
-        <Notice title="This installation sends no mail">
+        <Notice title="This installation sends no email">
           <Prose text="Invitations are shown as links, and people cannot reset a password by themselves. Start the control plane with `--smtp-url` to change that." />
         </Notice>
       )}

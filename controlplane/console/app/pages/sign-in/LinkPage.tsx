@@ -96,7 +96,7 @@ function ExpiredLink(): ReactNode {
         </div>
         <div>
           <dt className="font-medium">For a password or a new account</dt>
-          <dd>Ask for the mail again on the sign-in page.</dd>
+          <dd>Ask for the email again on the sign-in page.</dd>
         </div>
       </dl>
       <SignInButton>{isSignedIn ? "Go to the console" : "Go to sign-in"}</SignInButton>

@@ -33,14 +33,14 @@ export function ResetPage(): ReactNode {
             <Form
               send={(api) => api.requestPasswordReset(draft)}
               onDone={() => setIsSent(true)}
-              submit="Mail me a link"
+              submit="Email me a link"
               isForBrowser
               changesNothing
             >
               <AddressField {...bind("email")} />
             </Form>
           ) : (
-            <Notice>This installation sends no mail. Ask one of its administrators for a link.</Notice>
+            <Notice>This installation sends no email. Ask one of its administrators for a link.</Notice>
           )
         }
       </Loaded>

@@ -28,7 +28,7 @@ export function SignUpPage(): ReactNode {
   if (isSent) {
     return (
       <MailSent onBack={() => setIsSent(false)}>
-        A mail is on its way to <Address email={draft.email} />. Its link creates your account, and works for a day.
+        An email is on its way to <Address email={draft.email} />. Its link creates your account, and works for a day.
       </MailSent>
     );
   }

@@ -3,7 +3,7 @@ import type { Binding } from "../../ui/draft";
 import { TextField } from "../../ui/fields";
 
 export function AddressField(props: Binding<string>): ReactNode {
-  return <TextField label="Mail address" type="email" autoComplete="username" autoFocus {...props} />;
+  return <TextField label="Email address" type="email" autoComplete="username" autoFocus {...props} />;
 }
 
 export function PasswordField(props: Binding<string> & { autoFocus?: boolean }): ReactNode {

@@ -7,8 +7,8 @@ export function Email({ of }: { of: { email: string; email_verified: boolean } }
       {of.email}
       <p className="text-muted text-xs">
         {of.email_verified
-          ? "It is verified by a mail."
-          : "It is not verified by a mail, so somebody else may have entered it."}
+          ? "It is verified by email."
+          : "It is not verified by email, so somebody else may have entered it."}
       </p>
     </>
   );

@@ -28,7 +28,7 @@ export function InvitePanel<R extends string>(props: Props<R>): ReactNode {
     if (data.link) {
       setInvitation(data);
     } else {
-      showToast("good", `The invitation is mailed to ${data.email}.`);
+      showToast("good", `The invitation is sent to ${data.email}.`);
       onClose();
     }
   };
@@ -37,7 +37,7 @@ export function InvitePanel<R extends string>(props: Props<R>): ReactNode {
       {invitation?.link ? (
         <>
           <p className="wrap-anywhere">
-            No mail was sent. Give this link to {invitation.email}. It works once, for whoever has it, until{" "}
+            No email was sent. Give this link to {invitation.email}. It works once, for whoever has it, until{" "}
             {formatDate(invitation.expires_at)}.
           </p>
           <SecretOnce secret={invitation.link.url} what="the link" />

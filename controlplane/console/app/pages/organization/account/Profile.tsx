@@ -110,7 +110,7 @@ function FirstPasswordDialog({ user: { email }, onClose }: Props): ReactNode {
         {({ mail }) =>
           mail ? (
             <Form
-              submit="Mail me a link"
+              submit="Email me a link"
               isForBrowser
               send={(api) => api.requestPasswordReset({ email })}
               done="The link is on its way. It lasts an hour."
@@ -121,7 +121,7 @@ function FirstPasswordDialog({ user: { email }, onClose }: Props): ReactNode {
               </p>
             </Form>
           ) : (
-            <Notice>This installation sends no mail. Ask its operator for a password reset link.</Notice>
+            <Notice>This installation sends no email. Ask its operator for a password reset link.</Notice>
           )
         }
       </Loaded>

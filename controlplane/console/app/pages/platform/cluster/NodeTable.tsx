@@ -26,7 +26,7 @@ export function NodeTable({ machines, revision, isReading }: NodesProps): ReactN
   const columns: readonly Column<Machine>[] = [
     { title: "Node", cell: ({ name }) => <Mono text={name} /> },
     { title: "State", width: "w-36", cell: (machine) => <NodeState machine={machine} /> },
-    { title: "Version", width: "w-24", from: "lg", cell: answered(({ version }) => visible(version)) },
+    { title: "Version", width: "w-36", from: "lg", cell: answered(({ version }) => visible(version)) },
     { title: "Disk", width: "w-26", from: "md", cell: answered(({ disk }) => <Disk state={disk} />) },
     {
       title: "Connections",

@@ -31,7 +31,7 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
     >
       <Checkbox
         label="Let newcomers sign up"
-        hint="This needs mail, or an identity provider for everybody."
+        hint="This needs email, or an identity provider for everybody."
         {...bind("enabled")}
       />
       <div className="grid gap-4 sm:grid-cols-2">

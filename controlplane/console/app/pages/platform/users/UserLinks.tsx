@@ -6,7 +6,7 @@ import { Section, Toolbar } from "../../../ui/Page";
 import { SecretOnce } from "../../../ui/SecretOnce";
 import { WriteButton } from "../../../ui/WriteButton";
 
-/** The ways to let a user in without mail. */
+/** The ways to let a user in without email. */
 export function UserLinks({ user }: { user: User }): ReactNode {
   const [made, setMade] = useState<{ url: string; what: string }>();
   return (
