@@ -1,0 +1,1 @@
+import{G as e,Rt as t,V as n}from"./common.js";import{tn as r}from"./libraries.js";var i=r();function a({labels:r={}}){let a=Object.entries(r);return a.length===0?i.jsx(e,{}):a.map(([e,r])=>i.jsx(`span`,{className:`mr-1 leading-6`,children:i.jsx(n,{children:t(r?`${e}=${r}`:e)})},e))}export{a as t};

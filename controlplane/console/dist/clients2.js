@@ -1,0 +1,1 @@
+function e(e){return e.startsWith(`$http-`)}export{e as t};

@@ -1,0 +1,1 @@
+import{a as e}from"./Payload.js";function t(t){let{correlation_data:n,correlation_data_base64:r}=t,i=n!==void 0||r!==void 0;return{contentType:t.content_type,responseTopic:t.response_topic,correlationData:i?e({payload:n,payload_base64:r}):void 0,isUtf8:t.payload_is_utf8,userProperties:t.user_properties}}export{t};
