@@ -26,7 +26,8 @@ export function plotOptions(look: Look, onHover: (index: number | undefined) => 
     width: 0,
     height: 0,
     ms: 1,
-    padding: [8, 12, 0, 0],
+    // Half of a time's label must fit to the right of the last value.
+    padding: [8, 26, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 7 }, bind: { dblclick: () => null } },
     ...(isUtc && { tzDate: (at) => uPlot.tzDate(new Date(at), "Etc/UTC") }),
@@ -39,7 +40,7 @@ export function plotOptions(look: Look, onHover: (index: number | undefined) => 
         ...axis,
         size: 26,
         gap: 8,
-        space: 76,
+        space: 62,
         grid: { show: false },
         values: (_, moments, __, ___, distance) => moments.map((at) => formatTick(at, distance, isUtc)),
       },
