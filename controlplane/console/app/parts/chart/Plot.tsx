@@ -29,13 +29,15 @@ export function Plot({ data: { series, measure, shape, isUtc, points, range }, o
     const resizes = new ResizeObserver(() => created.setSize(size()));
     const theme = matchMedia("(prefers-color-scheme: dark)");
     const redraw = (): void => created.redraw(false);
+    // Bars keep their colour until their paths are built again.
+    const recolor = (): void => created.redraw(true);
     resizes.observe(element);
-    theme.addEventListener("change", redraw);
+    theme.addEventListener("change", recolor);
     document.fonts.addEventListener("loadingdone", redraw);
     setPlot(created);
     return () => {
       resizes.disconnect();
-      theme.removeEventListener("change", redraw);
+      theme.removeEventListener("change", recolor);
       document.fonts.removeEventListener("loadingdone", redraw);
       created.destroy();
     };
