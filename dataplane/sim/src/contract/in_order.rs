@@ -55,7 +55,7 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
 }
 
 /// Whether the message was first published before the receiver subscribed above QoS 0. Then the receiver may have it only
-/// because the publisher sent it again.
+/// because the publisher sent it again. A subscription with No Local does not count for its own client's messages.
 fn is_older_than_subscription(
     analysis: &Analysis<'_>,
     message: &Message,
@@ -63,7 +63,9 @@ fn is_older_than_subscription(
 ) -> bool {
     let mut subs = analysis.subs_for(received.key, &message.topic);
     let existed = |sub: &Sub| {
-        let owes_delivery = sub.session == received.session && sub.granted > Qos::AtMostOnce;
+        let is_own = sub.no_local && sub.key == message.publisher;
+        let owes_delivery =
+            !is_own && sub.session == received.session && sub.granted > Qos::AtMostOnce;
         owes_delivery && sub.surely_exists(message.begun(), message.begun())
     };
     message.sends.len() > 1 && !subs.any(existed)

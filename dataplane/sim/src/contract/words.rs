@@ -64,8 +64,10 @@ fn act_text(act: &Act) -> String {
         Act::Disconnect { .. } => "disconnects".to_owned(),
         Act::Closed { end } => format!("its connection ended ({end:?})"),
         Act::Subscribe { packet, filters } => {
-            let filters = filters.iter();
-            let filters = filters.map(|one| format!("{} at QoS {}", one.filter, one.qos.as_u8()));
+            let filters = filters.iter().map(|one| {
+                let no_local = if one.no_local { " with No Local" } else { "" };
+                format!("{} at QoS {}{no_local}", one.filter, one.qos.as_u8())
+            });
             let filters: Vec<String> = filters.collect();
             format!("subscribes to {} (packet {packet})", filters.join(", "))
         }

@@ -67,6 +67,48 @@ fn c3_the_next_connection_gets_unacknowledged_messages_again_with_dup_and_in_ord
     breaks(Clause::InOrder, getting_again(&[1], false));
 }
 
+/// The client subscribes to `a/#` between messages 1 and 2, and gets 2 before the second PUBLISH of 1. That is allowed only
+/// if its earlier subscription did not owe it the first copy of 1.
+#[test]
+fn c3_an_own_message_that_no_local_kept_back_may_come_later_if_it_was_sent_again() {
+    let build = |no_local: bool, is_own: bool, is_sent_again: bool| {
+        move |builder: &mut HistoryBuilder| {
+            let mut receiver = builder.open(1, 1);
+            let filters = vec![Subscription {
+                filter: "a/b".into(),
+                qos: AtLeastOnce,
+                no_local,
+                retain_as_published: false,
+            }];
+            builder.act(receiver, Act::Subscribe { packet: 9, filters });
+            let granted = vec![Some(AtLeastOnce)];
+            builder.act(receiver, Act::SubAck { packet: 9, granted });
+            let publisher = if is_own { receiver } else { builder.open(1, 2) };
+            let [one, two] = [1, 2].map(|number| message(number, "a/b", AtLeastOnce));
+            builder.send(publisher, one.clone());
+            builder.subscribe(receiver, "a/#", AtLeastOnce);
+            builder.send(publisher, two.clone());
+            builder.deliver(receiver, &two);
+            if is_sent_again {
+                builder.close(publisher, End::Abrupt);
+                let next = builder.connect((1, publisher.client.0), persistent(NEVER), true);
+                builder.publish(next, resent(&one));
+                builder.publish(next, resent(&two));
+                if is_own {
+                    receiver = next;
+                }
+            }
+            builder.deliver(receiver, &one);
+            builder.deliver(receiver, &two);
+            builder.quiet();
+        }
+    };
+    keeps(Clause::InOrder, build(true, true, true));
+    breaks(Clause::InOrder, build(false, true, true));
+    breaks(Clause::InOrder, build(true, false, true));
+    breaks(Clause::InOrder, build(true, true, false));
+}
+
 #[test]
 fn c5_a_held_copy_does_not_replace_a_newer_retained_message() {
     let reading = |saw: u64| {
