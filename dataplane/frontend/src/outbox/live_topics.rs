@@ -49,19 +49,20 @@ pub(crate) enum Superseded {
 pub(super) struct LiveTopics {
     subscribes: u32,
     /// By the hash of the topic.
-    exact: HashMap<u64, LastMessage>,
+    exact: HashMap<u64, LiveMessages>,
     /// The topics that `exact` had no room for. Empty until there is one.
     bloom: Box<[u64]>,
 }
 
-/// The last live message of one topic.
+/// The live messages of one topic.
 #[derive(Debug, Clone, Copy, Default)]
-struct LastMessage {
+struct LiveMessages {
     /// [`Position::subscribes`] of the last direct message. 0: there was none.
     subscribes: u32,
     /// [`Position::sequence`] after the last queued message. 0: there was none.
     sequence: u64,
-    /// See [`payload_hash`].
+    /// The [`payload_hash`] that all of them have, or 0. The one that was recorded last need not reach the client last:
+    /// QoS 0 overtakes messages that wait for room in the client's window.
     payload: u32,
 }
 
@@ -85,11 +86,17 @@ impl LiveTopics {
             self.add_to_bloom(topic);
             return;
         }
-        let last = self.exact.entry(topic).or_default();
-        last.payload = payload_hash(message);
+        let payload = payload_hash(message);
+        let live = self.exact.entry(topic).or_insert(LiveMessages {
+            payload,
+            ..LiveMessages::default()
+        });
+        if live.payload != payload {
+            live.payload = 0;
+        }
         match sequence {
-            None => last.subscribes = self.subscribes,
-            Some(sequence) => last.sequence = sequence + 1,
+            None => live.subscribes = self.subscribes,
+            Some(sequence) => live.sequence = sequence + 1,
         }
     }
 
@@ -97,14 +104,14 @@ impl LiveTopics {
     /// sent again: it tells the client that the value is retained.
     pub(super) fn supersede(&self, retained: &Message, since: Position) -> Superseded {
         let topic = hash(retained.topic.as_bytes());
-        let Some(last) = self.exact.get(&topic) else {
+        let Some(live) = self.exact.get(&topic) else {
             return match self.is_in_bloom(topic) {
                 true => Superseded::Possibly,
                 false => Superseded::No,
             };
         };
-        let is_later = last.subscribes >= since.subscribes || last.sequence > since.sequence;
-        let is_same = || last.payload != 0 && last.payload == payload_hash(retained);
+        let is_later = live.subscribes >= since.subscribes || live.sequence > since.sequence;
+        let is_same = || live.payload != 0 && live.payload == payload_hash(retained);
         match is_later && !is_same() {
             true => Superseded::Yes,
             false => Superseded::No,
@@ -113,7 +120,7 @@ impl LiveTopics {
 
     /// The memory that it takes, roughly.
     pub(super) fn bytes(&self) -> usize {
-        self.exact.capacity() * size_of::<(u64, LastMessage)>() + size_of_val(&*self.bloom)
+        self.exact.capacity() * size_of::<(u64, LiveMessages)>() + size_of_val(&*self.bloom)
     }
 
     fn add_to_bloom(&mut self, topic: u64) {
@@ -184,6 +191,18 @@ mod tests {
         ] {
             let found = live.supersede(&message(topic, payload), since);
             assert_eq!(found, expected, "{topic} {payload} {since:?}");
+        }
+    }
+
+    #[test]
+    fn a_value_that_may_have_overtaken_another_is_not_sent_again() {
+        for waiting in [Some(10), None] {
+            let mut live = LiveTopics::default();
+            let since = live.note_subscribe(10);
+            live.record(&message("t", "waits"), waiting, true);
+            live.record(&message("t", "overtakes"), None, true);
+            let found = live.supersede(&message("t", "overtakes"), since);
+            assert_eq!(found, Superseded::Yes, "{waiting:?}");
         }
     }
 
