@@ -54,6 +54,8 @@ struct Expected {
     is_discarded: bool,
     /// The earliest moment when the connection may have ended. `None`: it has not ended.
     ended_first: Option<Moment>,
+    /// The earliest time when the server may regard the connection as ended. That can be before the client notices.
+    may_end_at: Micros,
     /// The will must not be published before this time.
     earliest: Micros,
     /// The session was resumed before the end of the will delay.
@@ -80,6 +82,7 @@ impl Expected {
         let delay = will.delay_seconds.min(record.request.expiry_seconds);
         let delay = Micros::from_seconds(delay.into());
         let first = ended_first.map_or(Micros(u64::MAX), |moment| analysis.at(moment));
+        let first = assumed_dead_at(analysis, record).map_or(first, |dead| dead.min(first));
         let returns = returns(ended_first, later);
         let next = returns.first();
         let next_at = next.map_or(Micros(u64::MAX), |next| analysis.at(next.connect));
@@ -103,11 +106,26 @@ impl Expected {
         Self {
             is_discarded,
             ended_first,
+            may_end_at: first,
             earliest,
             is_resumed,
             due: due.filter(|due| record.connected.is_some() && !returned_in_time(due)),
         }
     }
+}
+
+/// When the other nodes may assume that the node of a connection without CONNACK is dead. Its will may be stored already,
+/// and its client waits longer for a CONNACK than they do for the node.
+fn assumed_dead_at(analysis: &Analysis<'_>, record: &ConnectionRecord) -> Option<Micros> {
+    if record.connected.is_some() {
+        return None;
+    }
+    let connect = analysis.at(record.connect);
+    let assumptions = analysis.cut_offs.iter().filter_map(|(from, until)| {
+        let dead = connect.max(*from).plus(ASSUMED_DEAD_AFTER);
+        (dead <= *until).then_some(dead)
+    });
+    assumptions.min()
 }
 
 /// The CONNECTs after the end of the connection, up to the first one that succeeded.
@@ -245,10 +263,7 @@ fn judge_seen(
     let at = analysis.at(first).plus(analysis.rules.clock_slack);
     let wrong = if expected.is_discarded {
         "though its connection ended with a normal DISCONNECT"
-    } else if expected
-        .ended_first
-        .is_none_or(|ended| at < analysis.at(ended))
-    {
+    } else if at < expected.may_end_at {
         "though its connection has not ended"
     } else if expected.is_resumed {
         "though its session was resumed before the end of the will delay"

@@ -2,6 +2,16 @@
 
 use super::*;
 
+fn will(delay_seconds: u32) -> Will {
+    Will {
+        message: MessageId(9),
+        topic: "w".into(),
+        qos: ExactlyOnce,
+        retain: false,
+        delay_seconds,
+    }
+}
+
 /// A subscriber of `w`, and a client with a will on this topic.
 fn with_will(
     builder: &mut HistoryBuilder,
@@ -10,15 +20,8 @@ fn with_will(
 ) -> (Who, Who, Publish) {
     let subscriber = builder.open(1, 1);
     builder.subscribe(subscriber, "w", ExactlyOnce);
-    let will = Will {
-        message: MessageId(9),
-        topic: "w".into(),
-        qos: ExactlyOnce,
-        retain: false,
-        delay_seconds,
-    };
     let request = Connect {
-        will: Some(will),
+        will: Some(will(delay_seconds)),
         ..request
     };
     let client = builder.connect((1, 2), request, false);
@@ -37,6 +40,37 @@ fn will_history(end: End, waits: u64, times: usize) -> impl FnOnce(&mut HistoryB
         builder.wait(10);
         builder.quiet();
     }
+}
+
+/// A client waits for its CONNACK while nodes are cut off for `cut` seconds. Its will, which has a delay of one second, is
+/// delivered after `waits` seconds. Only then the client gives up.
+fn will_before_connack(cut: u64, waits: u64) -> impl FnOnce(&mut HistoryBuilder) {
+    move |builder| {
+        let subscriber = builder.open(1, 1);
+        builder.subscribe(subscriber, "w", ExactlyOnce);
+        let client = builder.who(1, 2);
+        let request = Connect {
+            will: Some(will(1)),
+            ..persistent(NEVER)
+        };
+        builder.act(client, Act::Connect(request));
+        let until = builder.now.plus(Micros::from_seconds(cut));
+        builder.push(Event::CutOff { until });
+        builder.wait(waits);
+        builder.deliver(subscriber, &message(9, "w", ExactlyOnce));
+        builder.wait(2);
+        builder.close(client, End::Abrupt);
+        builder.quiet();
+    }
+}
+
+#[test]
+fn c8_a_connection_without_connack_ends_when_its_node_is_assumed_dead() {
+    let clause = Clause::WillsFireOnce;
+    keeps(clause, will_before_connack(10, 5));
+    breaks(clause, will_before_connack(10, 4));
+    breaks(clause, will_before_connack(10, 3));
+    breaks(clause, will_before_connack(3, 8));
 }
 
 #[test]
