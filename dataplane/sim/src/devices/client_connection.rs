@@ -1,5 +1,6 @@
 //! One connection: sends and receives packets.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::BytesMut;
@@ -20,6 +21,18 @@ const CONNECT_MAX: Duration = Duration::from_secs(10);
 const WRITE_MAX: Duration = Duration::from_secs(30);
 /// Longest wait until the server closes the connection after a DISCONNECT.
 const CLOSE_MAX: Duration = Duration::from_secs(10);
+/// Longest time for which a client stops reading. The rules assume that a packet is read when it arrives, so this must
+/// be shorter than their tolerance.
+pub(super) const READ_PAUSE_MS_MAX: u64 = 300;
+/// A client whose send is blocked reads until no packet has come for this time.
+const QUIET: Duration = Duration::from_millis(1);
+
+/// What a client still has to do about a packet that it has recorded.
+#[derive(Debug)]
+pub(super) struct Reaction {
+    pub(super) answer: Option<Packet>,
+    pub(super) is_suback: bool,
+}
 
 /// A client's end of one connection, which sends and receives packets.
 #[derive(Debug)]
@@ -29,6 +42,8 @@ pub(super) struct ClientConnection<W> {
     version: ProtocolVersion,
     decoder: Decoder,
     buffer: BytesMut,
+    /// For the packets that were read while a send was blocked, in their order.
+    pub(super) deferred: VecDeque<Reaction>,
 }
 
 impl<W: Wire> ClientConnection<W> {
@@ -46,6 +61,7 @@ impl<W: Wire> ClientConnection<W> {
             version,
             decoder: Decoder::client(version, DecodeLimits::default()),
             buffer: BytesMut::new(),
+            deferred: VecDeque::new(),
         })
     }
 
@@ -90,13 +106,66 @@ impl<W: Wire> ClientConnection<W> {
 
     /// Sends a packet. `false` if the connection is broken.
     pub(super) async fn send(&mut self, packet: &Packet) -> Result<bool, DeviceError> {
+        let mut out = self.begin_send(packet)?;
+        let sent = timeout(WRITE_MAX, self.dialed.wire.send(&mut out)).await;
+        Ok(matches!(sent, Ok(Ok(()))))
+    }
+
+    /// The same, but the client goes on reading if the send blocks. A server reads nothing while a SUBSCRIBE waits, which
+    /// can take seconds, and what it writes meanwhile must not be recorded as late.
+    pub(super) async fn send_and_read(
+        &mut self,
+        session: &mut Session,
+        packet: &Packet,
+    ) -> Result<bool, DeviceError> {
+        let mut out = self.begin_send(packet)?;
+        let pause = Duration::from_millis(READ_PAUSE_MS_MAX);
+        let sending = async {
+            loop {
+                if let Ok(sent) = timeout(pause, self.dialed.wire.send(&mut out)).await {
+                    return Ok(sent.is_ok());
+                }
+                if !self.read_until_quiet(session).await? {
+                    return Ok(false);
+                }
+            }
+        };
+        timeout(WRITE_MAX, sending).await.unwrap_or(Ok(false))
+    }
+
+    /// Records packets and defers the reactions to them. `false` if the server ends the connection.
+    async fn read_until_quiet(&mut self, session: &mut Session) -> Result<bool, DeviceError> {
+        while let Ok(next) = timeout(QUIET, self.next()).await {
+            match next? {
+                None | Some(Packet::Disconnect(_)) => return Ok(false),
+                Some(packet) => {
+                    let reaction = self.record(session, packet)?;
+                    self.deferred.push_back(reaction);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Records a packet of the server.
+    pub(super) fn record(
+        &self,
+        session: &mut Session,
+        packet: Packet,
+    ) -> Result<Reaction, DeviceError> {
+        let is_suback = matches!(packet, Packet::SubAck(_));
+        let answer = session.handle_packet(&self.log, packet)?;
+        Ok(Reaction { answer, is_suback })
+    }
+
+    /// Encodes a packet. The wait for its answer begins.
+    fn begin_send(&self, packet: &Packet) -> Result<BytesMut, DeviceError> {
         let mut out = BytesMut::new();
         encode(packet, self.version, &mut out)?;
         if let Some(answers) = self.log.answers() {
             answers.sent(self.log.who, packet);
         }
-        let sent = timeout(WRITE_MAX, self.dialed.wire.send(&mut out)).await;
-        Ok(matches!(sent, Ok(Ok(()))))
+        Ok(out)
     }
 
     /// Waits for the next packet. `None` at the end of the connection. Cancel safe.
@@ -149,7 +218,8 @@ impl<W: Wire> ClientConnection<W> {
             ReasonCode::Success
         };
         let disconnect = Packet::Disconnect(Disconnect::new(reason));
-        let is_closed = self.send(&disconnect).await? && self.read_to_end(session).await?;
+        let is_closed =
+            self.send_and_read(session, &disconnect).await? && self.read_to_end(session).await?;
         Ok(if with_will {
             End::Abrupt
         } else if is_closed && is_idle && self.log.ends() == ends {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tessera_mqtt::{Packet, ProtocolVersion, Qos};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::client_connection::ClientConnection;
+use super::client_connection::{ClientConnection, READ_PAUSE_MS_MAX, Reaction};
 use super::session::{PayloadSize, Session};
 use super::{DeviceError, IdleState, Phase, Rng, Wire, World, names};
 use crate::contract::{self, Act, End, Subscription, Tenant};
@@ -19,9 +19,6 @@ use crate::contract::{self, Act, End, Subscription, Tenant};
 const WINDOW: usize = 8;
 /// Pause before the next attempt to connect, or to subscribe after a refusal.
 const RETRY: Duration = Duration::from_millis(50);
-/// Longest time for which a client stops reading. The rules assume that a packet is read when it arrives, so this must
-/// be shorter than their tolerance.
-const READ_PAUSE_MS_MAX: u64 = 300;
 /// Session expiry interval of long sessions.
 const LONG_SECONDS: u32 = 3_600;
 /// Session expiry interval of short sessions.
@@ -144,6 +141,11 @@ impl<W: World> Device<W> {
     }
 
     async fn step(&mut self, now: Phase) -> Result<(), DeviceError> {
+        if let Some(connection) = &mut self.connection
+            && let Some(reaction) = connection.deferred.pop_front()
+        {
+            return self.react(reaction).await;
+        }
         if now == Phase::Settle {
             self.reads_again_at = None;
         }
@@ -225,8 +227,11 @@ impl<W: World> Device<W> {
             self.end(End::Abrupt);
             return Ok(());
         };
-        let is_suback = matches!(packet, Packet::SubAck(_));
-        let answer = self.session.handle_packet(&connection.log, packet)?;
+        let reaction = connection.record(&mut self.session, packet)?;
+        self.react(reaction).await
+    }
+
+    async fn react(&mut self, Reaction { answer, is_suback }: Reaction) -> Result<(), DeviceError> {
         if let Some(answer) = answer {
             self.send(&answer).await?;
         }
@@ -316,7 +321,7 @@ impl<W: World> Device<W> {
         let Some(connection) = &mut self.connection else {
             return Ok(());
         };
-        if !connection.send(packet).await? {
+        if !connection.send_and_read(&mut self.session, packet).await? {
             self.end(End::Abrupt);
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! A client whose takeover gets no answer, as on a node that stands still.
+//! A client whose node stands still: a takeover gets no answer, or a send blocks.
 
 use std::io;
 
@@ -39,6 +39,25 @@ impl Scripted {
         self.wires.lock().push(client);
         server.write_all(sent).await.unwrap();
         server
+    }
+
+    /// When each message was recorded.
+    fn delivery_times(&self) -> Vec<Micros> {
+        let is_delivery = |event: &Event| {
+            matches!(
+                event,
+                Event::Act {
+                    act: Act::Deliver(_),
+                    ..
+                }
+            )
+        };
+        let history = self.recorder.take();
+        let deliveries = history
+            .entries()
+            .iter()
+            .filter(|entry| is_delivery(&entry.event));
+        deliveries.map(|entry| entry.at).collect()
     }
 }
 
@@ -86,22 +105,7 @@ async fn a_client_reads_its_connection_during_a_takeover_and_answers_if_that_fai
     device.connect_or_wait().await.unwrap();
     drop(device);
 
-    let history = world.recorder.take();
-    let is_delivery = |event: &Event| {
-        matches!(
-            event,
-            Event::Act {
-                act: Act::Deliver(_),
-                ..
-            }
-        )
-    };
-    let deliveries = history
-        .entries()
-        .iter()
-        .filter(|entry| is_delivery(&entry.event));
-    let times: Vec<Micros> = deliveries.map(|entry| entry.at).collect();
-    assert_eq!(times, [Micros(0)]);
+    assert_eq!(world.delivery_times(), [Micros(0)]);
     let mut sent = Vec::new();
     present.read_to_end(&mut sent).await.unwrap();
     assert!(sent.ends_with(&PUBACK), "{sent:?}");
@@ -117,4 +121,40 @@ async fn a_client_discards_a_session_that_may_have_expired_during_an_unanswered_
     let _silent = world.accept(&[]).await;
     device.connect_or_wait().await.unwrap();
     assert!(device.connection.is_none() && device.must_start_clean);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_reads_while_its_send_is_blocked_and_answers_in_order_afterwards() {
+    const CONNACK: [u8; 4] = [0x20, 2, 0, 0];
+    let publish = |id| [0x32, 5, 0, 1, b't', 0, id];
+    let world = Arc::new(Scripted::default());
+    let mut device = Device::new(&world, Tenant(1), 1);
+    let mut server = world.accept(&CONNACK).await;
+    device.connect_or_wait().await.unwrap();
+
+    let sending = async move {
+        // A single message of the burst is more than the connection holds.
+        device.publish_burst().await.unwrap();
+        for _answer in 0..2 {
+            device.step(Phase::Settle).await.unwrap();
+        }
+    };
+    let serving = async {
+        for id in [7, 8] {
+            server.write_all(&publish(id)).await.unwrap();
+            sleep(Duration::from_secs(4)).await;
+        }
+        let mut sent = Vec::new();
+        server.read_to_end(&mut sent).await.unwrap();
+        sent
+    };
+    let ((), sent) = tokio::join!(sending, serving);
+
+    let times = world.delivery_times();
+    assert_eq!(times.len(), 2);
+    for (recorded, written_ms) in times.into_iter().zip([0, 4_000]) {
+        let latest = Micros((written_ms + READ_PAUSE_MS_MAX) * 1_000);
+        assert!(recorded <= latest, "{recorded:?} is after {latest:?}");
+    }
+    assert!(sent.ends_with(&[0x40, 2, 0, 7, 0x40, 2, 0, 8]));
 }
