@@ -2,6 +2,7 @@
 //!
 //! # Contents
 //! - [`rows`]: what is measured. [`figure`]: CPU time and memory of a broker. [`table`]: the result.
+//! - [`footprint`]: what else a broker takes from the machine.
 //! - [`growth`]: another scenario, which repeats a measurement with more and more tenants and connections.
 //! - [`clients`]: clients that cost little CPU. [`tls`]: how they use TLS.
 //! - [`programs`]: finds, starts and ends the brokers. [`broker`]: a running one.
@@ -15,6 +16,7 @@
 pub(crate) mod broker;
 pub(crate) mod clients;
 mod figure;
+mod footprint;
 pub(crate) mod growth;
 pub(crate) mod programs;
 mod rows;
@@ -144,7 +146,7 @@ async fn measure_once(
     row: Row,
     time: Duration,
 ) -> anyhow::Result<Vec<Figure>> {
-    let broker = program.start(row.transport()).await?;
+    let broker = program.start_for(row).await?;
     tokio::task::spawn_blocking(move || row.measure(&broker, time)).await?
 }
 

@@ -23,6 +23,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use clap::builder::PossibleValuesParser;
 use serde::Serialize;
 
 use crate::compare::broker::Broker;
@@ -48,6 +49,10 @@ pub(crate) struct CostOptions {
     /// Writes this file anew from what was counted
     #[arg(long, requires = "bounds")]
     renew: bool,
+    /// What is counted, separated by commas. Default: all paths that have bounds, which are all but stored
+    #[arg(long, value_delimiter = ',', conflicts_with = "bounds")]
+    #[arg(value_parser = PossibleValuesParser::new(PATHS.map(|path| path.name)))]
+    paths: Vec<String>,
     /// A folder for a profile of each path: `callgrind_annotate --threshold=100 FILE` shows what the functions cost
     #[arg(long, value_name = "FOLDER")]
     profiles: Option<PathBuf>,
@@ -61,7 +66,16 @@ struct Cost {
     counts: Counts,
 }
 
-/// Counts all paths. Returns an error if one costs more than its bounds allow.
+impl CostOptions {
+    fn selects(&self, path: &paths::Path) -> bool {
+        match self.paths.is_empty() {
+            true => path.has_bounds,
+            false => self.paths.iter().any(|name| name == path.name),
+        }
+    }
+}
+
+/// Counts the selected paths. Returns an error if one costs more than its bounds allow.
 pub(crate) async fn run(options: &CostOptions) -> anyhow::Result<()> {
     let tessera = options.tessera.clone().or_else(program_beside_this_one);
     let tessera = tessera.context("the program tessera is not beside this one: use --tessera")?;
@@ -70,10 +84,14 @@ pub(crate) async fn run(options: &CostOptions) -> anyhow::Result<()> {
     let node = CountedNode::start(&tessera, folder.path()).await?;
     let (broker, mut counter) = (node.broker, node.counter);
     let profiles = options.profiles.clone();
+    let selected: Vec<_> = PATHS
+        .into_iter()
+        .filter(|path| options.selects(path))
+        .collect();
     let counting = tokio::task::spawn_blocking(move || {
         counter.count_background()?;
         let mut count = |path| Cost::count(path, &broker, &mut counter, profiles.as_deref());
-        PATHS.iter().map(&mut count).collect()
+        selected.iter().map(&mut count).collect()
     });
     let costs: anyhow::Result<Vec<Cost>> = counting.await?;
     node.process.stop().await?;

@@ -64,6 +64,8 @@ pub(crate) struct Broker {
     pub(crate) others: Vec<Login>,
     /// The process that serves the clients.
     pub(crate) pid: u32,
+    /// The port for TCP and the process of each further node, if the row needs a cluster.
+    pub(crate) further_nodes: Vec<(SocketAddrV4, u32)>,
 }
 
 impl Ports {
@@ -94,6 +96,19 @@ impl Broker {
             login: self.others.first().cloned(),
             ..self.clone()
         }
+    }
+
+    /// The same broker for the clients of each node.
+    pub(crate) fn nodes(&self) -> Vec<Self> {
+        let further = self.further_nodes.iter().map(|&(address, pid)| Self {
+            port: Port {
+                address,
+                carrier: Carrier::Tcp,
+            },
+            pid,
+            ..self.clone()
+        });
+        std::iter::once(self.clone()).chain(further).collect()
     }
 
     /// The same broker for the clients of each user.

@@ -30,6 +30,10 @@ pub(crate) enum Unit {
     Microseconds,
     /// Less is better.
     Nanoseconds,
+    /// CPU time for each 100 seconds on the clock. Less is better.
+    PercentOfCore,
+    /// Less is better.
+    Count,
 }
 
 /// One figure of one measurement.

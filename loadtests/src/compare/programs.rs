@@ -3,9 +3,10 @@
 //! # Contents
 //! - [`child`]: a process that ends with this one, whatever happens.
 //! - [`tessera`]: a running `tessera dev`, or one that is started here.
-//! - [`peer`]: another broker. [`mosquitto`], [`rumqttd`], [`nats`]: what is special about each.
+//! - [`peer`]: another broker. [`mosquitto`], [`flashmq`], [`rumqttd`], [`nats`]: what is special about each.
 
 mod child;
+mod flashmq;
 mod mosquitto;
 mod nats;
 mod peer;
@@ -19,6 +20,7 @@ use clap::Args;
 
 use super::broker::{Broker, Transport};
 use super::rows::Row;
+use flashmq::FLASHMQ;
 use mosquitto::MOSQUITTO;
 use nats::NATS;
 use peer::{Peer, Product};
@@ -34,13 +36,13 @@ const TENANTS: usize = 2;
 const SERVERS: &str = "/usr/sbin";
 
 /// The other brokers that can be measured.
-const PRODUCTS: [&Product; 3] = [&MOSQUITTO, &RUMQTTD, &NATS];
+const PRODUCTS: [&Product; 4] = [&MOSQUITTO, &RUMQTTD, &NATS, &FLASHMQ];
 
 /// A broker that can be measured.
 #[derive(Debug)]
 pub(crate) enum Program {
-    Tessera(Tessera),
-    Peer(Peer),
+    Tessera(Box<Tessera>),
+    Peer(Box<Peer>),
 }
 
 /// Where programs are looked up.
@@ -55,6 +57,9 @@ pub(crate) struct ProgramPaths {
     /// The program `nats-server`. Default: the one in the search path
     #[arg(long, value_name = "PATH")]
     nats_server: Option<PathBuf>,
+    /// The program `flashmq`. Default: the one in the search path
+    #[arg(long, value_name = "PATH")]
+    flashmq: Option<PathBuf>,
     #[arg(long, env = "PATH", hide = true, default_value = "")]
     search_path: OsString,
 }
@@ -73,7 +78,7 @@ pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path)
     match tessera.or_else(|| paths.find("tessera").map(Source::Program)) {
         Some(source) => {
             let tessera = Tessera::new(source, folder, TENANTS);
-            found.programs.push(Program::Tessera(tessera));
+            found.programs.push(Program::Tessera(Box::new(tessera)));
         }
         None => found.absent.push(TESSERA),
     }
@@ -81,7 +86,7 @@ pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path)
         match paths.find(product.name) {
             Some(path) => {
                 let peer = Peer::new(product, path, folder);
-                found.programs.push(Program::Peer(peer));
+                found.programs.push(Program::Peer(Box::new(peer)));
             }
             None => found.absent.push(product.name),
         }
@@ -100,7 +105,12 @@ impl Program {
     /// Why the broker cannot do this row. `None`: it can.
     pub(crate) fn cannot(&self, row: Row) -> Option<&'static str> {
         match self {
+            Self::Tessera(tessera) if row.needs_cluster() => tessera
+                .program()
+                .is_none()
+                .then_some("this row starts a cluster of its own: use no ready file"),
             Self::Tessera(_) => None,
+            Self::Peer(_) if row.needs_cluster() => Some("it is only started as a single node"),
             Self::Peer(peer) => (peer.product.cannot)(row),
         }
     }
@@ -113,11 +123,19 @@ impl Program {
         }
     }
 
+    /// The same with the transport and the number of nodes that the row needs.
+    pub(crate) async fn start_for(&mut self, row: Row) -> anyhow::Result<Broker> {
+        match self {
+            Self::Tessera(tessera) if row.needs_cluster() => tessera.start_cluster().await,
+            Self::Tessera(_) | Self::Peer(_) => self.start(row.transport()).await,
+        }
+    }
+
     /// Lets the broker rest while others are measured.
     pub(crate) async fn rest(&mut self) -> anyhow::Result<()> {
         match self {
-            // Its node uses almost no CPU time while it has no clients.
-            Self::Tessera(_) => Ok(()),
+            // The single node goes on: it uses almost no CPU time while it has no clients.
+            Self::Tessera(tessera) => tessera.stop_cluster().await,
             Self::Peer(peer) => peer.stop().await,
         }
     }
@@ -137,6 +155,7 @@ impl ProgramPaths {
             "mosquitto" => &self.mosquitto,
             "rumqttd" => &self.rumqttd,
             "nats-server" => &self.nats_server,
+            "flashmq" => &self.flashmq,
             _ => &None,
         };
         let given = given.clone();
@@ -174,6 +193,7 @@ mod tests {
             mosquitto: Some("/somewhere/mosquitto".into()),
             rumqttd: None,
             nats_server: None,
+            flashmq: None,
             search_path: folder.path().into(),
         };
         let found = find(None, &paths, folder.path());

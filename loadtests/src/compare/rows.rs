@@ -1,4 +1,4 @@
-//! What is measured. Each row has a file, and gives one line of the table or more.
+//! What is measured. Each kind of load has a file, and each row gives one line of the table or more.
 //!
 //! A row checks that the broker did all the work. If not, it returns an error and no figure.
 
@@ -12,6 +12,7 @@ pub(super) mod pairs;
 mod retain;
 mod shared;
 mod subscribe;
+mod traffic;
 mod workload;
 
 use std::time::Duration;
@@ -21,6 +22,7 @@ use clap::ValueEnum;
 use super::broker::{Broker, Transport};
 use super::figure::Figure;
 use super::tls::Sessions;
+use traffic::shapes;
 
 /// How long the last answers may take after the time of a measurement.
 const ANSWER_MAX: Duration = Duration::from_secs(30);
@@ -62,6 +64,28 @@ pub(crate) enum Row {
     TlsResumed,
     /// The same as idle, over TLS
     TlsIdle,
+    /// 2,000 publishers send to one persistent session each, with one message in flight
+    Devices,
+    /// The same as devices, to transient sessions
+    DevicesTransient,
+    /// The same clients as in devices send 2,000 messages per second in all
+    Commands,
+    /// 5,000 publishers send 5,000 messages per second in all to a shared subscription of 5 persistent sessions
+    Fleet,
+    /// One publisher sends to 1,000 persistent sessions
+    Broadcast,
+    /// 100 publishers send to one persistent session each, with 32 messages in flight
+    StoredQos1,
+    /// The same as stored-qos1 at QoS 2, with 16 messages in flight
+    StoredQos2,
+    /// The same as stored-qos2, from publishers with persistent sessions
+    StoredPublishers,
+    /// The same as shared with 64 bytes, and 8 messages in flight
+    SharedBursts,
+    /// CPU, writes to disk and context switches at 100 messages per second to persistent sessions
+    Light,
+    /// The same as light, at 500 messages per second on three nodes
+    LightCluster,
 }
 
 impl Row {
@@ -97,7 +121,23 @@ impl Row {
             Self::TlsFull => handshakes::run(Sessions::New, broker, time),
             Self::TlsResumed => handshakes::run(Sessions::Resumed, broker, time),
             Self::TlsIdle => idle::run(idle::TLS, broker),
+            Self::Devices => traffic::run(shapes::DEVICES, broker, time),
+            Self::DevicesTransient => traffic::run(shapes::DEVICES_TRANSIENT, broker, time),
+            Self::Commands => traffic::run(shapes::COMMANDS, broker, time),
+            Self::Fleet => traffic::run(shapes::FLEET, broker, time),
+            Self::Broadcast => traffic::run(shapes::BROADCAST, broker, time),
+            Self::StoredQos1 => traffic::run(shapes::STORED_QOS_1, broker, time),
+            Self::StoredQos2 => traffic::run(shapes::STORED_QOS_2, broker, time),
+            Self::StoredPublishers => traffic::run(shapes::STORED_PUBLISHERS, broker, time),
+            Self::SharedBursts => traffic::run(shapes::SHARED_BURSTS, broker, time),
+            Self::Light => traffic::run(shapes::LIGHT, broker, time),
+            Self::LightCluster => traffic::run(shapes::LIGHT_CLUSTER, broker, time),
         }
+    }
+
+    /// Whether the broker must be a cluster of three nodes.
+    pub(crate) const fn needs_cluster(self) -> bool {
+        matches!(self, Self::LightCluster)
     }
 
     /// What the clients of this row use.
@@ -112,7 +152,18 @@ impl Row {
             | Self::Retain
             | Self::Connects
             | Self::Idle
-            | Self::Latency => Transport::Tcp,
+            | Self::Latency
+            | Self::Devices
+            | Self::DevicesTransient
+            | Self::Commands
+            | Self::Fleet
+            | Self::Broadcast
+            | Self::StoredQos1
+            | Self::StoredQos2
+            | Self::StoredPublishers
+            | Self::SharedBursts
+            | Self::Light
+            | Self::LightCluster => Transport::Tcp,
             Self::WebsocketQos0 | Self::WebsocketQos1 => Transport::WebSocket,
             Self::TlsQos0 | Self::TlsQos1 | Self::TlsFull | Self::TlsResumed | Self::TlsIdle => {
                 Transport::Tls

@@ -224,11 +224,16 @@ impl Unit {
             Self::Bytes => "bytes",
             Self::Microseconds => "µs",
             Self::Nanoseconds => "ns",
+            Self::PercentOfCore => "% of a core",
+            Self::Count => "count",
         }
     }
 
     /// Three digits are exact enough.
     fn show(self, value: f64) -> String {
+        if matches!(self, Self::PercentOfCore | Self::Count) && value < 100.0 {
+            return format!("{value:.1}");
+        }
         let scale = 10_f64.powf((value.abs().max(1.0).log10().floor() - 2.0).max(0.0));
         with_commas(&format!("{:.0}", (value / scale).round() * scale))
     }
@@ -331,5 +336,7 @@ mod tests {
             [0.4, 7.0, 999.6, 3_891.0, 1_234_567.0].map(show),
             ["0", "7", "1,000", "3,890", "1,230,000"]
         );
+        let show = |value| Unit::PercentOfCore.show(value);
+        assert_eq!([0.42, 19.96, 120.4].map(show), ["0.4", "20.0", "120"]);
     }
 }

@@ -14,7 +14,7 @@ use crate::compare::clients::connections::{Clients, Connections, Outboxes};
 use crate::compare::clients::frames::{Frame, Kind};
 use crate::compare::clients::packets::{self, PublishTemplate, Session};
 
-/// Messages that the publisher sends at once.
+/// Messages that the publisher sends at once, in most paths.
 const BURST: usize = 32;
 const PAYLOAD_BYTES: usize = 64;
 /// How long the node may take for everything that is counted at once. Valgrind is slow.
@@ -34,6 +34,9 @@ pub(super) struct Messages {
     qos: Qos,
     subscribers: usize,
     session: Session,
+    /// Whether the subscribers stay connected.
+    is_online: bool,
+    burst: usize,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -45,9 +48,11 @@ pub(super) struct Path {
     times: usize,
     /// The tenant has every limit, and reaches none. Otherwise it has none.
     is_limited: bool,
+    /// Its counts are steady enough for bounds. Otherwise it is only counted on request.
+    pub(super) has_bounds: bool,
 }
 
-pub(super) const PATHS: [Path; 7] = [
+pub(super) const PATHS: [Path; 8] = [
     QOS_0,
     QOS_1,
     Path {
@@ -67,6 +72,21 @@ pub(super) const PATHS: [Path; 7] = [
         work: Work::Connections,
         times: 200,
         is_limited: false,
+        has_bounds: true,
+    },
+    Path {
+        name: "stored",
+        work: Work::Messages(Messages {
+            qos: Qos::AtLeastOnce,
+            subscribers: 1,
+            session: Session::Stored,
+            is_online: true,
+            burst: 1,
+        }),
+        times: 100,
+        is_limited: false,
+        // Timing decides which writes share a commit, and whether a checkpoint falls into a count.
+        has_bounds: false,
     },
 ];
 const QOS_0: Path = Path::of_messages("qos-0", Qos::AtMostOnce, (1, Session::Clean), 400);
@@ -85,9 +105,12 @@ impl Path {
                 qos,
                 subscribers,
                 session,
+                is_online: matches!(session, Session::Clean),
+                burst: BURST,
             }),
             times: bursts * BURST,
             is_limited: false,
+            has_bounds: true,
         }
     }
 
@@ -144,21 +167,25 @@ impl Messages {
     ) -> anyhow::Result<()> {
         arrivals::connect(connections, broker, Session::Clean, "publisher", 1)?;
         let count = self.subscribers;
-        let subscribers =
-            arrivals::connect(connections, broker, self.session, "subscriber", count)?;
+        // A client that stays connected must not get what another path has left in its session.
+        let role = match (self.session, self.is_online) {
+            (Session::Stored, true) => "device",
+            (Session::Stored, false) | (Session::Clean, _) => "subscriber",
+        };
+        let subscribers = arrivals::connect(connections, broker, self.session, role, count)?;
         let filters = subscribers.clone().map(|client| (client, topic.to_owned()));
         arrivals::subscribe(connections, filters, self.qos)?;
-        match self.session {
-            Session::Clean => Ok(()),
-            Session::Stored => arrivals::disconnect(connections, subscribers),
+        match self.is_online {
+            true => Ok(()),
+            false => arrivals::disconnect(connections, subscribers),
         }
     }
 
     /// Packets that the broker sends for one message.
     fn answers(self) -> usize {
-        let deliveries = match self.session {
-            Session::Clean => self.subscribers,
-            Session::Stored => 0,
+        let deliveries = match self.is_online {
+            true => self.subscribers,
+            false => 0,
         };
         deliveries + usize::from(self.qos > Qos::AtMostOnce)
     }
@@ -196,7 +223,7 @@ impl Bursts {
     }
 
     fn send_burst(&mut self, out: &mut Outboxes) {
-        let burst = BURST.min(self.left);
+        let burst = self.messages.burst.min(self.left);
         for _ in 0..burst {
             self.message.write(self.sent, out.of(0));
             self.sent += 1;
@@ -216,7 +243,16 @@ impl Clients for Bursts {
         match (packet.kind(), packet.packet_id()) {
             (Kind::Publish, Some(id)) => out.of(client).extend_from_slice(&packets::puback(id)),
             (Kind::Publish, None) | (Kind::PubAck, _) => {}
-            (Kind::ConnAck | Kind::SubAck | Kind::PingResp | Kind::Other(_), _) => {
+            (
+                Kind::ConnAck
+                | Kind::SubAck
+                | Kind::PubRec
+                | Kind::PubRel
+                | Kind::PubComp
+                | Kind::PingResp
+                | Kind::Other(_),
+                _,
+            ) => {
                 bail!("client {client} received {packet:?}")
             }
         }

@@ -30,7 +30,13 @@ impl Clients for AckCounter {
         match packet.kind() {
             Kind::ConnAck => check_connack(client, packet)?,
             Kind::SubAck => check_suback(client, packet)?,
-            Kind::Publish | Kind::PubAck | Kind::PingResp | Kind::Other(_) => {
+            Kind::Publish
+            | Kind::PubAck
+            | Kind::PubRec
+            | Kind::PubRel
+            | Kind::PubComp
+            | Kind::PingResp
+            | Kind::Other(_) => {
                 bail!("client {client} received {packet:?} too early")
             }
         }

@@ -8,7 +8,7 @@ use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
-use mio::{Events, Interest, Poll, Token};
+use mio::{Events, Interest, Poll, Token, Waker};
 
 use super::frames::{Frame, Split};
 use super::stream::Stream;
@@ -25,6 +25,8 @@ const PORTS_PER_ADDRESS: u32 = 20_000;
 const ADDRESSES: u32 = 200;
 /// A turn ends at least so often, so that its caller can look at the clock.
 const TURN_MAX: Duration = Duration::from_millis(10);
+/// The token of the waker. Those of sockets are the numbers of their clients.
+const WAKER: Token = Token(usize::MAX);
 
 /// What a scenario does with packets.
 pub(crate) trait Clients {
@@ -98,6 +100,11 @@ impl Connections {
     /// How many clients there are, with those whose connections have ended.
     pub(crate) const fn len(&self) -> usize {
         self.connections.len()
+    }
+
+    /// Lets another thread end the wait of a turn. There may be only one.
+    pub(crate) fn waker(&self) -> anyhow::Result<Waker> {
+        Ok(Waker::new(self.poll.registry(), WAKER)?)
     }
 
     /// Opens the connection of the next client, and sends these bytes first. Returns its number.
@@ -176,7 +183,7 @@ impl Connections {
             Ok(()) | Err(_) => {}
         }
         let events = std::mem::replace(&mut self.events, Events::with_capacity(0));
-        for event in &events {
+        for event in events.iter().filter(|event| event.token() != WAKER) {
             let Token(client) = event.token();
             if event.is_writable() {
                 self.write(client)?;

@@ -16,6 +16,9 @@ pub(crate) enum Kind {
     ConnAck,
     Publish,
     PubAck,
+    PubRec,
+    PubRel,
+    PubComp,
     SubAck,
     PingResp,
     /// A type that no scenario expects.
@@ -61,18 +64,28 @@ impl<'a> Frame<'a> {
             2 => Kind::ConnAck,
             3 => Kind::Publish,
             4 => Kind::PubAck,
+            5 => Kind::PubRec,
+            6 => Kind::PubRel,
+            7 => Kind::PubComp,
             9 => Kind::SubAck,
             13 => Kind::PingResp,
             other => Kind::Other(other),
         }
     }
 
-    /// The packet identifier of a PUBACK, a SUBACK, or a PUBLISH at QoS 1.
+    /// The packet identifier of an acknowledgement, or of a PUBLISH at QoS 1 or 2.
     pub(crate) fn packet_id(&self) -> Option<u16> {
         let at = match self.kind() {
             Kind::Publish if self.first & 0b0110 == 0 => return None,
             Kind::Publish => 2 + usize::from(u16_at(self.body, 0)?),
-            Kind::ConnAck | Kind::PubAck | Kind::SubAck | Kind::PingResp | Kind::Other(_) => 0,
+            Kind::ConnAck
+            | Kind::PubAck
+            | Kind::SubAck
+            | Kind::PubRec
+            | Kind::PubRel
+            | Kind::PubComp
+            | Kind::PingResp
+            | Kind::Other(_) => 0,
         };
         u16_at(self.body, at)
     }

@@ -59,8 +59,24 @@ pub(crate) fn disconnect() -> anyhow::Result<Vec<u8>> {
 
 /// PUBACK for a message that was received.
 pub(crate) const fn puback(packet_id: u16) -> [u8; 4] {
+    acknowledgement(0x40, packet_id)
+}
+
+pub(crate) const fn pubrec(packet_id: u16) -> [u8; 4] {
+    acknowledgement(0x50, packet_id)
+}
+
+pub(crate) const fn pubrel(packet_id: u16) -> [u8; 4] {
+    acknowledgement(0x62, packet_id)
+}
+
+pub(crate) const fn pubcomp(packet_id: u16) -> [u8; 4] {
+    acknowledgement(0x70, packet_id)
+}
+
+const fn acknowledgement(first_byte: u8, packet_id: u16) -> [u8; 4] {
     let [high, low] = packet_id.to_be_bytes();
-    [0x40, 2, high, low]
+    [first_byte, 2, high, low]
 }
 
 /// A PUBLISH whose payload begins with a number.

@@ -41,5 +41,6 @@ fn configuration(setup: &Setup) -> String {
 }
 
 fn cannot(row: Row) -> Option<&'static str> {
-    (row == Row::Shared).then_some("it has no shared subscriptions for MQTT")
+    matches!(row, Row::Shared | Row::SharedBursts | Row::Fleet)
+        .then_some("it has no shared subscriptions for MQTT")
 }

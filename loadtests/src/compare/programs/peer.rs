@@ -62,7 +62,10 @@ impl Peer {
             .with_extension(self.product.file_ending);
         std::fs::write(&file, (self.product.configuration)(&setup))?;
         let log = self.folder.join("log");
-        let mut child = Child::start(&self.program, &["-c", &file.to_string_lossy()], log)?;
+        // `flashmq` locks a file in the home folder, and would not start beside another process of the same user.
+        let home = format!("HOME={}", self.folder.display());
+        let (program, file) = (self.program.to_string_lossy(), file.to_string_lossy());
+        let mut child = Child::start(Path::new("env"), &[&home, &program, "-c", &file], log)?;
         wait_for_port(setup.ports.address(transport), Some(&mut child)).await?;
         let pid = child.pid;
         self.running = Some(child);
@@ -72,6 +75,7 @@ impl Peer {
             login: None,
             others: Vec::new(),
             pid,
+            further_nodes: Vec::new(),
         })
     }
 

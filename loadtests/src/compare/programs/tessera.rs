@@ -15,13 +15,14 @@ use tessera_tenancy::{LIMITS, LimitRow};
 use tokio::time::sleep;
 
 use super::child::{Child, free_ports, signal, wait_for_port};
-use crate::compare::broker::{Broker, Login, Ports, Transport};
+use crate::compare::broker::{Broker, Carrier, Login, Port, Ports, Transport};
 
 pub(crate) const NAME: &str = "Tessera";
 
 /// How long `tessera dev` may take to be ready: PostgreSQL creates a database first.
 const READY_MAX: Duration = Duration::from_secs(180);
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+const CLUSTER_NODES: u8 = 3;
 
 /// Where Tessera comes from.
 #[derive(Debug, Clone)]
@@ -38,6 +39,9 @@ struct ReadyFile {
     platform_api_key: String,
     mqtt_host: Ipv4Addr,
     mqtt_port: u16,
+    /// Of all nodes, in the order of `node_pids`.
+    #[serde(default)]
+    mqtt_ports: Vec<u16>,
     mqtts_port: u16,
     ws_port: u16,
     ca_file: PathBuf,
@@ -55,6 +59,8 @@ pub(crate) struct Tessera {
     /// `None` before the first start, and if somebody else started it.
     started: Option<Child>,
     tenants: Option<Tenants>,
+    /// A second installation, which runs only while a row needs a cluster.
+    cluster: Option<Child>,
 }
 
 /// The tenants of this run.
@@ -83,13 +89,14 @@ impl Tessera {
             tenant_count,
             started: None,
             tenants: None,
+            cluster: None,
         }
     }
 
     /// Starts the installation if it does not run. Then it ends the node, which `tessera dev` starts again.
     pub(crate) async fn start(&mut self, transport: Transport) -> anyhow::Result<Broker> {
         if let (Source::Program(program), None) = (&self.source, &self.started) {
-            self.started = Some(start_dev(program, &self.folder, &self.ready_file)?);
+            self.started = Some(start_dev(program, &self.folder, &self.ready_file, 1)?);
             wait_for_node(&self.ready_file, self.started.as_mut(), None).await?;
         }
         let before = read(&self.ready_file)?;
@@ -120,7 +127,62 @@ impl Tessera {
             login: logins.pop(),
             others,
             pid,
+            further_nodes: Vec::new(),
         })
+    }
+
+    /// The program `tessera`. `None`: somebody else has started it.
+    pub(super) fn program(&self) -> Option<&Path> {
+        match &self.source {
+            Source::ReadyFile(_) => None,
+            Source::Program(program) => Some(program),
+        }
+    }
+
+    /// Starts a new installation with three nodes, for clients that use TCP.
+    pub(super) async fn start_cluster(&mut self) -> anyhow::Result<Broker> {
+        self.stop_cluster().await?;
+        let program = self
+            .program()
+            .context("a cluster needs the program tessera")?;
+        let folder = self.cluster_folder();
+        std::fs::create_dir_all(&folder)?;
+        let ready_file = folder.join("ready.json");
+        self.cluster = Some(start_dev(program, &folder, &ready_file, CLUSTER_NODES)?);
+        let ready = wait_for_node(&ready_file, self.cluster.as_mut(), None).await?;
+        let mut nodes = Vec::new();
+        for (&port, &pid) in ready.mqtt_ports.iter().zip(&ready.node_pids) {
+            let address = SocketAddrV4::new(ready.mqtt_host, port);
+            wait_for_port(address, self.cluster.as_mut()).await?;
+            nodes.push((address, pid));
+        }
+        let (&(address, pid), further) = nodes
+            .split_first()
+            .context("the ready file names no node")?;
+        Ok(Broker {
+            port: Port {
+                address,
+                carrier: Carrier::Tcp,
+            },
+            ca_file: ready.ca_file.clone(),
+            login: Tenants::create(ready, 1).await?.logins().pop(),
+            others: Vec::new(),
+            pid,
+            further_nodes: further.to_vec(),
+        })
+    }
+
+    /// Removes its data, too.
+    pub(super) async fn stop_cluster(&mut self) -> anyhow::Result<()> {
+        if let Some(child) = self.cluster.take() {
+            child.stop().await?;
+            std::fs::remove_dir_all(self.cluster_folder())?;
+        }
+        Ok(())
+    }
+
+    fn cluster_folder(&self) -> PathBuf {
+        self.folder.join("cluster")
     }
 
     /// Gives the last tenant every limit, each with the largest value that it can have.
@@ -150,7 +212,8 @@ impl Tessera {
         data_folder(&self.folder)
     }
 
-    pub(crate) async fn end(self) -> anyhow::Result<()> {
+    pub(crate) async fn end(mut self) -> anyhow::Result<()> {
+        self.stop_cluster().await?;
         match (self.started, self.tenants) {
             (Some(child), _) => child.stop().await,
             (None, Some(tenants)) => tenants.delete().await,
@@ -191,7 +254,7 @@ impl Tenants {
     }
 }
 
-fn start_dev(program: &Path, folder: &Path, ready_file: &Path) -> anyhow::Result<Child> {
+fn start_dev(program: &Path, folder: &Path, ready_file: &Path, nodes: u8) -> anyhow::Result<Child> {
     let [mqtt, api] = free_ports()?;
     let (mqtt, api) = (mqtt.port().to_string(), api.port().to_string());
     let data = data_folder(folder);
@@ -207,6 +270,8 @@ fn start_dev(program: &Path, folder: &Path, ready_file: &Path) -> anyhow::Result
         &mqtt,
         "--api-port",
         &api,
+        "--nodes",
+        &nodes.to_string(),
     ];
     Child::start(program, &arguments, folder.join("tessera.log"))
 }

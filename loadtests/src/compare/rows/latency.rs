@@ -24,7 +24,7 @@ const INTERVAL: Duration = Duration::from_millis(10);
 const PAYLOAD_BYTES: usize = 64;
 const TOPIC: &str = "compare/latency/data";
 /// The histogram counts longer latencies as this one.
-const LATENCY_MAX_US: u64 = 60_000_000;
+pub(super) const LATENCY_MAX_US: u64 = 60_000_000;
 
 pub(crate) fn run(broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
     let alone = measure(broker, time).context("alone")?;
@@ -108,7 +108,7 @@ fn send(mut publisher: BlockingClient, begin: Instant, messages: u32) -> anyhow:
     clippy::disallowed_methods,
     reason = "this thread has nothing else to do, and timers of tokio are late by up to 1 ms"
 )]
-fn wait_until(then: Instant) {
+pub(super) fn wait_until(then: Instant) {
     std::thread::sleep(then.saturating_duration_since(Instant::now()));
 }
 

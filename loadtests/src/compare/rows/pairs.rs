@@ -19,8 +19,8 @@ pub(crate) const PAIRS: usize = 50;
 /// Messages of one publisher that were sent, and not yet received and acknowledged.
 const WINDOW: u64 = 32;
 
-/// Messages that one publisher sends to an offline session at most. Tessera stores 100,000 for a session.
-const OFFLINE_MESSAGES_MAX: u64 = 90_000;
+/// Messages that one publisher sends to an offline session at most. `flashmq` queues no more than 65,535 for a session.
+const OFFLINE_MESSAGES_MAX: u64 = 65_000;
 
 /// What the pairs send.
 #[derive(Debug, Clone, Copy)]
@@ -240,7 +240,12 @@ impl Clients for Pairs {
             }
             // The subscriber has come back.
             Kind::ConnAck => return arrivals::check_connack(client, packet),
-            Kind::SubAck | Kind::PingResp | Kind::Other(_) => {
+            Kind::SubAck
+            | Kind::PubRec
+            | Kind::PubRel
+            | Kind::PubComp
+            | Kind::PingResp
+            | Kind::Other(_) => {
                 bail!("client {client} received {packet:?}")
             }
         }

@@ -140,7 +140,13 @@ impl Clients for Group {
                 self.publishers[client].acknowledged += 1;
                 client
             }
-            Kind::ConnAck | Kind::SubAck | Kind::PingResp | Kind::Other(_) => {
+            Kind::ConnAck
+            | Kind::SubAck
+            | Kind::PubRec
+            | Kind::PubRel
+            | Kind::PubComp
+            | Kind::PingResp
+            | Kind::Other(_) => {
                 bail!("client {client} received {packet:?}")
             }
         };

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 
 use crate::compare::broker::Broker;
-use crate::compare::clients::connections::{Clients, Connections};
+use crate::compare::clients::connections::{Clients, Connections, Outboxes};
 use crate::compare::figure::{CpuMeter, Figure};
 
 /// Load before a measurement begins.
@@ -28,6 +28,11 @@ pub(crate) trait Workload: Clients {
     fn reconnect(&mut self, _connections: &mut Connections) -> anyhow::Result<()> {
         Ok(())
     }
+
+    /// Sends what is due by the clock.
+    fn send_due(&mut self, _out: &mut Outboxes) -> anyhow::Result<()> {
+        Ok(())
+    }
 }
 
 /// Measures for this time, after a warm-up. Returns an error if the clients cannot finish afterwards: then the broker has
@@ -43,15 +48,22 @@ pub(crate) fn measure(
     let (meter, before) = (CpuMeter::start(broker.pid)?, workload.done());
     work_for(connections, workload, time)?;
     let figure = meter.figure(name, workload.done() - before)?;
-
-    workload.stop();
-    connections
-        .serve_until(workload, FINISH_MAX, Workload::is_finished)
-        .context("messages, acknowledgements or ends of connections are missing")?;
+    finish(connections, workload)?;
     Ok(figure)
 }
 
-fn work_for(
+/// Lets the clients finish what they have begun. Returns an error if they cannot.
+pub(super) fn finish(
+    connections: &mut Connections,
+    workload: &mut impl Workload,
+) -> anyhow::Result<()> {
+    workload.stop();
+    connections
+        .serve_until(workload, FINISH_MAX, Workload::is_finished)
+        .context("messages, acknowledgements or ends of connections are missing")
+}
+
+pub(super) fn work_for(
     connections: &mut Connections,
     workload: &mut impl Workload,
     time: Duration,
@@ -59,6 +71,7 @@ fn work_for(
     let end = Instant::now() + time;
     while Instant::now() < end {
         workload.reconnect(connections)?;
+        workload.send_due(&mut connections.out)?;
         connections.turn(workload)?;
     }
     Ok(())
