@@ -87,7 +87,7 @@ impl LiveTopics {
             return;
         }
         let payload = payload_hash(message);
-        let live = self.exact.entry(topic).or_insert(LiveMessages {
+        let live = self.exact.entry(topic).or_insert_with(|| LiveMessages {
             payload,
             ..LiveMessages::default()
         });
