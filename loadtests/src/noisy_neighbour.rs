@@ -130,6 +130,7 @@ impl NeighbourOptions {
         quiet: &User,
         noisy: &User,
     ) -> anyhow::Result<Measurement> {
+        let before = self.quiet(quiet).await?;
         let noise = Noise::start(shape, noisy)?;
         tokio::time::sleep(LEAD).await;
         let latencies = self.quiet(quiet).await;
@@ -138,6 +139,7 @@ impl NeighbourOptions {
         Ok(Measurement {
             shape,
             noise_rounds,
+            before,
             latencies: latencies?,
         })
     }

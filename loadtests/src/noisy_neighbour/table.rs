@@ -37,6 +37,9 @@ pub(super) struct Measurement {
     pub(super) shape: Shape,
     /// Connections, writes and requests of the noisy tenant.
     pub(super) noise_rounds: u64,
+    /// The quiet tenant alone, just before the load. The bound refers to this, because the speed of a shared machine
+    /// can change by more than the bound within a minute.
+    pub(super) before: Latencies,
     pub(super) latencies: Latencies,
 }
 
@@ -89,19 +92,23 @@ impl Column {
 
     fn felt(&self) -> impl Iterator<Item = String> {
         Shape::value_variants().iter().flat_map(move |shape| {
-            let slowed = self.slowed(&self.medians_beside(*shape)).into_iter();
+            let slowed = self.slowed(*shape).into_iter();
             slowed.map(move |action| format!("{}, {shape:?}: {action:?}", self.title()))
         })
     }
 
-    /// Empty if this load was not measured.
-    fn medians_beside(&self, shape: Shape) -> Latencies {
-        let rounds = self.beside.iter().filter(|round| round.shape == shape);
-        medians(rounds.map(|round| &round.latencies))
+    fn rounds(&self, shape: Shape) -> impl Iterator<Item = &Measurement> {
+        self.beside.iter().filter(move |round| round.shape == shape)
     }
 
-    fn slowed(&self, latencies: &Latencies) -> Vec<Action> {
-        let alone = medians(&self.alone);
+    /// Empty if this load was not measured.
+    fn medians_beside(&self, shape: Shape) -> Latencies {
+        medians(self.rounds(shape).map(|round| &round.latencies))
+    }
+
+    fn slowed(&self, shape: Shape) -> Vec<Action> {
+        let alone = medians(self.rounds(shape).map(|round| &round.before));
+        let latencies = self.medians_beside(shape);
         let pairs = alone.iter().zip(latencies.values());
         let slowed = pairs.filter_map(|((action, alone), beside)| {
             (*beside > alone + MORE_US_MAX.max(*alone)).then_some(*action)
@@ -112,20 +119,19 @@ impl Column {
     /// `None`: the row of the quiet tenant alone.
     fn text(&self, shape: Option<Shape>) -> String {
         match shape {
-            None => self.figures(&medians(&self.alone)),
+            None => Self::figures(&medians(&self.alone), &[]),
             Some(shape) if self.failed.contains(&shape) => "failed".to_owned(),
-            Some(shape) => self.figures(&self.medians_beside(shape)),
+            Some(shape) => Self::figures(&self.medians_beside(shape), &self.slowed(shape)),
         }
     }
 
     /// Milliseconds of the slowest action that needs no disk, of storing, and of REST. Bold: above the bound.
-    fn figures(&self, latencies: &Latencies) -> String {
+    fn figures(latencies: &Latencies, slowed: &[Action]) -> String {
         let groups = [
             Action::Ping..=Action::Connect,
             Action::Store..=Action::Store,
             Action::Rest..=Action::Rest,
         ];
-        let slowed = self.slowed(latencies);
         let figures = groups.into_iter().filter_map(|group| {
             let slowest = latencies.range(group.clone()).map(|(_, us)| *us).max()?;
             let tenths = (slowest + 50) / 100;
@@ -194,6 +200,7 @@ mod tests {
             column.add(Measurement {
                 shape,
                 noise_rounds: 1,
+                before: of(200, 8_000),
                 latencies,
             });
         }
@@ -203,6 +210,24 @@ mod tests {
         ];
         assert_eq!(table.felt_in_tessera(), felt);
         assert!(table.to_string().contains("| `pings` | **5.2** / 16.0 |"));
+    }
+
+    #[test]
+    fn a_load_is_compared_with_the_time_just_before_it() {
+        let of = |rest| Latencies::from([(Action::Rest, rest)]);
+        let mut table = Table::default();
+        let column = table.column(TESSERA, None);
+        column.add_alone(of(5_000));
+        for (shape, before, beside) in [(Shape::Pings, 9_000, 11_000), (Shape::Wills, 2_000, 8_000)]
+        {
+            column.add(Measurement {
+                shape,
+                noise_rounds: 1,
+                before: of(before),
+                latencies: of(beside),
+            });
+        }
+        assert_eq!(table.felt_in_tessera(), ["Tessera, Wills: Rest"]);
     }
 
     #[test]
@@ -216,6 +241,7 @@ mod tests {
                 column.add(Measurement {
                     shape,
                     noise_rounds: 1,
+                    before: of(alone),
                     latencies: of(ping),
                 });
             }
