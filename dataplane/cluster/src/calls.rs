@@ -94,7 +94,7 @@ pub(crate) struct Calls {
 }
 
 impl Calls {
-    pub(crate) fn new(limits: LaneLimits) -> Self {
+    pub(crate) fn new(limits: LaneLimits, now: Duration) -> Self {
         Self {
             limits,
             window: Window::new(&limits),
@@ -102,10 +102,10 @@ impl Calls {
             waiting: VecDeque::new(),
             out: WriteQueue::default(),
             is_connected: false,
-            now: Duration::ZERO,
+            now,
             has_heard: false,
-            heard_at: Duration::ZERO,
-            pinged_at: Duration::ZERO,
+            heard_at: now,
+            pinged_at: now,
         }
     }
 

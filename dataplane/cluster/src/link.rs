@@ -332,7 +332,7 @@ impl Shared {
         let mut all = self.outgoing.write();
         let outgoing = all
             .entry((to, lane))
-            .or_insert_with(|| Arc::new(OutgoingLane::new(LaneLimits::of(lane))));
+            .or_insert_with(|| Arc::new(OutgoingLane::new(LaneLimits::of(lane), self.now())));
         Arc::clone(outgoing)
     }
 

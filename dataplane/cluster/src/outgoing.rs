@@ -46,9 +46,9 @@ pub(crate) enum Begun {
 }
 
 impl OutgoingLane {
-    pub(crate) fn new(limits: LaneLimits) -> Self {
+    pub(crate) fn new(limits: LaneLimits, now: Duration) -> Self {
         Self(Mutex::new(State {
-            calls: Calls::new(limits),
+            calls: Calls::new(limits, now),
             connection: Connection::None {
                 not_before: Duration::ZERO,
             },

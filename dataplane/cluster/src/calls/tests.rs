@@ -58,14 +58,27 @@ fn answer(call: u64, answer: &[u8]) -> Frame {
 }
 
 fn connected() -> Calls {
-    let mut calls = Calls::new(LIMITS);
+    let mut calls = Calls::new(LIMITS, Duration::ZERO);
     calls.connected();
     calls
 }
 
 #[test]
+fn the_first_call_of_a_lane_gets_its_whole_time_however_long_the_node_has_run() {
+    let opened_at = Duration::from_hours(1);
+    let mut calls = Calls::new(LIMITS, opened_at);
+    let number = calls.begin(request(vec![1])).unwrap();
+    calls.connected();
+    assert!(poll(&mut calls, number).is_pending());
+    let late = calls.handle_timeout(opened_at + LIMITS.deadline / 2);
+    assert_eq!(late.map(|callers| callers.len()), Ok(0));
+    let late = calls.handle_timeout(opened_at + LIMITS.deadline);
+    assert_eq!(late.map(|callers| callers.len()), Ok(1));
+}
+
+#[test]
 fn calls_wait_for_the_connection_and_for_room_in_the_window() {
-    let mut calls = Calls::new(LIMITS);
+    let mut calls = Calls::new(LIMITS, Duration::ZERO);
     let numbers: Vec<_> = (0..8)
         .map(|_| calls.begin(request(vec![1; 30])).unwrap())
         .collect();
