@@ -23,7 +23,8 @@ set -e
 small=$1; stored=$2; shift 2
 mount -t tmpfs -o size=128m tessera "$small"
 head -c 32M /dev/zero >"$small/others"
-cp -a "$stored/." "$small"
+# The reserve was sized for the large disk. A node deletes it at each start.
+tar -c -C "$stored" --exclude reserve . | tar -x -C "$small"
 while read -r word; do
     case $word in
         start) "$@" </dev/null >/dev/null & node=$! ;;

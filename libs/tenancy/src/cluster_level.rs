@@ -29,6 +29,10 @@ impl ClusterLevel {
     pub const EVENT_LOG: Self = Self(4);
     /// Queued messages can be dropped on request.
     pub const DROP_QUEUED: Self = Self(4);
+    /// One command stores the acknowledgements of many sessions.
+    pub const ACKNOWLEDGE_ALL: Self = Self(4);
+    /// A node writes new entries of its log to a journal.
+    pub const JOURNAL: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

@@ -10,8 +10,8 @@ use parking_lot::{Condvar, Mutex};
 use tessera_shard::{Disk, DiskFile};
 use tokio::sync::watch;
 
-/// The file name of the log.
-const LOG: &str = "log.redb";
+/// The name of the files of the log, without their extensions.
+const LOG: &str = "log";
 
 /// A disk on which a test can hold back the syncs of the log. Clones control the same disk.
 #[derive(Debug, Clone)]
@@ -66,7 +66,7 @@ impl Disk for HeldDisk {
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let mut options = File::options();
         let options = options.read(true).write(true).create(true).truncate(false);
-        let gate = path.ends_with(LOG).then(|| Arc::clone(&self.0));
+        let gate = (path.file_stem() == Some(LOG.as_ref())).then(|| Arc::clone(&self.0));
         let file = options.open(path)?;
         Ok(Box::new(HeldFile { file, gate }))
     }

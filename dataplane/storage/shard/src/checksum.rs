@@ -50,23 +50,11 @@ pub(crate) fn insert_sealed(
     key: &[u8],
     parts: &[&[u8]],
 ) -> Result<(), redb::StorageError> {
-    replace_sealed(table, tag, key, parts).map(drop)
-}
-
-/// As [`insert_sealed`]. Returns the length of the old value.
-pub(crate) fn replace_sealed(
-    table: &mut SealedTable<'_>,
-    tag: Tag,
-    key: &[u8],
-    parts: &[&[u8]],
-) -> Result<Option<usize>, redb::StorageError> {
     let len = CHECK_LEN + parts.iter().map(|part| part.len()).sum::<usize>();
     let mut sealed = Vec::with_capacity(len);
     sealed.extend_from_slice(&checksum(tag, key, parts));
     parts.iter().for_each(|part| sealed.extend_from_slice(part));
-    // redb reads the old value anyway, so this costs nothing.
-    let before = table.insert(key, sealed.as_slice())?;
-    Ok(before.map(|before| value_len(before.value())))
+    table.insert(key, sealed.as_slice()).map(drop)
 }
 
 /// The length of the value inside `stored`.

@@ -1,5 +1,7 @@
 //! Access to files, on the real disk or on a simulated one.
 
+mod direct;
+
 use std::fmt;
 use std::fs::{self, File};
 use std::io;
@@ -11,7 +13,9 @@ use std::time::Duration;
 use redb::backends::FileBackend;
 use redb::{Builder, Database, DatabaseError, StorageBackend};
 
-use crate::folder::sync_names;
+pub(crate) use self::direct::BLOCK_BYTES_MIN;
+use self::direct::DirectFile;
+use crate::folder::{Format, sync_names, write_format};
 use crate::reserve::{Reserve, ReservedFile};
 
 /// The unit in which stat(2) counts blocks, on all file systems.
@@ -111,6 +115,27 @@ impl Storage {
         match self {
             Self::Files(_) => Ok(Box::new(RealFile(open_real(path)?))),
             Self::Other(disk) => disk.open(path),
+        }
+    }
+
+    /// Opens a file for many small writes with a sync after each, and creates it if necessary. Returns it with its block
+    /// size, of which the offsets and lengths of writes must be multiples.
+    pub(crate) fn open_direct(&self, path: &Path) -> io::Result<(Box<dyn DiskFile>, usize)> {
+        match self {
+            Self::Files(reserve) => {
+                let file = reserve.with_room(|| open_real(path))?;
+                let (file, block_bytes) = DirectFile::new(file, reserve.clone());
+                Ok((Box::new(file), block_bytes))
+            }
+            Self::Other(disk) => Ok((disk.open(path)?, BLOCK_BYTES_MIN)),
+        }
+    }
+
+    /// Records the format of a folder. A simulated disk has none.
+    pub(crate) fn set_format(&self, folder: &Path, format: Format) -> io::Result<()> {
+        match self {
+            Self::Files(reserve) => reserve.with_room(|| write_format(folder, format)),
+            Self::Other(_) => Ok(()),
         }
     }
 

@@ -20,9 +20,9 @@ use crate::folder::Folder;
 use crate::level::KnownLevel;
 use crate::link::NodeLink;
 use crate::local::{LocalStore, LocalStoreError};
-use crate::log::NodeLog;
+use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
-use crate::open_engine::{LOG_FILE, OpenEngine, keep_measuring};
+use crate::open_engine::{OpenEngine, keep_measuring};
 use crate::options::EngineOptions;
 use crate::placement::{Layout, hand_over_all, keep_placed};
 use crate::range::{ShardId, StoreKind};
@@ -71,9 +71,14 @@ impl Engine {
             storage = Storage::Files(reserve);
         }
         let fence = Fence::new();
-        let path = options.folder.join(LOG_FILE);
-        let (cache, workers) = (options.log_cache_bytes, options.environment.workers);
-        let log = NodeLog::open(&storage, &path, cache, workers, fence.clone())?;
+        let (log_options, workers) = (LogOptions::of(&options), options.environment.workers);
+        let log = NodeLog::open(
+            &storage,
+            &options.folder,
+            log_options,
+            workers,
+            fence.clone(),
+        )?;
         let link = Arc::new(NodeLink {
             cluster: options.cluster,
             node: options.node,

@@ -8,13 +8,24 @@ use parking_lot::Mutex;
 
 use crate::error::OpenError;
 
-/// The storage format of this version. Newer formats are refused. A folder with an older format
-/// gets this number, but its entries are not rewritten. So all older forms of entries must stay
-/// readable.
-pub(crate) const FORMAT: u32 = 4;
+/// The archive of the log.
+pub(crate) const ARCHIVE_FILE: &str = "log.redb";
+/// The journal of the log.
+pub(crate) const JOURNAL_FILE: &str = "log.journal";
 const LOCK_FILE: &str = "lock";
 const FORMAT_FILE: &str = "format";
 const FORMAT_WORDS: &str = "tessera shard storage";
+
+/// The storage formats of this version. Newer formats are refused. A folder with an older format
+/// gets the first of these, but its entries are not rewritten. So all older forms of entries must stay
+/// readable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Format {
+    /// The archive has the whole log.
+    WithoutJournal = 4,
+    /// The journal may have entries, which earlier versions would miss.
+    WithJournal = 5,
+}
 
 /// A folder that this process has locked, until it is released or dropped.
 #[derive(Debug)]
@@ -57,12 +68,15 @@ fn lock(folder: &Path) -> Result<File, OpenError> {
 }
 
 fn check_format(folder: &Path) -> Result<(), OpenError> {
+    const OLDEST: u32 = Format::WithoutJournal as u32;
+    const NEWEST: u32 = Format::WithJournal as u32;
     let path = folder.join(FORMAT_FILE);
+    let write = || {
+        write_format(folder, Format::WithoutJournal).map_err(|source| OpenError::io(&path, source))
+    };
     let text = match fs::read_to_string(&path) {
         Ok(text) => text,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            return write_format(&path);
-        }
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return write(),
         Err(source) => return Err(OpenError::io(path, source)),
     };
     let found = text
@@ -70,13 +84,18 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
         .strip_prefix(FORMAT_WORDS)
         .and_then(|rest| rest.trim().parse().ok());
     match found {
-        Some(found) if found > FORMAT => Err(OpenError::NewerFormat {
+        Some(found) if found > NEWEST => Err(OpenError::NewerFormat {
             folder: folder.to_owned(),
             found,
-            supported: FORMAT,
+            supported: NEWEST,
         }),
         // From now on the folder may contain entries that the older version cannot read.
-        Some(found) if found < FORMAT => write_format(&path),
+        Some(found) if found < OLDEST => write(),
+        Some(NEWEST) => {
+            let journal = folder.join(JOURNAL_FILE);
+            let found = fs::metadata(&journal).map(drop);
+            found.map_err(|source| OpenError::io(journal, source))
+        }
         Some(_) => Ok(()),
         None => {
             let source = io::Error::new(io::ErrorKind::InvalidData, "not a storage format");
@@ -85,9 +104,16 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
     }
 }
 
-fn write_format(path: &Path) -> Result<(), OpenError> {
-    let text = format!("{FORMAT_WORDS} {FORMAT}\n");
-    write_durably(path, text.as_bytes()).map_err(|source| OpenError::io(path, source))
+/// Durable when this returns. Writes nothing if the folder has this format.
+pub(crate) fn write_format(folder: &Path, format: Format) -> io::Result<()> {
+    let (path, text) = (
+        folder.join(FORMAT_FILE),
+        format!("{FORMAT_WORDS} {}\n", format as u32),
+    );
+    match fs::read_to_string(&path) {
+        Ok(found) if found == text => Ok(()),
+        Ok(_) | Err(_) => write_durably(&path, text.as_bytes()),
+    }
 }
 
 /// Replaces the whole content of a file. The new content is durable when this returns. After a
@@ -165,7 +191,15 @@ mod tests {
         fs::write(&format, format!("{FORMAT_WORDS} 1\n")).unwrap();
         drop(Folder::open(temp.path()).unwrap());
         let now = fs::read_to_string(&format).unwrap();
-        assert_eq!(now, format!("{FORMAT_WORDS} {FORMAT}\n"));
+        assert_eq!(now, format!("{FORMAT_WORDS} 4\n"));
+    }
+
+    #[test]
+    fn a_folder_that_has_lost_its_journal_is_refused() {
+        let temp = tempfile::tempdir().unwrap();
+        write_format(temp.path(), Format::WithJournal).unwrap();
+        let error = Folder::open(temp.path()).unwrap_err();
+        assert!(error.to_string().contains(JOURNAL_FILE), "{error}");
     }
 
     #[test]
@@ -173,13 +207,13 @@ mod tests {
         let temp = tempfile::tempdir().unwrap();
         drop(Folder::open(temp.path()).unwrap());
         let format = temp.path().join(FORMAT_FILE);
-        fs::write(&format, format!("{FORMAT_WORDS} {}\n", FORMAT + 1)).unwrap();
+        fs::write(&format, format!("{FORMAT_WORDS} 6\n")).unwrap();
         let error = Folder::open(temp.path()).unwrap_err();
         assert!(matches!(
             error,
             OpenError::NewerFormat {
-                found: 5,
-                supported: 4,
+                found: 6,
+                supported: 5,
                 ..
             }
         ));

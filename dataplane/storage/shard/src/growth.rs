@@ -109,7 +109,7 @@ impl RangeSize {
     fn step(&mut self, state: &StateHandle, from: &[u8]) -> Result<Option<Vec<u8>>, ReadError> {
         let (machine, until) = (&*state.group.machine, self.bytes + STEP_BYTES);
         let mut next = None;
-        let view = state.view(View::now)?;
+        let view = state.view(View::new)?;
         view.scan(from, &[], &mut |key, value| {
             self.add(machine, key, value);
             if self.bytes < until {

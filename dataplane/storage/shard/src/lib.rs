@@ -1,4 +1,4 @@
-//! The shard engine: Raft groups that store their log and state in redb files.
+//! The shard engine: Raft groups with a shared log, whose state is in redb files.
 //!
 //! A store (dist, inbox or retain) implements [`StateMachine`] over ordered rows. The engine
 //! divides the store's keys into ranges and runs one Raft group for each range. A proposal is
@@ -16,9 +16,8 @@
 //! - [`StateMachine`], [`Rows`], [`RowsMut`]: the interface for a store's `apply` and its queries.
 //! - `proposer`, `fair`, `batch`, `dedupe`: turn commands into log entries that are applied once
 //!   and in order, also when the leader changes. `rerouting` does the same when a range is split.
-//! - `log`: one file and one writer for the logs of all groups of the node.
-//! - `state`: the state files ("stripes"), each with one writer that applies entries; checkpoints
-//!   and snapshots.
+//! - `log`: the journal, the archive and the one writer for the logs of all groups of the node.
+//! - `state`: the state files ("stripes") with their changes in memory; checkpoints and snapshots.
 //! - `purge`: how much of the log is kept for other replicas.
 //! - `replica`, `replicas`: one group on this node; all groups of a store and their background
 //!   tasks.
@@ -70,15 +69,18 @@
 //!   the work of writers by what is in flight, messages and parts of snapshots by bytes.
 //!
 //! # Decisions
-//! - *The log uses one-phase commits of redb.* A group commit needs one fsync. The checksums of
-//!   redb's pages are not cryptographic: an attacker who controls both the payloads and the moment
-//!   of a power failure could in theory forge a commit. Two phases would cost a second fsync for
-//!   every acknowledgement. State files do use two phases (quick-repair), because they commit only
-//!   a few times a minute.
-//! - *The committed position is stored directly after the newest entry*, on the same page, so
-//!   saving it costs nothing.
-//! - *Each state file has a writer of its own* that applies entries, because redb blocks and Raft's
-//!   task must not block.
+//! - *The log is a small journal in front of a redb file*, and no row of segments. Segments would need
+//!   an index that a start has to rebuild, and rewriting for groups that keep old entries. The redb
+//!   file has both, and is the log of earlier versions, so nothing is converted. The price: an entry
+//!   that is kept for long, as by a follower, is written twice.
+//! - *The archive uses one-phase commits of redb.* The checksums of redb's pages are not
+//!   cryptographic: an attacker who controls both the payloads and the moment of a power failure
+//!   could in theory forge a commit. Two phases would cost a second fsync, for which appends wait.
+//!   State files do use two phases (quick-repair), because nothing waits for their commits.
+//! - *The committed position is written with the next entry*, so saving it costs nothing.
+//! - *Each state file has a thread that applies entries*, because reading redb may block, and a large
+//!   batch takes long. Raft's task applies only a few commands itself. Another thread writes the
+//!   checkpoints, so that no command waits for one.
 //! - *A snapshot is a read transaction* at the last durable commit. It is created in O(1) and keeps
 //!   no additional pages in use. To send it, the engine reads it in blocks of limited size, for as
 //!   long as the transfer makes progress.

@@ -1,28 +1,37 @@
-//! The log of the node: one file for all groups, written by one thread.
+//! The log of the node: two files for all groups, written by one thread.
 //!
 //! ```text
-//! groups ── append, vote, truncate, purge ──> queue ── writer thread ──> one transaction, fsynced
-//!    ^                                                                          │
-//!    └── entries are readable at once ── callbacks and answers only after ──────┘
+//! groups ── append ───────────────> queue ── writer thread ──> journal: one record, fsynced
+//!    ^  └── vote, truncate, purge ──┘                    └───> archive: one transaction, fsynced
+//!    └── entries are readable at once; callbacks and answers come only after the fsync
 //! ```
 //!
-//! While a transaction is being written, the next operations of all groups are collected, and are
-//! then written in one transaction (group commit). Operations of one group are written in the order
-//! of their calls, so a vote never overtakes an append.
+//! While one write is in progress, the next operations of all groups are collected, and are then written together (group
+//! commit). A vote never overtakes an append.
+//!
+//! New entries go to the `journal`, and stay in memory too. Most are purged there. The others move to the `archive`, a
+//! redb file, before the journal is full. So the journal is read only at a start, and its size bounds both that work and
+//! the memory, however long a group keeps its log. Below [`ClusterLevel::JOURNAL`](tessera_tenancy::ClusterLevel::JOURNAL),
+//! everything goes straight to the archive, which is the whole log of earlier versions.
 
+mod archive;
 mod folder_info;
 mod group;
+mod journal;
 mod memory;
+mod node_log;
+mod op;
 mod position;
 mod rows;
 mod sizes;
+mod unarchived;
 mod writer;
 mod written;
 
 pub(crate) use folder_info::{read_owner, read_ranges, read_removal, write_owner};
 pub(crate) use group::{GroupLog, LogEnd, LogHandle, write_alone};
 pub(crate) use memory::payload_bytes;
+pub(crate) use node_log::{LogOptions, NodeLog};
 pub use position::{LogChecksum, LogPosition};
 pub(crate) use rows::{encode_vote, read_vote};
-pub(crate) use writer::NodeLog;
 pub(crate) use written::WrittenBatches;

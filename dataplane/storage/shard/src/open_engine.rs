@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 
 use crate::error::OpenError;
-use crate::folder::Folder;
+use crate::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE};
 use crate::log::{read_owner, write_owner};
 use crate::measure::{MeasuredFile, measure_room};
 use crate::range::{StoreKind, initial_ranges};
@@ -19,8 +19,6 @@ use crate::serve::serve;
 use crate::space::{KeptFree, MEASURE_INTERVAL, MEASURE_PAUSE, SharedDiskGauge};
 use crate::walks::Walks;
 use crate::wire::{Refusal, Request};
-
-pub(crate) const LOG_FILE: &str = "log.redb";
 
 /// An open engine. Closed when it is dropped, or by [`Engine::shutdown`](crate::Engine::shutdown).
 pub(crate) struct OpenEngine {
@@ -146,10 +144,10 @@ impl OpenEngine {
                 pending += replica.proposer.pending_bytes();
             }
         }
-        files.push(MeasuredFile {
-            path: options.folder.join(LOG_FILE),
-            row_bytes: Some(log_bytes),
-        });
+        for (name, row_bytes) in [(ARCHIVE_FILE, Some(log_bytes)), (JOURNAL_FILE, None)] {
+            let path = options.folder.join(name);
+            files.push(MeasuredFile { path, row_bytes });
+        }
         let (storage, folder, capacity) =
             (storage.clone(), options.folder.clone(), options.capacity);
         let kept = self.kept.free;

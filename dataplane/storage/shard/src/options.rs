@@ -54,8 +54,9 @@ pub struct EngineOptions {
     /// How long applied changes may be stored in the log only. Limits how much log a restart has to
     /// replay. Default: 5 s.
     pub checkpoint_interval: Duration,
-    /// How many bytes of applied commands may be stored in the log only, per state file. Nothing is
-    /// applied while they are written. Default: 4 mebibytes.
+    /// How many bytes of applied commands, or of the rows that they have changed, make a checkpoint of a
+    /// state file begin. Memory in the worst case: twice this value for each state file, and for the log.
+    /// Default: 8 mebibytes.
     pub checkpoint_bytes: usize,
     /// How many bytes of its log a leader keeps for a replica that is behind. A replica that is
     /// further behind gets a snapshot. Counted from the start of the process. Default: 1 gibibyte.
@@ -77,7 +78,7 @@ pub struct EngineOptions {
     pub has_reserve: bool,
     /// Size of the read cache of each state file. Default: 64 mebibytes.
     pub state_cache_bytes: usize,
-    /// Size of the cache of the log file. Default: 32 mebibytes.
+    /// Size of the cache of the log's archive. Default: 32 mebibytes.
     pub log_cache_bytes: usize,
     /// What a simulation replaces. Default: the real machine.
     pub environment: Environment,
@@ -108,7 +109,7 @@ impl EngineOptions {
             queue_bytes_max: 64 * MIB,
             in_flight_bytes_max: 4 * MIB,
             checkpoint_interval: Duration::from_secs(5),
-            checkpoint_bytes: 4 * MIB,
+            checkpoint_bytes: 8 * MIB,
             laggard_log_bytes_max: 1024 * 1024 * 1024,
             range_bytes_max: Some(4 * 1024 * 1024 * 1024),
             ranges_max: 128,

@@ -1,14 +1,16 @@
 //! Turns commands into log entries: fair queues, numbered batches, several batches in flight.
 //!
-//! A batch is formed as soon as there is a command. There is one exception: while an earlier batch
-//! is being written to this node's disk, the next batch could not be written anyway, so commands
-//! are collected until then. Under load, batches therefore become larger. The number of batches in
+//! A batch is formed as soon as there is a command, with two exceptions. While an earlier batch is
+//! being written to this node's disk, the next batch could not be written anyway, so commands are
+//! collected until then. And while commands arrive all the time, batches keep a short distance
+//! (`pace`). Under load, batches therefore become larger. The number of batches in
 //! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
 //!
 //! Batches are sent to the leader, on this or another node. A batch is sent again with the same
 //! number if the leader did not accept it, lost it or did not answer in time; see `in_flight`.
 
 mod in_flight;
+mod pace;
 mod run;
 mod window;
 
@@ -32,6 +34,7 @@ use crate::machine::Scope;
 use crate::options::COMMAND_BYTES_MAX;
 use crate::proposal::{Proposal, Responder};
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
+use crate::proposer::pace::Pace;
 use crate::proposer::window::Window;
 use crate::rerouting::Rerouting;
 use crate::space::SharedDiskGauge;
@@ -68,8 +71,8 @@ pub(crate) struct Proposer {
     /// Takes the commands whose range has moved.
     rerouting: Arc<Rerouting>,
     queue: Mutex<Queue>,
-    /// Notified when a command is queued, when a batch is answered, and when the proposer is
-    /// closed.
+    /// Notified when a command begins or fills a batch, when a batch is answered, and when the
+    /// proposer is closed.
     wake: Arc<Notify>,
 }
 
@@ -78,6 +81,7 @@ struct Queue {
     phase: Phase,
     in_flight: BatchesInFlight,
     window: Window,
+    pace: Pace,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
     /// When a batch was last answered, or when a command was queued while nothing was in flight.
@@ -140,6 +144,7 @@ impl Proposer {
                 phase: Phase::Open,
                 in_flight: BatchesInFlight::default(),
                 window: Window::new(limits.in_flight_bytes_max, Instant::now()),
+                pace: Pace::new(Instant::now()),
                 redirect: None,
                 progress_at: Instant::now(),
             }),
@@ -190,28 +195,33 @@ impl Proposer {
         submission: &Submission,
         responder: Responder,
     ) -> Result<(), (ProposeError, Responder)> {
-        {
-            let mut queue = self.queue.lock();
-            let cost = submission.command.len() + COMMAND_OVERHEAD + QUEUED_OVERHEAD;
-            let checked = self.check(epoch, scope, submission);
-            if let Err(why) = checked.and_then(|()| queue.check(scope, cost, &self.limits)) {
-                return Err((why, responder));
-            }
-            if queue.is_idle() {
-                queue.progress_at = Instant::now();
-            }
-            let pending = Pending {
-                command: submission.command.clone(),
-                attachment: submission.attachment.clone(),
-                responder,
-                epoch,
-            };
-            let attached = submission.attachment.len();
-            queue
-                .waiting
-                .push_with_attachment(scope, cost, attached, pending);
+        let now = Instant::now();
+        let mut queue = self.queue.lock();
+        let cost = submission.command.len() + COMMAND_OVERHEAD + QUEUED_OVERHEAD;
+        let checked = self.check(epoch, scope, submission);
+        if let Err(why) = checked.and_then(|()| queue.check(scope, cost, &self.limits)) {
+            return Err((why, responder));
         }
-        self.wake.notify_one();
+        if queue.is_idle() {
+            queue.progress_at = now;
+        }
+        queue.pace.note_command(now);
+        let (is_first, was_full) = (queue.waiting.is_empty(), queue.has_full_batch());
+        let pending = Pending {
+            command: submission.command.clone(),
+            attachment: submission.attachment.clone(),
+            responder,
+            epoch,
+        };
+        let attached = submission.attachment.len();
+        queue
+            .waiting
+            .push_with_attachment(scope, cost, attached, pending);
+        // Other commands change nothing about what the proposer waits for.
+        if is_first || queue.has_full_batch() != was_full {
+            drop(queue);
+            self.wake.notify_one();
+        }
         Ok(())
     }
 
@@ -326,6 +336,18 @@ impl Queue {
         self.window
             .note_answer(batch.formed_at, self.progress_at, wanted_bytes);
         Some(batch)
+    }
+
+    /// Whether the waiting commands fill a batch.
+    fn has_full_batch(&self) -> bool {
+        self.waiting.bytes() >= self.window.batch_bytes()
+    }
+
+    /// Until when the waiting commands wait for more, if they do.
+    fn paced_until(&self) -> Option<Instant> {
+        let is_paced =
+            self.phase == Phase::Open && !self.waiting.is_empty() && !self.has_full_batch();
+        self.pace.wait_until().filter(|_| is_paced)
     }
 
     fn is_idle(&self) -> bool {

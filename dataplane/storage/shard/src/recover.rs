@@ -24,9 +24,11 @@ use crate::disk::Storage;
 use crate::engine::open_folder;
 use crate::error::{OpenError, RowError};
 use crate::fence::Fence;
-use crate::log::{GroupLog, LogEnd, NodeLog, read_owner, read_ranges, read_removal, write_alone};
+use crate::folder::ARCHIVE_FILE;
+use crate::log::{
+    GroupLog, LogEnd, LogOptions, NodeLog, read_owner, read_ranges, read_removal, write_alone,
+};
 use crate::machine::{ApplyContext, RowsMut, Scope, StateMachine};
-use crate::open_engine::LOG_FILE;
 use crate::raft_types::Membership;
 use crate::range::{RangeRecord, ShardId, StoreKind, is_partition};
 use crate::replica::check_log_reaches_state;
@@ -121,7 +123,7 @@ impl From<RowError> for RecoverError {
 /// Everything is durable when this returns. It can be repeated. Blocks for file I/O. Must be called
 /// within a runtime.
 pub async fn recover_alone(folder: &Path, lost: Lost<'_>) -> Result<Recovered, RecoverError> {
-    let log = folder.join(LOG_FILE);
+    let log = folder.join(ARCHIVE_FILE);
     let exists = log.try_exists();
     if !exists.map_err(|source| OpenError::io(log, source))? {
         let folder = folder.to_owned();
@@ -160,9 +162,8 @@ impl ClosedEngine {
         kinds: &[StoreKind],
         lost: Lost<'_>,
     ) -> Result<Recovered, RecoverError> {
-        let path = self.folder.join(LOG_FILE);
-        let fence = self.fence.clone();
-        let log = NodeLog::open(&self.storage, &path, CACHE_BYTES, self.workers, fence)?;
+        let (options, fence) = (LogOptions::with_bytes(CACHE_BYTES), self.fence.clone());
+        let log = NodeLog::open(&self.storage, &self.folder, options, self.workers, fence)?;
         let recovered = self.recover_with(&log, kinds, lost).await;
         log.close().await;
         log.database().close();

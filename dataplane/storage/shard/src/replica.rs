@@ -265,7 +265,7 @@ impl Replica {
             return Err(ReadError::Fenced);
         }
         let state = self.state.clone();
-        let read = move || Ok(digest(&state.view(View::now)?)?);
+        let read = move || Ok(digest(&state.view(View::new)?)?);
         let read = self.link.node_link.workers.run(read).await;
         read.ok_or(ReadError::Closed)?
     }

@@ -178,10 +178,10 @@ impl OpenStore {
         let folder = &self.setup.options.folder;
         let synced = self.setup.storage.sync_names(folder);
         synced.map_err(|source| OpenError::io(folder, source))?;
-        let mut replicas = Vec::new();
-        for record in records {
-            replicas.push(self.start_replica(&record).await?);
-        }
+        // Each one replays its log, so the state files do that side by side.
+        let starts = records.iter().map(|record| self.start_replica(record));
+        let started = futures_util::future::join_all(starts).await;
+        let replicas = started.into_iter().collect::<Result<Vec<_>, _>>()?;
         check_no_overlap(&replicas)?;
         for replica in replicas {
             self.add(replica);

@@ -89,7 +89,7 @@ impl Reserve {
     }
 
     /// Runs a write. While the disk is full, frees reserved space and tries again.
-    fn with_room<T>(&self, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    pub(crate) fn with_room<T>(&self, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             match write() {
                 Err(error) if error.kind() == io::ErrorKind::StorageFull => {}

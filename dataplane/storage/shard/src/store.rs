@@ -272,7 +272,7 @@ impl<M: StateMachine> Store<M> {
     /// for stores that keep all rows of a tenant in one shard.
     pub async fn freeze(&self, tenant: TenantId) -> Result<Frozen, ReadError> {
         let shard = self.catch_up(tenant).await?;
-        let view = shard.0.replica.state.view(View::now)?;
+        let view = shard.0.replica.state.view(View::new)?;
         if !view.covers(tenant.as_bytes()) {
             return Err(RowError::OutsideRange { shard: shard.id() }.into());
         }

@@ -12,6 +12,7 @@ mod engine;
 mod faults;
 mod forwarding;
 mod growth;
+mod journal;
 pub(crate) mod kit;
 mod lag;
 mod members;

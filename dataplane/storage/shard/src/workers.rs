@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use crate::disk::Storage;
 
-/// How the engine's writers (one for the log and one for each state file) and blocking reads run.
+/// How the engine's writers (one for the log and two for each state file) and blocking reads run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Workers {
     /// Each writer has its own thread. Blocking reads run on the runtime's threads for blocking

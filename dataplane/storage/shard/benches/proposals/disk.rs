@@ -50,7 +50,7 @@ impl IoTotals {
 
 impl Disk for CountingDisk {
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        let is_log = path.file_name().is_some_and(|name| name == "log.redb");
+        let is_log = path.file_stem().is_some_and(|name| name == "log");
         let counts = if is_log { &self.log } else { &self.state };
         Ok(Box::new(CountingFile::open(path, counts)?))
     }

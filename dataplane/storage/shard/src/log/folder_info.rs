@@ -1,4 +1,4 @@
-//! What the log file says about the engine's folder: its owner and its ranges.
+//! What the log's archive says about the engine's folder: its owner and its ranges.
 
 use std::io;
 
@@ -8,8 +8,8 @@ use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 use crate::bytes_io::Reader;
 use crate::checksum::{Tag, insert_sealed, unseal};
 use crate::error::RowError;
+use crate::log::node_log::NodeLog;
 use crate::log::rows::{META, NODE_KEY, range_key, range_prefix, read_meta, removal_key};
-use crate::log::writer::NodeLog;
 use crate::raft_types::{LogId, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 

@@ -6,24 +6,25 @@ mod checksums;
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::io;
-use std::ops::{Bound, RangeBounds};
+use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
 
 use futures_util::{Stream, StreamExt as _, stream};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
-use redb::ReadableDatabase as _;
+use redb::{ReadTransaction, ReadableDatabase as _};
 use tokio::sync::oneshot;
 
 use crate::bytes_io::Reader;
 use crate::error::RowError;
 use crate::log::memory::{LogMemory, State, payload_bytes};
+use crate::log::node_log::NodeLog;
+use crate::log::op::Op;
 use crate::log::rows::{
     ENTRIES, META, MetaKind, committed_key, decode_entry, entry_key, meta_key, read_log_id,
     read_meta, read_vote,
 };
 use crate::log::sizes::Sizes;
-use crate::log::writer::{NodeLog, Op};
 use crate::log::written::WrittenBatches;
 use crate::raft_types::{Entry, LogId, Types, Vote};
 use crate::range::ShardId;
@@ -45,7 +46,7 @@ pub(crate) struct GroupLog {
 }
 
 impl GroupLog {
-    /// Reads the state of a group's log from the log file. Blocks.
+    /// Reads the state of a group's log from the archive, which must have all of it. Blocks.
     pub(crate) fn load(node_log: &NodeLog, shard: ShardId) -> Result<Arc<Self>, RowError> {
         let state = load_state(node_log, shard)?;
         let group = Arc::new(Self {
@@ -79,7 +80,7 @@ impl GroupLog {
         self.memory.set_proposer(proposer);
     }
 
-    /// Removes entries up to `applied` from memory, because they are applied.
+    /// Entries up to `applied` are applied, so they may leave the memory.
     pub(crate) fn release(&self, applied: u64) {
         self.memory.release(applied);
     }
@@ -114,28 +115,17 @@ impl GroupLog {
         Ok(())
     }
 
-    /// How to read the entries `start..end`: the range that must be read from disk, and the entries
-    /// that are in memory.
-    fn plan_read(&self, start: u64, end: u64) -> (std::ops::Range<u64>, Vec<Entry>) {
-        let state = self.memory.lock();
-        let (start, end) = (start.max(state.first), end.min(state.next_index()));
-        if start >= end {
-            return (0..0, Vec::new());
-        }
-        let tail_start = state.tail.front().map_or(end, |entry| entry.log_id.index);
-        let skip = usize::try_from(start.saturating_sub(tail_start)).unwrap_or(usize::MAX);
-        let count = usize::try_from(end.saturating_sub(tail_start.max(start))).unwrap_or(0);
-        let tail = state.tail.iter().skip(skip).take(count).cloned().collect();
-        (start..end.min(tail_start.max(start)), tail)
+    /// Reads entries from the archive. Blocks.
+    fn read_archive(&self, range: Range<u64>) -> Result<Vec<Entry>, RowError> {
+        let txn = self.node_log.database().get_open()?.begin_read();
+        self.read_archive_at(&txn.map_err(RowError::storage)?, range)
     }
 
-    fn read_disk(&self, range: std::ops::Range<u64>) -> Result<Vec<Entry>, RowError> {
-        let txn = self
-            .node_log
-            .database()
-            .get_open()?
-            .begin_read()
-            .map_err(RowError::storage)?;
+    fn read_archive_at(
+        &self,
+        txn: &ReadTransaction,
+        range: Range<u64>,
+    ) -> Result<Vec<Entry>, RowError> {
         let table = txn.open_table(ENTRIES).map_err(RowError::storage)?;
         let (from, until) = (
             entry_key(self.shard, range.start),
@@ -167,13 +157,13 @@ pub(crate) struct LogHandle(pub(crate) Arc<GroupLog>);
 
 impl LogHandle {
     async fn read(&self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
-        let (on_disk, tail) = self.0.plan_read(start, end);
-        if on_disk.is_empty() {
+        let (archived, tail) = self.0.memory.lock().plan_read(start, end);
+        if archived.is_empty() {
             return Ok(tail);
         }
         let group = Arc::clone(&self.0);
         let workers = self.0.node_log.workers();
-        let read = workers.run(move || group.read_disk(on_disk)).await;
+        let read = workers.run(move || group.read_archive(archived)).await;
         let read = read.ok_or_else(|| io::Error::other("reading the log panicked"))?;
         let mut entries = read.map_err(io::Error::other)?;
         entries.extend(tail);
@@ -373,6 +363,8 @@ fn load_state(node_log: &NodeLog, shard: ShardId) -> Result<State, RowError> {
         last: last.or(purged),
         tail: VecDeque::new(),
         durable: last.map(|id| id.index),
+        archived: last.map(|id| id.index),
+        applied: None,
         sizes: Sizes::default(),
         epoch: 0,
     })

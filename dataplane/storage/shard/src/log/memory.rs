@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use openraft::EntryPayload;
@@ -28,11 +29,14 @@ pub(super) struct State {
     pub(super) first: u64,
     /// The last entry, or the last purged one if the log is empty.
     pub(super) last: Option<LogId>,
-    /// The newest entries up to `last`, without gaps. Contains at least all entries that are not
-    /// durable. Entries are removed when they are durable and applied.
+    /// The newest entries up to `last`, without gaps. Entries are removed when they are archived and
+    /// applied.
     pub(super) tail: VecDeque<Entry>,
     /// The last index that is known to be on disk.
     pub(super) durable: Option<u64>,
+    /// The last index that is known to be in the archive.
+    pub(super) archived: Option<u64>,
+    pub(super) applied: Option<u64>,
     pub(super) sizes: Sizes,
     /// Increased by each truncation, so that an older append does not count as durable.
     pub(super) epoch: u64,
@@ -70,21 +74,44 @@ impl LogMemory {
         }
     }
 
-    /// Removes entries up to `applied` that are durable.
+    /// The writer calls this when the archive has the entries up to `last` that were queued in `epoch`.
+    pub(super) fn archived(&self, epoch: u64, last: u64) {
+        let mut state = self.state.lock();
+        if state.epoch == epoch {
+            state.archived = state.archived.max(Some(last));
+            state.trim();
+        }
+    }
+
+    /// The entries up to `applied` are not needed in memory any more, once they are archived.
     pub(super) fn release(&self, applied: u64) {
         let mut state = self.state.lock();
-        let upto = state.durable.unwrap_or(0).min(applied);
-        while state
-            .tail
-            .front()
-            .is_some_and(|entry| entry.log_id.index <= upto)
-        {
-            state.tail.pop_front();
-        }
+        state.applied = Some(applied);
+        state.trim();
     }
 }
 
 impl State {
+    fn trim(&mut self) {
+        let upto = self.archived.min(self.applied);
+        let is_released = |entry: &mut Entry| Some(entry.log_id.index) <= upto;
+        while self.tail.pop_front_if(is_released).is_some() {}
+    }
+
+    /// How to read the entries `start..end`: the range that must be read from the archive, and the entries that are in
+    /// memory.
+    pub(super) fn plan_read(&self, start: u64, end: u64) -> (Range<u64>, Vec<Entry>) {
+        let (start, end) = (start.max(self.first), end.min(self.next_index()));
+        if start >= end {
+            return (0..0, Vec::new());
+        }
+        let tail_start = self.tail.front().map_or(end, |entry| entry.log_id.index);
+        let skip = usize::try_from(start.saturating_sub(tail_start)).unwrap_or(usize::MAX);
+        let count = usize::try_from(end.saturating_sub(tail_start.max(start))).unwrap_or(0);
+        let tail = self.tail.iter().skip(skip).take(count).cloned().collect();
+        (start..end.min(tail_start.max(start)), tail)
+    }
+
     pub(super) fn next_index(&self) -> u64 {
         self.last.map_or(0, |id| id.index + 1)
     }
@@ -126,6 +153,7 @@ impl State {
         self.sizes.truncate(next);
         self.last = keep;
         self.durable = self.durable.min(keep.map(|id| id.index));
+        self.archived = self.archived.min(keep.map(|id| id.index));
         self.epoch += 1;
     }
 

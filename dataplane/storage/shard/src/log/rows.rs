@@ -1,11 +1,11 @@
-//! The format of the log file.
+//! The format of the log's archive.
 //!
 //! - entries: `shard u64 | index u64` (big-endian, so that the entries of a group are in order) →
 //!   `form u8 | kind u8 | term u64 | payload`. The committed position is stored under the largest
 //!   index. So it is directly after the newest entry, and writing both usually changes only one
 //!   page.
-//! - meta: `kind u8 | …` → votes and purged positions of the groups, the recorded ranges, and the
-//!   owner.
+//! - meta: `kind u8 | …` → votes and purged positions of the groups, the recorded ranges, the
+//!   owner, and the nonce of the journal.
 
 use bytes::Bytes;
 use openraft::EntryPayload;
@@ -50,6 +50,9 @@ pub(crate) fn removal_key(shard: ShardId) -> [u8; 9] {
 /// The key of the folder's owner.
 pub(crate) const NODE_KEY: &[u8] = b"n";
 
+/// The key of the journal's nonce.
+pub(crate) const NONCE_KEY: &[u8] = b"j";
+
 /// The key of a recorded range.
 pub(crate) fn range_key(kind: StoreKind, shard: ShardId) -> [u8; 10] {
     let mut key = [0; 10];
@@ -62,9 +65,12 @@ pub(crate) const fn range_prefix(kind: StoreKind) -> [u8; 2] {
     [b'r', kind.code()]
 }
 
+/// The index under which a group's committed position is stored.
+pub(crate) const COMMITTED_INDEX: u64 = u64::MAX;
+
 /// The key of a group's committed position.
 pub(crate) fn committed_key(shard: ShardId) -> [u8; 16] {
-    entry_key(shard, u64::MAX)
+    entry_key(shard, COMMITTED_INDEX)
 }
 
 pub(crate) fn entry_key(shard: ShardId, index: u64) -> [u8; 16] {
@@ -72,6 +78,11 @@ pub(crate) fn entry_key(shard: ShardId, index: u64) -> [u8; 16] {
     key[..8].copy_from_slice(&shard.as_u64().to_be_bytes());
     key[8..].copy_from_slice(&index.to_be_bytes());
     key
+}
+
+pub(crate) fn split_entry_key(key: &[u8; 16]) -> (ShardId, u64) {
+    let [shard, index] = [0, 8].map(|at| u64::from_be_bytes(std::array::from_fn(|i| key[at + i])));
+    (ShardId::from_u64(shard), index)
 }
 
 fn keyed(kind: u8, number: u64) -> [u8; 9] {
@@ -85,6 +96,18 @@ pub(crate) fn insert_entry(
     shard: ShardId,
     entry: &Entry,
 ) -> Result<(), RowError> {
+    let key = entry_key(shard, entry.log_id.index);
+    encode_entry(entry, |parts| {
+        insert_sealed(table, Tag::Entries, &key, parts)
+    })?
+    .map_err(RowError::storage)
+}
+
+/// Calls `write` with the parts of an entry's stored value.
+pub(crate) fn encode_entry<T>(
+    entry: &Entry,
+    write: impl FnOnce(&[&[u8]]) -> T,
+) -> Result<T, RowError> {
     let membership;
     let (kind, payload) = match &entry.payload {
         EntryPayload::Blank => (KIND_BLANK, &[][..]),
@@ -95,14 +118,7 @@ pub(crate) fn insert_entry(
         }
     };
     let term = entry.log_id.leader_id.term.to_le_bytes();
-    let key = entry_key(shard, entry.log_id.index);
-    insert_sealed(
-        table,
-        Tag::Entries,
-        &key,
-        &[&[ENTRY_FORM, kind], &term, payload],
-    )
-    .map_err(RowError::storage)
+    Ok(write(&[&[ENTRY_FORM, kind], &term, payload]))
 }
 
 pub(crate) fn decode_entry(key: &[u8], stored: &[u8]) -> Result<Entry, RowError> {
@@ -169,7 +185,7 @@ pub(crate) fn read_vote(bytes: &[u8]) -> Option<Vote> {
 
 /// Reads and verifies a position, from either table.
 pub(crate) fn read_meta<R>(
-    table: &redb::ReadOnlyTable<&'static [u8], &'static [u8]>,
+    table: &impl redb::ReadableTable<&'static [u8], &'static [u8]>,
     key: &[u8],
     decode: impl FnOnce(&[u8]) -> Option<R>,
 ) -> Result<Option<R>, RowError> {

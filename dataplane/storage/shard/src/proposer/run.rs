@@ -70,15 +70,16 @@ impl Proposer {
         let mut check = pin!(sleep(check_every));
         loop {
             let has_time = context.has_time();
-            if has_time {
-                self.form_batches(&context, target);
-            }
+            let paced_until = has_time
+                .then(|| self.form_batches(&context, target))
+                .flatten();
             target = self.send(&context, &mut new_leaders, target).await;
             let activity = self.activity(target, has_time);
             if activity == Activity::Finished {
                 return;
             }
             let retry_at = self.retry_at(&context, target);
+            let retry_at = [retry_at, paced_until].into_iter().flatten().min();
             tokio::select! {
                 biased;
                 () = &mut fenced => {
@@ -105,10 +106,16 @@ impl Proposer {
         }
     }
 
-    /// Forms batches while there are commands and room for more batches.
-    fn form_batches(&self, context: &ProposerContext, target: Target) {
+    /// Forms batches while there are commands and room for more batches. Returns the time of the next one, if it
+    /// waits for more commands.
+    fn form_batches(&self, context: &ProposerContext, target: Target) -> Option<Instant> {
         let mut queue = self.queue.lock();
         while self.can_form_batch(&queue, target) {
+            let now = Instant::now();
+            if let Some(until) = queue.paced_until().filter(|until| *until > now) {
+                return Some(until);
+            }
+            queue.pace.note_batch(now);
             let bytes_max = queue.window.batch_bytes();
             let commands = queue.waiting.take_batch(bytes_max, BATCH_COMMANDS_MAX);
             let epoch = self.group.extent().epoch;
@@ -123,6 +130,7 @@ impl Proposer {
             self.add_batch(&mut queue, context, epoch - 1, outdated);
             self.add_batch(&mut queue, context, epoch, commands);
         }
+        None
     }
 
     fn add_batch(
@@ -153,7 +161,7 @@ impl Proposer {
         queue.in_flight.add(batch, responders.collect(), bytes);
     }
 
-    /// Whether the next batch may be formed now.
+    /// Whether there are commands, and nothing but the pace keeps them from becoming a batch.
     fn can_form_batch(&self, queue: &Queue, target: Target) -> bool {
         if queue.waiting.is_empty()
             || !queue
@@ -162,7 +170,6 @@ impl Proposer {
         {
             return false;
         }
-        let is_full = queue.waiting.bytes() >= queue.window.batch_bytes();
         let is_local = match target {
             Target::Local => true,
             Target::Remote(_) | Target::Unknown(_) => false,
@@ -170,7 +177,7 @@ impl Proposer {
         // If the log is still writing the last batch, the next one would have to wait for that
         // write anyway.
         let last = queue.in_flight.last_sent();
-        is_full || !is_local || last.is_none_or(|last| !self.written.is_behind(last))
+        queue.has_full_batch() || !is_local || last.is_none_or(|last| !self.written.is_behind(last))
     }
 
     /// Sends the batches that have to be sent. Returns where the next ones go.
@@ -196,6 +203,7 @@ impl Proposer {
                 self.propose(context).await;
                 target
             }
+            Target::Remote(_) if !self.queue.lock().in_flight.has_unsent() => target,
             Target::Remote(leader) => {
                 let next = self.forward(context, new_leaders, leader).await;
                 // Nothing else wakes this task if the answers have made room for waiting commands, or if this
@@ -231,9 +239,6 @@ impl Proposer {
         leader: NodeId,
     ) -> Target {
         let unsent = self.queue.lock().in_flight.take_unsent();
-        if unsent.is_empty() {
-            return Target::Remote(leader);
-        }
         let (numbers, batches): (Vec<_>, Vec<_>) = unsent.into_iter().unzip();
         let request = Request::Forward(batches);
         let calling = context.link.call(leader, &request, context.forward_timeout);

@@ -132,7 +132,7 @@ impl Transfer {
             return Err(io::Error::other("a received snapshot cannot be sent").into());
         };
         let workers = self.group.node_link.workers;
-        let mut records = view.records().map_err(io::Error::other)?;
+        let mut records = view.records();
         loop {
             let read = workers.run(move || (records.next_block(), records)).await;
             let (block, rest) = read.ok_or_else(|| io::Error::other("a panic"))?;

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use redb::ReadTransaction;
-
 use crate::bytes_io::Reader;
 use crate::checksum::Tag;
 use crate::error::RowError;
@@ -12,7 +10,8 @@ use crate::range::{RangeRecord, ShardId};
 use crate::state::extent::{Area, Extent};
 use crate::state::meta::{GroupMeta, KEY_APPLIED, KEY_EXTENT, KEY_INSTALLING};
 use crate::state::position::Position;
-use crate::state::rows::{LOCAL, View, damaged, get_local, scan_rows};
+use crate::state::rows::{View, get_local};
+use crate::state::table::{Version, damaged};
 
 impl View {
     /// The applied log index and the extent; `None` if nothing was applied.
@@ -54,34 +53,30 @@ impl Within<'_> {
         until: &[u8],
         visit: &mut Visit<'_>,
     ) -> Result<(), RowError> {
-        let View {
-            rows, until: at, ..
-        } = self.view;
-        scan_rows(rows, &self.extent, (from, until), *at, visit)
+        let span = self.extent.range.clamp(from, until);
+        self.view.version.rows.scan(span, self.view.until, visit)
     }
 }
 
 /// All extents that are stored in the file.
-pub(super) fn stored_extents(txn: &ReadTransaction) -> Result<Vec<Extent>, RowError> {
-    let local = txn.open_table(LOCAL).map_err(RowError::storage)?;
+pub(super) fn stored_extents(version: &Version) -> Result<Vec<Extent>, RowError> {
     let (mut extents, mut from) = (Vec::new(), 0u64);
     loop {
-        let bytes = from.to_be_bytes();
-        let mut rows = local
-            .range::<&[u8]>(bytes.as_slice()..)
-            .map_err(RowError::storage)?;
-        let Some(row) = rows.next() else {
+        let Some(key) = version
+            .local
+            .first_keys((&from.to_be_bytes(), None), 1)?
+            .pop()
+        else {
             return Ok(extents);
         };
-        let (key, _) = row.map_err(RowError::storage)?;
-        let shard = Reader::new(key.value()).u64_be();
+        let shard = Reader::new(&key).u64_be();
         let shard = shard.ok_or(damaged(Tag::Local))?;
         let unknown = Extent {
             shard: ShardId::from_u64(shard),
             range: Arc::default(),
             epoch: 0,
         };
-        if let Some(value) = get_local(&local, &unknown, Area::Engine, KEY_EXTENT)? {
+        if let Some(value) = get_local(version, &unknown, Area::Engine, KEY_EXTENT)? {
             let record = RangeRecord::decode(unknown.shard, &value);
             let record = record.ok_or(damaged(Tag::Local))?;
             extents.push(Extent::from_record(&record));

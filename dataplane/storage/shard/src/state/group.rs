@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
-use redb::ReadTransaction;
+use tokio::time::Instant;
 
 use crate::batch::{Commands, EncodedBatch};
 use crate::dedupe::{BatchCheck, PastOutcome};
-use crate::error::{OpenError, ReadError, RowError};
+use crate::error::{ReadError, RowError};
+use crate::log::payload_bytes;
 use crate::machine::{ApplyContext, StateMachine};
 use crate::raft_types::{BatchReply, Entry, LogId, StoredMembership};
 use crate::range::{FIRST_EPOCH, ShardId};
@@ -18,6 +20,7 @@ use crate::state::extent::Extent;
 use crate::state::meta::GroupMeta;
 use crate::state::rows::{Tables, View};
 use crate::state::split_command::SplitCommand;
+use crate::state::table::Version;
 
 /// The state of this node's replica of a group.
 pub(crate) struct Group {
@@ -26,8 +29,9 @@ pub(crate) struct Group {
     /// change.
     extent: RwLock<Extent>,
     pub(crate) machine: Arc<dyn StateMachine>,
-    /// Changed only by the stripe's writer.
+    /// Changed together with the rows.
     meta: Mutex<GroupMeta>,
+    last_apply_time: Mutex<Duration>,
     /// The last checkpoint. It keeps a read transaction open, which can be used as a snapshot.
     pub(super) checkpoint: Mutex<Option<Checkpoint>>,
     /// Increased when a snapshot starts to replace the rows, and again when it has finished. So it
@@ -37,26 +41,31 @@ pub(crate) struct Group {
     is_removed: AtomicBool,
 }
 
-/// The state of a group at a checkpoint.
+/// How far a group has applied its log.
 #[derive(Clone)]
-pub(super) struct Checkpoint {
+pub(super) struct Progress {
     pub(super) applied: Option<LogId>,
     pub(super) membership: StoredMembership,
     pub(super) extent: Extent,
     pub(super) time_ms: u64,
-    pub(super) txn: Arc<ReadTransaction>,
 }
 
-impl Checkpoint {
-    fn new(meta: &GroupMeta, txn: Arc<ReadTransaction>) -> Self {
+impl Progress {
+    fn of(meta: &GroupMeta) -> Self {
         Self {
             applied: meta.applied,
             membership: meta.membership.clone(),
             extent: meta.extent.clone(),
             time_ms: meta.time_ms,
-            txn,
         }
     }
+}
+
+/// The state of a group at a checkpoint.
+#[derive(Clone)]
+pub(super) struct Checkpoint {
+    pub(super) progress: Progress,
+    pub(super) version: Arc<Version>,
 }
 
 impl std::fmt::Debug for Group {
@@ -68,30 +77,28 @@ impl std::fmt::Debug for Group {
 }
 
 impl Group {
-    /// Loads a group's state from an open state file.
-    pub(super) fn load(
-        extent: Extent,
-        machine: Arc<dyn StateMachine>,
-        txn: Arc<ReadTransaction>,
-    ) -> Result<Self, OpenError> {
-        let shard = extent.shard;
-        let view = View::at(&txn, extent)?;
-        let meta = GroupMeta::load(&view)?;
-        let checkpoint = Checkpoint::new(&meta, txn);
+    /// Loads a group's state. Its rows in the view must be durable.
+    pub(super) fn load(view: &View, machine: Arc<dyn StateMachine>) -> Result<Self, RowError> {
+        let meta = GroupMeta::load(view)?;
+        let checkpoint = Checkpoint {
+            progress: Progress::of(&meta),
+            version: Arc::clone(&view.version),
+        };
         Ok(Self {
-            shard,
+            shard: view.extent().shard,
             extent: RwLock::new(meta.extent.clone()),
             machine,
             meta: Mutex::new(meta),
+            last_apply_time: Mutex::default(),
             checkpoint: Mutex::new(Some(checkpoint)),
             replacements: AtomicU64::new(0),
             is_removed: AtomicBool::new(false),
         })
     }
 
-    /// Lets the state machine rebuild what it keeps in memory.
-    pub(super) fn open_machine(&self, txn: &ReadTransaction) -> Result<(), RowError> {
-        self.machine.opened(&View::at(txn, self.extent())?)
+    /// How long it took to apply the last entries.
+    pub(super) fn last_apply_time(&self) -> Duration {
+        *self.last_apply_time.lock()
     }
 
     /// Group time: the largest time of any batch.
@@ -177,18 +184,19 @@ impl Group {
 
     /// The last log index that is durable in the state.
     pub(crate) fn durable_index(&self) -> Option<u64> {
-        self.checkpoint.lock().as_ref()?.applied.map(|id| id.index)
+        let applied = self.checkpoint.lock().as_ref()?.progress.applied;
+        applied.map(|id| id.index)
     }
 
     /// Applies committed entries in order, and returns a reply for each. An error fences the node,
     /// and this value must not be used any more.
     pub(super) fn apply<'e>(
         &self,
-        tables: &mut Tables<'_>,
+        tables: &mut Tables,
         entries: impl Iterator<Item = &'e Entry>,
     ) -> Result<Vec<BatchReply>, RowError> {
         let mut meta = self.meta.lock();
-        let mut replies = Vec::new();
+        let (began, mut replies) = (Instant::now(), Vec::new());
         for entry in entries {
             if meta
                 .applied
@@ -197,11 +205,13 @@ impl Group {
                 return Err(RowError::Storage("an entry was applied twice".into()));
             }
             replies.push(self.apply_entry(&mut meta, tables, entry)?);
+            tables.log_bytes += payload_bytes(entry);
             let growth = std::mem::take(&mut tables.growth);
             meta.live_bytes = meta.live_bytes.map(|bytes| growth.of(bytes));
             meta.applied = Some(entry.log_id);
         }
         meta.save_applied(tables)?;
+        *self.last_apply_time.lock() = began.elapsed();
         Ok(replies)
     }
 
@@ -210,16 +220,23 @@ impl Group {
         *self.meta.lock() = meta;
     }
 
-    /// Remembers a checkpoint, unless a snapshot is replacing the rows.
-    pub(super) fn set_checkpoint(&self, txn: Arc<ReadTransaction>) {
-        let checkpoint = (!self.is_installing()).then(|| Checkpoint::new(&self.meta.lock(), txn));
-        *self.checkpoint.lock() = checkpoint;
+    /// `None` while a snapshot is replacing the rows.
+    pub(super) fn progress(&self) -> Option<Progress> {
+        (!self.is_installing()).then(|| Progress::of(&self.meta.lock()))
+    }
+
+    /// Remembers a checkpoint, which has the rows at this progress.
+    pub(super) fn set_checkpoint(&self, progress: Option<Progress>, version: &Arc<Version>) {
+        *self.checkpoint.lock() = progress.map(|progress| Checkpoint {
+            progress,
+            version: Arc::clone(version),
+        });
     }
 
     fn apply_entry(
         &self,
         meta: &mut GroupMeta,
-        tables: &mut Tables<'_>,
+        tables: &mut Tables,
         entry: &Entry,
     ) -> Result<BatchReply, RowError> {
         match &entry.payload {
@@ -239,7 +256,7 @@ impl Group {
     fn apply_batch(
         &self,
         meta: &mut GroupMeta,
-        tables: &mut Tables<'_>,
+        tables: &mut Tables,
         id: LogId,
         batch: &EncodedBatch,
     ) -> Result<BatchReply, RowError> {
@@ -270,7 +287,7 @@ impl Group {
     fn apply_commands(
         &self,
         meta: &GroupMeta,
-        tables: &mut Tables<'_>,
+        tables: &mut Tables,
         id: LogId,
         commands: Commands<'_>,
     ) -> Result<Vec<Bytes>, RowError> {

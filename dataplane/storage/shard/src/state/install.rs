@@ -7,8 +7,6 @@
 
 use std::sync::Arc;
 
-use redb::{Database, Durability, ReadTransaction};
-
 use crate::bytes_io::Reader;
 use crate::error::RowError;
 use crate::machine::{RowsMut as _, Scope};
@@ -16,6 +14,7 @@ use crate::raft_formats::WireSnapshotMeta;
 use crate::raft_types::SnapshotMeta;
 use crate::range::KeyRange;
 use crate::state::extent::{Area, Extent};
+use crate::state::file::StateFile;
 use crate::state::group::Group;
 use crate::state::meta::{GroupMeta, KEY_INSTALLING};
 use crate::state::rows::{Tables, View};
@@ -37,8 +36,7 @@ pub(super) struct InstallMark {
 
 impl InstallMark {
     /// Finds the mark of a snapshot whose installation was interrupted by the end of the process.
-    pub(super) fn find(group: &Group, txn: &ReadTransaction) -> Result<Option<Self>, RowError> {
-        let view = View::at(txn, group.extent())?;
+    pub(super) fn find(view: &View) -> Result<Option<Self>, RowError> {
         let Some(mark) = view.get_engine(KEY_INSTALLING)? else {
             return Ok(None);
         };
@@ -123,7 +121,7 @@ impl Installing {
     }
 
     /// Does the next step. Returns `true` when everything is durable.
-    pub(super) fn step(&mut self, database: &Database) -> Result<bool, RowError> {
+    pub(super) fn step(&mut self, file: &StateFile) -> Result<bool, RowError> {
         match self.stage {
             Stage::Marking => {
                 let mark = InstallMark {
@@ -132,13 +130,13 @@ impl Installing {
                     check: self.snapshot_file.check,
                 };
                 let mark = mark.encode()?;
-                commit(database, true, |tables| {
+                change_durably(file, |tables| {
                     tables.put_engine(&self.extent, KEY_INSTALLING, &mark)
                 })?;
                 self.stage = Stage::Clearing;
             }
             Stage::Clearing => {
-                let has_more = commit(database, false, |tables| {
+                let has_more = change_many(file, |tables| {
                     tables.clear_some(&self.extent, &self.to_clear, KEY_INSTALLING, STEP_ROWS)
                 })?;
                 if !has_more {
@@ -148,13 +146,13 @@ impl Installing {
             Stage::Filling => {
                 let reader = &mut self.reader;
                 let extent = &self.extent;
-                let (has_more, growth) = commit(database, false, |tables| {
+                let (has_more, growth) = change_many(file, |tables| {
                     let has_more = fill_some(tables, reader, extent)?;
                     Ok((has_more, tables.growth))
                 })?;
                 self.live_bytes = growth.of(self.live_bytes);
                 if !has_more {
-                    self.finish(database)?;
+                    self.finish(file)?;
                     self.stage = Stage::Done;
                 }
             }
@@ -164,7 +162,7 @@ impl Installing {
     }
 
     /// Writes the group's progress and removes the mark, in one durable commit.
-    fn finish(&self, database: &Database) -> Result<(), RowError> {
+    fn finish(&self, file: &StateFile) -> Result<(), RowError> {
         let meta = GroupMeta::at(
             self.extent.clone(),
             self.meta.last_log_id,
@@ -172,7 +170,7 @@ impl Installing {
             self.time_ms,
             Some(self.live_bytes),
         );
-        commit(database, true, |tables| {
+        change_durably(file, |tables| {
             meta.save_extent(tables)?;
             meta.save_applied(tables)?;
             meta.save_membership(tables)?;
@@ -181,13 +179,14 @@ impl Installing {
     }
 
     /// Called after the last step: the group continues with its new state.
-    pub(super) fn adopt(&self, database: &Database) -> Result<(), RowError> {
-        let view = View::now(database, self.extent.clone())?;
+    pub(super) fn adopt(&self, file: &StateFile) -> Result<(), RowError> {
+        let view = View::new(file.current_open()?, self.extent.clone());
         self.group.replace_meta(GroupMeta::load(&view)?);
         self.group.publish();
         self.group.machine.opened(&view)?;
         self.group.set_installing(false);
-        Ok(())
+        // The rows are durable already, but only a checkpoint tells the group so.
+        change_durably(file, |_unchanged| Ok(()))
     }
 
     pub(super) fn into_file(self) -> SnapshotFile {
@@ -196,22 +195,22 @@ impl Installing {
 }
 
 /// Deletes all rows of a group, except those that other groups own, in transactions of limited
-/// size.
+/// size. Durable when this returns.
 pub(super) fn clear(
-    database: &Database,
+    file: &StateFile,
     extent: &Extent,
     others: &[Arc<KeyRange>],
 ) -> Result<(), RowError> {
     let ranges = extent.range.without(others);
-    while commit(database, false, |tables| {
+    while change_many(file, |tables| {
         tables.clear_some(extent, &ranges, &[], STEP_ROWS)
     })? {}
-    Ok(())
+    file.checkpoint()
 }
 
 /// Writes rows from the snapshot's file. Returns `true` if there may be more.
 fn fill_some(
-    tables: &mut Tables<'_>,
+    tables: &mut Tables,
     reader: &mut SnapshotReader,
     extent: &Extent,
 ) -> Result<bool, RowError> {
@@ -241,24 +240,22 @@ fn fill_some(
     Ok(true)
 }
 
-fn commit<T>(
-    database: &Database,
-    is_durable: bool,
-    work: impl FnOnce(&mut Tables<'_>) -> Result<T, RowError>,
+/// Changes many rows. They leave the memory at once, because it takes no checkpoint to do that.
+fn change_many<T>(
+    file: &StateFile,
+    work: impl FnOnce(&mut Tables) -> Result<T, RowError>,
 ) -> Result<T, RowError> {
-    let mut txn = database.begin_write().map_err(RowError::storage)?;
-    let durability = if is_durable {
-        Durability::Immediate
-    } else {
-        Durability::None
-    };
-    txn.set_durability(durability).map_err(RowError::storage)?;
-    txn.set_quick_repair(is_durable);
-    let mut tables = Tables::open(&txn)?;
-    let worked = work(&mut tables)?;
-    drop(tables);
-    txn.commit().map_err(RowError::storage)?;
+    let worked = file.lock().change("replacing rows", work)?;
+    file.spill()?;
     Ok(worked)
+}
+
+fn change_durably(
+    file: &StateFile,
+    work: impl FnOnce(&mut Tables) -> Result<(), RowError>,
+) -> Result<(), RowError> {
+    file.lock().change("replacing rows", work)?;
+    file.checkpoint()
 }
 
 #[cfg(test)]

@@ -7,9 +7,8 @@ use std::sync::Arc;
 use futures_util::{Stream, TryStreamExt as _};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine, Snapshot};
 use openraft::{OptionalSend, alias};
-use redb::{Database, ReadTransaction};
 
-use crate::error::{ReadError, RowError};
+use crate::error::ReadError;
 use crate::log::GroupLog;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Types};
 use crate::state::extent::Extent;
@@ -18,6 +17,7 @@ use crate::state::jobs::Job;
 use crate::state::rows::View;
 use crate::state::snapshot_file::{SnapshotFile, SnapshotRecords};
 use crate::state::stripe::Stripe;
+use crate::state::table::Version;
 
 /// The state of a group. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -40,13 +40,13 @@ pub(crate) enum SnapshotData {
 pub(crate) struct SnapshotView {
     extent: Extent,
     time_ms: u64,
-    txn: Arc<ReadTransaction>,
+    version: Arc<Version>,
 }
 
 impl SnapshotView {
-    pub(crate) fn records(&self) -> Result<SnapshotRecords, RowError> {
-        let view = View::at(&self.txn, self.extent.clone())?;
-        Ok(SnapshotRecords::new(view, self.time_ms))
+    pub(crate) fn records(&self) -> SnapshotRecords {
+        let view = View::new(Arc::clone(&self.version), self.extent.clone());
+        SnapshotRecords::new(view, self.time_ms)
     }
 }
 
@@ -65,29 +65,24 @@ impl StateHandle {
     /// Takes a view of the rows. Fails while a snapshot replaces them.
     pub(crate) fn view(
         &self,
-        take: impl FnOnce(&Database, Extent) -> Result<View, RowError>,
+        take: impl FnOnce(Arc<Version>, Extent) -> View,
     ) -> Result<View, ReadError> {
         let before = self.group.check_readable()?;
-        let database = self.stripe.database().get().ok_or(ReadError::Closed)?;
-        let view = take(&database, self.group.extent());
+        let extent = self.group.extent();
+        let view = take(self.stripe.current().ok_or(ReadError::Closed)?, extent);
         // The rows were replaced or deleted while the view was taken.
         if self.group.check_readable()? != before {
             return Err(ReadError::Installing);
         }
-        Ok(view?)
+        Ok(view)
     }
 
+    /// The last checkpoint. If `is_fresh`, it has everything that was applied.
     async fn snapshot(&self, is_fresh: bool) -> io::Result<Option<SnapshotOf>> {
-        let group = Arc::clone(&self.group);
-        let checkpoint = self
-            .stripe
-            .ask(|done| Job::Snapshot {
-                group,
-                is_fresh,
-                done,
-            })
-            .await?;
-        Ok(checkpoint.map(handle))
+        if is_fresh {
+            self.stripe.ask(|done| Job::Checkpoint { done }).await?;
+        }
+        Ok(self.group.checkpoint.lock().clone().map(handle))
     }
 
     /// Writes a view to a file, as if the snapshot had been received.
@@ -96,7 +91,7 @@ impl StateHandle {
         let shard = self.group.shard();
         let written = self.stripe.workers().run(move || {
             let mut writer = stripe.begin_snapshot_file(shard)?;
-            let mut records = view.records().map_err(io::Error::other)?;
+            let mut records = view.records();
             loop {
                 let block = records.next_block().map_err(io::Error::other)?;
                 if block.is_empty() {
@@ -110,16 +105,16 @@ impl StateHandle {
     }
 }
 
-fn handle(checkpoint: Checkpoint) -> SnapshotOf {
+fn handle(Checkpoint { progress, version }: Checkpoint) -> SnapshotOf {
     Snapshot {
         meta: SnapshotMeta {
-            last_log_id: checkpoint.applied,
-            last_membership: checkpoint.membership,
+            last_log_id: progress.applied,
+            last_membership: progress.membership,
         },
         snapshot: SnapshotData::View(SnapshotView {
-            extent: checkpoint.extent,
-            time_ms: checkpoint.time_ms,
-            txn: checkpoint.txn,
+            extent: progress.extent,
+            time_ms: progress.time_ms,
+            version,
         }),
     }
 }
@@ -141,14 +136,7 @@ impl RaftStateMachine<Types> for StateHandle {
             return Ok(());
         };
         let last = last.log_id.index;
-        let group = Arc::clone(&self.group);
-        self.stripe
-            .ask(|done| Job::Apply {
-                group,
-                entries,
-                done,
-            })
-            .await?;
+        self.stripe.apply(&self.group, entries).await?;
         self.log.release(last);
         Ok(())
     }

@@ -64,7 +64,7 @@ impl GroupMeta {
     /// Creates a new group in the same file, and gives it the keys from `split.at` on.
     pub(super) fn split(
         &mut self,
-        tables: &mut Tables<'_>,
+        tables: &mut Tables,
         id: LogId,
         split: &SplitCommand,
     ) -> Result<BatchReply, RowError> {
@@ -135,12 +135,12 @@ impl GroupMeta {
         Ok(meta)
     }
 
-    pub(super) fn save_extent(&self, tables: &mut Tables<'_>) -> Result<(), RowError> {
+    pub(super) fn save_extent(&self, tables: &mut Tables) -> Result<(), RowError> {
         let record = self.extent.to_record(0);
         tables.put_engine(&self.extent, KEY_EXTENT, &record.encode())
     }
 
-    pub(super) fn save_applied(&self, tables: &mut Tables<'_>) -> Result<(), RowError> {
+    pub(super) fn save_applied(&self, tables: &mut Tables) -> Result<(), RowError> {
         let Some(applied) = self.applied else {
             return Ok(());
         };
@@ -152,7 +152,7 @@ impl GroupMeta {
         tables.put_engine(&self.extent, KEY_APPLIED, &position.encode())
     }
 
-    pub(super) fn save_membership(&self, tables: &mut Tables<'_>) -> Result<(), RowError> {
+    pub(super) fn save_membership(&self, tables: &mut Tables) -> Result<(), RowError> {
         let id = self.membership.log_id();
         let mut value = vec![u8::from(id.is_some())];
         if let Some(id) = id {
@@ -167,7 +167,7 @@ impl GroupMeta {
 
     pub(super) fn save_answers(
         &mut self,
-        tables: &mut Tables<'_>,
+        tables: &mut Tables,
         header: &BatchHeader,
         answers: &[Bytes],
     ) -> Result<(), RowError> {
@@ -175,11 +175,7 @@ impl GroupMeta {
         self.save_row(tables, &row)
     }
 
-    pub(super) fn save_row(
-        &self,
-        tables: &mut Tables<'_>,
-        row: &OutcomeRow,
-    ) -> Result<(), RowError> {
+    pub(super) fn save_row(&self, tables: &mut Tables, row: &OutcomeRow) -> Result<(), RowError> {
         let key = [KEY_ANSWERS, &row.key].concat();
         tables.put_engine(&self.extent, &key, &row.value)
     }

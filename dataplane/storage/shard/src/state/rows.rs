@@ -4,73 +4,50 @@
 //! - `local`: `shard u64 | area u8 | key` → value; area 0 belongs to the engine, 1 to the state
 //!   machine
 //!
-//! All values have checksums.
+//! All values in the file have checksums.
 
-use std::ops::Bound;
+use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use redb::{
-    Database, ReadOnlyTable, ReadTransaction, ReadableDatabase as _, ReadableTable,
-    WriteTransaction,
-};
 use tokio::time::Instant;
 
-use crate::checksum::{
-    Definition, SealedTable, Tag, insert_sealed, replace_sealed, unseal, value_len,
-};
 use crate::error::RowError;
 use crate::machine::{Rows, RowsMut, Scope, Visit};
 use crate::options::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 use crate::range::KeyRange;
 use crate::state::extent::{Area, Extent, LOCAL_PREFIX_LEN, SplitChild};
 use crate::state::position::Growth;
-
-pub(crate) const ROWS: Definition = Definition::new("rows");
-pub(crate) const LOCAL: Definition = Definition::new("local");
-
-type ReadTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
-
-/// What a changed row costs in a checkpoint in addition to its bytes, because its page has to be
-/// written.
-const ROW_COST: usize = 512;
+use crate::state::table::{Span, Table, Version};
 
 /// How long a reader may scan. An open read transaction keeps old pages in use.
 pub(crate) const READ_TIME_MAX: Duration = Duration::from_secs(10);
-/// After how many rows the time is checked again.
-const ROWS_PER_CLOCK: usize = 256;
 
 /// The rows of a shard at the moment when the view was taken.
 pub(crate) struct View {
     extent: Extent,
-    pub(super) rows: ReadTable,
-    local: ReadTable,
+    pub(super) version: Arc<Version>,
     /// When a scan fails because it takes too long.
     pub(super) until: Option<Instant>,
 }
 
 impl View {
-    /// The rows as of the last commit.
-    pub(crate) fn now(database: &Database, extent: Extent) -> Result<Self, RowError> {
-        Self::at(&database.begin_read().map_err(RowError::storage)?, extent)
-    }
-
-    pub(super) fn at(txn: &ReadTransaction, extent: Extent) -> Result<Self, RowError> {
-        let rows = txn.open_table(ROWS).map_err(RowError::storage)?;
-        let local = txn.open_table(LOCAL).map_err(RowError::storage)?;
-        Ok(Self {
+    /// A view whose scans may take any time.
+    pub(crate) const fn new(version: Arc<Version>, extent: Extent) -> Self {
+        Self {
             extent,
-            rows,
-            local,
+            version,
             until: None,
-        })
+        }
     }
 
-    /// The rows as of the last commit. Scans may take [`READ_TIME_MAX`].
-    pub(crate) fn reading(database: &Database, extent: Extent) -> Result<Self, RowError> {
-        let mut view = Self::now(database, extent)?;
-        view.until = Some(Instant::now() + READ_TIME_MAX);
-        Ok(view)
+    /// A view whose scans may take [`READ_TIME_MAX`].
+    pub(crate) fn reading(version: Arc<Version>, extent: Extent) -> Self {
+        Self {
+            until: Some(Instant::now() + READ_TIME_MAX),
+            ..Self::new(version, extent)
+        }
     }
 
     pub(super) const fn extent(&self) -> &Extent {
@@ -78,7 +55,7 @@ impl View {
     }
 
     pub(super) fn get_engine(&self, key: &[u8]) -> Result<Option<Bytes>, RowError> {
-        get_local(&self.local, &self.extent, Area::Engine, key)
+        get_local(&self.version, &self.extent, Area::Engine, key)
     }
 
     pub(crate) fn scan_area(
@@ -88,14 +65,8 @@ impl View {
         until: &[u8],
         visit: &mut Visit<'_>,
     ) -> Result<(), RowError> {
-        scan_local(
-            &self.local,
-            &self.extent,
-            area,
-            (from, until),
-            self.until,
-            visit,
-        )
+        let (version, extent) = (&self.version, &self.extent);
+        scan_local(version, extent, area, (from, until), self.until, visit)
     }
 }
 
@@ -106,15 +77,16 @@ impl Rows for View {
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, RowError> {
         self.extent.check_key(key)?;
-        get(&self.rows, Tag::Rows, key)
+        self.version.rows.get(key)
     }
 
     fn scan(&self, from: &[u8], until: &[u8], visit: &mut Visit<'_>) -> Result<(), RowError> {
-        scan_rows(&self.rows, &self.extent, (from, until), self.until, visit)
+        let span = self.extent.range.clamp(from, until);
+        self.version.rows.scan(span, self.until, visit)
     }
 
     fn get_local(&self, key: &[u8]) -> Result<Option<Bytes>, RowError> {
-        get_local(&self.local, &self.extent, Area::Machine, key)
+        get_local(&self.version, &self.extent, Area::Machine, key)
     }
 
     fn scan_local(&self, from: &[u8], until: &[u8], visit: &mut Visit<'_>) -> Result<(), RowError> {
@@ -122,37 +94,32 @@ impl Rows for View {
     }
 }
 
-/// The tables of a state file in a write transaction.
-pub(super) struct Tables<'txn> {
-    rows: SealedTable<'txn>,
-    local: SealedTable<'txn>,
-    /// Approximate cost of the changes in the next checkpoint.
-    pub(super) touched_bytes: usize,
+/// The tables of a state file while they are changed. Readers see all of the changes at once, afterwards.
+pub(super) struct Tables {
+    pub(super) version: Version,
+    /// How often a row was set or deleted.
+    pub(super) changes: usize,
+    /// Bytes of the log entries that were applied.
+    pub(super) log_bytes: usize,
     /// The changes in size since this value was last taken.
     pub(super) growth: Growth,
-    /// Groups that were created by splits in this transaction.
+    /// Groups that were created by splits.
     pub(super) children: Vec<SplitChild>,
 }
 
-impl<'txn> Tables<'txn> {
-    pub(super) fn open(txn: &'txn WriteTransaction) -> Result<Self, RowError> {
-        let rows = txn.open_table(ROWS).map_err(RowError::storage)?;
-        let local = txn.open_table(LOCAL).map_err(RowError::storage)?;
-        Ok(Self {
-            rows,
-            local,
-            touched_bytes: 0,
+impl Tables {
+    pub(super) fn new(version: Version) -> Self {
+        Self {
+            version,
+            changes: 0,
+            log_bytes: 0,
             growth: Growth::default(),
             children: Vec::new(),
-        })
+        }
     }
 
     /// The rows of a shard, which can be changed within `scope`.
-    pub(super) const fn of<'t>(
-        &'t mut self,
-        extent: &'t Extent,
-        scope: Scope,
-    ) -> WritableRows<'t, 'txn> {
+    pub(super) const fn of<'t>(&'t mut self, extent: &'t Extent, scope: Scope) -> WritableRows<'t> {
         WritableRows {
             tables: self,
             extent,
@@ -170,9 +137,7 @@ impl<'txn> Tables<'txn> {
     }
 
     pub(super) fn delete_engine(&mut self, extent: &Extent, key: &[u8]) -> Result<(), RowError> {
-        let key = extent.local_key(Area::Engine, key);
-        let removed = self.local.remove(key.as_slice());
-        removed.map(drop).map_err(RowError::storage)
+        self.set_local(extent, Area::Engine, key, None).map(drop)
     }
 
     pub(super) fn put_area(
@@ -184,9 +149,20 @@ impl<'txn> Tables<'txn> {
     ) -> Result<(), RowError> {
         check_len(key.len(), KEY_BYTES_MAX)?;
         check_len(value.len(), VALUE_BYTES_MAX)?;
-        self.touched_bytes += ROW_COST + key.len() + value.len();
+        self.set_local(extent, area, key, Some(value)).map(drop)
+    }
+
+    /// Returns whether the row existed.
+    fn set_local(
+        &mut self,
+        extent: &Extent,
+        area: Area,
+        key: &[u8],
+        value: Option<&[u8]>,
+    ) -> Result<bool, RowError> {
+        self.changes += 1;
         let key = extent.local_key(area, key);
-        insert_sealed(&mut self.local, Tag::Local, &key, &[value]).map_err(RowError::storage)
+        Ok(self.version.local.set(&key, value)?.is_some())
     }
 
     /// Copies the state machine's local rows to the new group of a split.
@@ -195,19 +171,12 @@ impl<'txn> Tables<'txn> {
         parent: &Extent,
         child: &Extent,
     ) -> Result<(), RowError> {
-        let mut rows = Vec::new();
-        let area = Area::Machine;
-        scan_local(
-            &self.local,
-            parent,
-            area,
-            (&[], &[]),
-            None,
-            &mut |key, value| {
-                rows.push((key.to_vec(), value.to_vec()));
-                std::ops::ControlFlow::Continue(())
-            },
-        )?;
+        let (mut rows, area) = (Vec::new(), Area::Machine);
+        let collect = &mut |key: &[u8], value: &[u8]| {
+            rows.push((key.to_vec(), value.to_vec()));
+            ControlFlow::Continue(())
+        };
+        scan_local(&self.version, parent, area, (&[], &[]), None, collect)?;
         rows.iter()
             .try_for_each(|(key, value)| self.put_area(child, area, key, value))
     }
@@ -221,28 +190,28 @@ impl<'txn> Tables<'txn> {
         kept: &[u8],
         count: usize,
     ) -> Result<bool, RowError> {
+        let Version { rows, local } = &mut self.version;
         let mut left = count;
         for range in ranges {
-            let (from, until) = range.clamp(&[], &[]);
-            left -= remove_some(&mut self.rows, from, until, left, None)?;
+            left -= remove_some(rows, range.clamp(&[], &[]), left, None)?;
         }
         let kept = extent.local_key(Area::Engine, kept);
         for area in [Area::Machine, Area::Engine] {
             let (from, until) = (extent.local_key(area, &[]), extent.local_end(area));
-            left -= remove_some(&mut self.local, &from, Some(&until), left, Some(&kept))?;
+            left -= remove_some(local, (&from, Some(&until)), left, Some(&kept))?;
         }
         Ok(left == 0)
     }
 }
 
-/// The rows of a shard in a write transaction.
-pub(super) struct WritableRows<'t, 'txn> {
-    tables: &'t mut Tables<'txn>,
+/// The rows of a shard while they are changed.
+pub(super) struct WritableRows<'t> {
+    tables: &'t mut Tables,
     extent: &'t Extent,
     scope: Scope,
 }
 
-impl WritableRows<'_, '_> {
+impl WritableRows<'_> {
     fn check_write(&self, key: &[u8]) -> Result<(), RowError> {
         check_len(key.len(), KEY_BYTES_MAX)?;
         self.extent.check_key(key)?;
@@ -253,56 +222,50 @@ impl WritableRows<'_, '_> {
             Scope::Tenant(_) | Scope::Group => Ok(()),
         }
     }
+
+    /// Returns whether the row existed.
+    fn set(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<bool, RowError> {
+        self.check_write(key)?;
+        self.tables.changes += 1;
+        let before = self.tables.version.rows.set(key, value)?;
+        self.tables.growth.note(key, before, value.map(<[u8]>::len));
+        Ok(before.is_some())
+    }
 }
 
-impl Rows for WritableRows<'_, '_> {
+impl Rows for WritableRows<'_> {
     fn covers(&self, key: &[u8]) -> bool {
         self.extent.check_key(key).is_ok()
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, RowError> {
         self.extent.check_key(key)?;
-        get(&self.tables.rows, Tag::Rows, key)
+        self.tables.version.rows.get(key)
     }
 
     fn scan(&self, from: &[u8], until: &[u8], visit: &mut Visit<'_>) -> Result<(), RowError> {
-        scan_rows(&self.tables.rows, self.extent, (from, until), None, visit)
+        let span = self.extent.range.clamp(from, until);
+        self.tables.version.rows.scan(span, None, visit)
     }
 
     fn get_local(&self, key: &[u8]) -> Result<Option<Bytes>, RowError> {
-        get_local(&self.tables.local, self.extent, Area::Machine, key)
+        get_local(&self.tables.version, self.extent, Area::Machine, key)
     }
 
     fn scan_local(&self, from: &[u8], until: &[u8], visit: &mut Visit<'_>) -> Result<(), RowError> {
-        scan_local(
-            &self.tables.local,
-            self.extent,
-            Area::Machine,
-            (from, until),
-            None,
-            visit,
-        )
+        let (version, area) = (&self.tables.version, Area::Machine);
+        scan_local(version, self.extent, area, (from, until), None, visit)
     }
 }
 
-impl RowsMut for WritableRows<'_, '_> {
+impl RowsMut for WritableRows<'_> {
     fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError> {
-        self.check_write(key)?;
         check_len(value.len(), VALUE_BYTES_MAX)?;
-        self.tables.touched_bytes += ROW_COST + key.len() + value.len();
-        let before = replace_sealed(&mut self.tables.rows, Tag::Rows, key, &[value]);
-        let before = before.map_err(RowError::storage)?;
-        self.tables.growth.note(key, before, Some(value.len()));
-        Ok(())
+        self.set(key, Some(value)).map(drop)
     }
 
     fn delete(&mut self, key: &[u8]) -> Result<bool, RowError> {
-        self.check_write(key)?;
-        self.tables.touched_bytes += ROW_COST + key.len();
-        let before = self.tables.rows.remove(key).map_err(RowError::storage)?;
-        let before = before.map(|before| value_len(before.value()));
-        self.tables.growth.note(key, before, None);
-        Ok(before.is_some())
+        self.set(key, None)
     }
 
     fn put_local(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError> {
@@ -310,10 +273,7 @@ impl RowsMut for WritableRows<'_, '_> {
     }
 
     fn delete_local(&mut self, key: &[u8]) -> Result<bool, RowError> {
-        self.tables.touched_bytes += ROW_COST + key.len();
-        let key = self.extent.local_key(Area::Machine, key);
-        let removed = self.tables.local.remove(key.as_slice());
-        Ok(removed.map_err(RowError::storage)?.is_some())
+        self.tables.set_local(self.extent, Area::Machine, key, None)
     }
 }
 
@@ -324,40 +284,17 @@ const fn check_len(bytes: usize, limit_bytes: usize) -> Result<(), RowError> {
     Ok(())
 }
 
-fn get(
-    table: &impl ReadableTable<&'static [u8], &'static [u8]>,
-    tag: Tag,
-    key: &[u8],
-) -> Result<Option<Bytes>, RowError> {
-    let Some(guard) = table.get(key).map_err(RowError::storage)? else {
-        return Ok(None);
-    };
-    let value = unseal(tag, key, guard.value()).ok_or_else(|| damaged(tag))?;
-    Ok(Some(Bytes::copy_from_slice(value)))
-}
-
 pub(super) fn get_local(
-    table: &impl ReadableTable<&'static [u8], &'static [u8]>,
+    version: &Version,
     extent: &Extent,
     area: Area,
     key: &[u8],
 ) -> Result<Option<Bytes>, RowError> {
-    get(table, Tag::Local, &extent.local_key(area, key))
-}
-
-pub(super) fn scan_rows(
-    table: &impl ReadableTable<&'static [u8], &'static [u8]>,
-    extent: &Extent,
-    (from, until): (&[u8], &[u8]),
-    give_up_at: Option<Instant>,
-    visit: &mut Visit<'_>,
-) -> Result<(), RowError> {
-    let (from, until) = extent.range.clamp(from, until);
-    scan(table, Tag::Rows, (from, until), give_up_at, visit)
+    version.local.get(&extent.local_key(area, key))
 }
 
 fn scan_local(
-    table: &impl ReadableTable<&'static [u8], &'static [u8]>,
+    version: &Version,
     extent: &Extent,
     area: Area,
     (from, until): (&[u8], &[u8]),
@@ -370,79 +307,24 @@ fn scan_local(
     } else {
         extent.local_key(area, until)
     };
-    let bounds = (from.as_slice(), Some(until.as_slice()));
-    scan(table, Tag::Local, bounds, give_up_at, &mut |key, value| {
+    let span = (from.as_slice(), Some(until.as_slice()));
+    version.local.scan(span, give_up_at, &mut |key, value| {
         visit(key.get(LOCAL_PREFIX_LEN..).unwrap_or_default(), value)
     })
 }
 
-fn scan(
-    table: &impl ReadableTable<&'static [u8], &'static [u8]>,
-    tag: Tag,
-    (from, until): (&[u8], Option<&[u8]>),
-    give_up_at: Option<Instant>,
-    visit: &mut Visit<'_>,
-) -> Result<(), RowError> {
-    let Some(bounds) = bounds(from, until) else {
-        return Ok(());
-    };
-    let rows = table.range::<&[u8]>(bounds).map_err(RowError::storage)?;
-    for (i, row) in rows.enumerate() {
-        if i % ROWS_PER_CLOCK == 0 && give_up_at.is_some_and(|at| at <= Instant::now()) {
-            return Err(RowError::TooSlow);
-        }
-        let (key, value) = row.map_err(RowError::storage)?;
-        let value = unseal(tag, key.value(), value.value()).ok_or_else(|| damaged(tag))?;
-        if visit(key.value(), value).is_break() {
-            break;
-        }
-    }
-    Ok(())
-}
-
+/// Deletes up to `count` rows of a span, except `kept`. Returns their number.
 fn remove_some(
-    table: &mut SealedTable<'_>,
-    from: &[u8],
-    until: Option<&[u8]>,
+    table: &mut Table,
+    span: Span<'_>,
     count: usize,
     kept: Option<&[u8]>,
 ) -> Result<usize, RowError> {
-    let Some(bounds) = bounds(from, until) else {
-        return Ok(0);
-    };
-    let mut keys = Vec::new();
-    for row in table.range::<&[u8]>(bounds).map_err(RowError::storage)? {
-        if keys.len() == count {
-            break;
-        }
-        let key = row.map_err(RowError::storage)?.0;
-        if kept != Some(key.value()) {
-            keys.push(key.value().to_vec());
-        }
-    }
+    let mut keys = table.first_keys(span, count + 1)?;
+    keys.retain(|key| kept != Some(key));
+    keys.truncate(count);
     for key in &keys {
-        table.remove(key.as_slice()).map_err(RowError::storage)?;
+        table.set(key, None)?;
     }
     Ok(keys.len())
-}
-
-type Between<'a> = (Bound<&'a [u8]>, Bound<&'a [u8]>);
-
-/// `None` if the range is empty.
-fn bounds<'a>(from: &'a [u8], until: Option<&'a [u8]>) -> Option<Between<'a>> {
-    match until {
-        Some(until) if until <= from => None,
-        Some(until) => Some((Bound::Included(from), Bound::Excluded(until))),
-        None => Some((Bound::Included(from), Bound::Unbounded)),
-    }
-}
-
-pub(super) const fn damaged(tag: Tag) -> RowError {
-    RowError::undecodable(match tag {
-        Tag::Rows => "row",
-        Tag::Local => "local row",
-        Tag::Entries => "log entry",
-        Tag::Meta => "log position",
-        Tag::LocalStore => "configuration row",
-    })
 }

@@ -1,11 +1,11 @@
-//! A stripe: a state file and its writer.
+//! A stripe: a state file and its writers.
 
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use openraft::storage::EntryResponder;
 use parking_lot::Mutex;
-use redb::Durability;
 use tokio::sync::{Notify, oneshot};
 
 use crate::database::SharedDatabase;
@@ -13,16 +13,19 @@ use crate::disk::Storage;
 use crate::error::{OpenError, RowError};
 use crate::fence::Fence;
 use crate::machine::StateMachine;
+use crate::raft_types::Types;
 use crate::range::ShardId;
-use crate::state::applier::Applier;
-use crate::state::checkpoint::make_durable;
+use crate::state::applier::{Applier, apply, is_light};
+use crate::state::checkpoint::CheckpointWriter;
 use crate::state::extent::{Extent, SplitChild};
 use crate::state::extents::stored_extents;
+use crate::state::file::{CheckpointPolicy, StateFile, make_tables};
 use crate::state::group::Group;
 use crate::state::install::{InstallMark, Installing};
-use crate::state::jobs::{CheckpointPolicy, Job, ResultSender, StripeState};
-use crate::state::rows::{LOCAL, ROWS};
+use crate::state::jobs::{Job, ResultSender, StripeState};
+use crate::state::rows::View;
 use crate::state::snapshot_file::{SnapshotFile, SnapshotWriter};
+use crate::state::table::Version;
 use crate::workers::{WorkQueue, Worker, Workers};
 
 /// A state file. Cheap to clone.
@@ -31,7 +34,9 @@ pub(crate) struct Stripe {
     shared: Arc<StripeState>,
     /// Its length is limited, because each group sends one job at a time.
     queue: WorkQueue<Job>,
-    worker: Arc<Worker>,
+    checkpoint_queue: WorkQueue<()>,
+    /// The applier and the writer of checkpoints.
+    writers: Arc<[Worker; 2]>,
 }
 
 impl std::fmt::Debug for Stripe {
@@ -41,7 +46,7 @@ impl std::fmt::Debug for Stripe {
 }
 
 impl Stripe {
-    /// Opens a state file, creates it if necessary, and starts its writer. Blocks.
+    /// Opens a state file, creates it if necessary, and starts its writers. Blocks.
     pub(crate) fn open(
         storage: &Storage,
         path: &Path,
@@ -52,35 +57,65 @@ impl Stripe {
         checkpointed: Arc<Notify>,
     ) -> Result<Self, OpenError> {
         let database = SharedDatabase::open(storage, path, cache_bytes, make_tables)?;
-        let shared = Arc::new(StripeState {
+        let (queue, checkpoint_queue) = (WorkQueue::new(workers), WorkQueue::new(workers));
+        let wakeups = checkpoint_queue.clone();
+        let file = Arc::new(StateFile::new(
             database,
+            policy,
+            fence,
+            wakeups,
+            checkpointed,
+        )?);
+        let shared = Arc::new(StripeState {
+            file: Arc::clone(&file),
             storage: storage.clone(),
             folder: path.parent().unwrap_or_else(|| Path::new("")).to_owned(),
             workers,
-            fence,
-            groups: Mutex::default(),
             children: Mutex::default(),
-            checkpointed,
         });
-        let applier = Applier::new(Arc::clone(&shared), policy);
-        let queue = WorkQueue::new(workers);
-        let worker = queue
-            .start("tessera-state", storage, applier)
-            .map_err(|source| OpenError::io(path, source))?;
+        let failed = |source| OpenError::io(path, source);
+        let applier = queue.start("tessera-state", storage, Applier::new(Arc::clone(&shared)));
+        let applier = applier.map_err(failed)?;
+        let checkpoint_writer = checkpoint_queue
+            .start("tessera-checkpt", storage, CheckpointWriter(file))
+            .inspect_err(|_| queue.begin_close())
+            .map_err(failed)?;
         Ok(Self {
             shared,
             queue,
-            worker: Arc::new(worker),
+            checkpoint_queue,
+            writers: Arc::new([applier, checkpoint_writer]),
         })
     }
 
-    pub(crate) fn database(&self) -> &SharedDatabase {
-        &self.shared.database
+    /// The rows with everything that was applied. `None` when the file is closed.
+    pub(super) fn current(&self) -> Option<Arc<Version>> {
+        self.shared.file.current()
+    }
+
+    /// Applies committed entries of a group, and answers their proposals.
+    pub(super) async fn apply(
+        &self,
+        group: &Arc<Group>,
+        entries: Vec<EntryResponder<Types>>,
+    ) -> io::Result<()> {
+        if is_light(group, &entries)
+            && let Some(lock) = self.shared.file.try_lock()
+        {
+            return apply(&self.shared, lock, group, entries).map_err(io::Error::other);
+        }
+        let group = Arc::clone(group);
+        self.ask(|done| Job::Apply {
+            group,
+            entries,
+            done,
+        })
+        .await
     }
 
     /// Bytes of all rows in the file; `None` while those of a group are unknown.
     pub(crate) fn row_bytes(&self) -> Option<u64> {
-        let groups = self.shared.groups.lock();
+        let groups = self.shared.file.groups.lock();
         groups.iter().map(|group| group.live_bytes()).sum()
     }
 
@@ -91,18 +126,21 @@ impl Stripe {
         extent: Extent,
         machine: Arc<dyn StateMachine>,
     ) -> Result<Arc<Group>, OpenError> {
-        let txn = self.shared.begin_read()?;
-        let mut group = Arc::new(Group::load(extent, Arc::clone(&machine), Arc::clone(&txn))?);
-        match InstallMark::find(&group, &txn)? {
-            None => group.open_machine(&txn)?,
+        let file = &self.shared.file;
+        let view = View::new(file.current_open()?, extent);
+        let mut group = Arc::new(Group::load(&view, Arc::clone(&machine))?);
+        match InstallMark::find(&view)? {
+            None => group
+                .machine
+                .opened(&View::new(view.version, group.extent()))?,
             Some(mark) => {
-                drop(txn);
+                drop(view);
                 self.finish_install(&group, mark)?;
-                let txn = self.shared.begin_read()?;
-                group = Arc::new(Group::load(group.extent(), machine, txn)?);
+                let view = View::new(file.current_open()?, group.extent());
+                group = Arc::new(Group::load(&view, machine)?);
             }
         }
-        self.shared.groups.lock().push(Arc::clone(&group));
+        file.groups.lock().push(Arc::clone(&group));
         Ok(group)
     }
 
@@ -114,9 +152,8 @@ impl Stripe {
             .ok_or(OpenError::InterruptedInstall { shard })?;
         let others = self.shared.other_ranges(shard);
         let mut installing = Installing::new(Arc::clone(group), mark.meta, snapshot_file, &others)?;
-        let database = self.shared.database.get_open()?;
-        while !installing.step(&database)? {}
-        installing.adopt(&database)?;
+        while !installing.step(&self.shared.file)? {}
+        installing.adopt(&self.shared.file)?;
         let removed = installing.into_file().remove(storage);
         removed.map_err(|source| OpenError::io(path, source))
     }
@@ -129,13 +166,14 @@ impl Stripe {
     /// The extents that are stored in the file: those of groups that were split, created by a
     /// split, or replaced by a snapshot. Blocks.
     pub(crate) fn stored_extents(&self) -> Result<Vec<Extent>, RowError> {
-        stored_extents(&*self.shared.begin_read()?)
+        stored_extents(&*self.shared.file.current_open()?)
     }
 
     /// Removes a group and deletes its rows, except those that other groups own. Durable when this
     /// returns.
     pub(crate) async fn clear(&self, extent: Extent) -> io::Result<()> {
         self.shared
+            .file
             .groups
             .lock()
             .retain(|group| group.shard() != extent.shard);
@@ -163,8 +201,8 @@ impl Stripe {
         self.shared.workers
     }
 
-    /// Sends a job to the writer, and waits for the answer.
-    pub(super) async fn ask<T>(&self, job: impl FnOnce(ResultSender<T>) -> Job) -> io::Result<T> {
+    /// Sends a job to the applier, and waits for the answer.
+    pub(super) async fn ask(&self, job: impl FnOnce(ResultSender) -> Job) -> io::Result<()> {
         let (done, answer) = oneshot::channel();
         self.push(job(done));
         answer
@@ -178,33 +216,21 @@ impl Stripe {
         }
     }
 
-    /// Accepts nothing more. The writer does what is queued, makes a checkpoint and ends.
+    /// Accepts nothing more. The writers do what is queued, make a checkpoint and end.
     pub(crate) fn begin_close(&self) {
         self.queue.begin_close();
+        self.checkpoint_queue.begin_close();
     }
 
-    /// Does what is queued, makes a checkpoint, ends the writer and closes the file.
+    /// Does what is queued, makes a checkpoint, ends the writers and closes the file.
     pub(crate) async fn close(&self) {
         self.begin_close();
-        if let Err(panicked) = self.worker.join().await {
-            self.shared
-                .fence
-                .trip("ending the state's writer", &panicked);
+        let file = &self.shared.file;
+        for writer in &*self.writers {
+            if let Err(panicked) = writer.join().await {
+                file.fence.trip("ending the state's writer", &panicked);
+            }
         }
-        for group in self.shared.groups.lock().drain(..) {
-            group.checkpoint.lock().take();
-        }
-        self.shared.database.close();
+        file.close();
     }
-}
-
-fn make_tables(database: &SharedDatabase) -> Result<(), RowError> {
-    let database = database.get_open()?;
-    let mut txn = database.begin_write().map_err(RowError::storage)?;
-    txn.set_durability(Durability::None)
-        .map_err(RowError::storage)?;
-    txn.open_table(ROWS).map_err(RowError::storage)?;
-    txn.open_table(LOCAL).map_err(RowError::storage)?;
-    txn.commit().map_err(RowError::storage)?;
-    make_durable(&database)
 }

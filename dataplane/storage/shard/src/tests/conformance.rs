@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 use super::kit::Counters;
 use crate::disk::Storage;
 use crate::fence::Fence;
-use crate::log::{GroupLog, LogHandle, NodeLog};
+use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
 use crate::raft_types::Types;
 use crate::range::{StoreKind, initial_ranges};
 use crate::state::{CheckpointPolicy, Extent, StateHandle, Stripe};
@@ -39,8 +39,8 @@ impl StoreBuilder<Types, LogHandle, StateHandle, Guard> for Builder {
         let fence = Fence::new();
         let log = NodeLog::open(
             &Storage::files(),
-            &folder.path().join("log"),
-            1 << 20,
+            folder.path(),
+            LogOptions::with_bytes(1 << 20),
             Workers::Threads,
             fence.clone(),
         )

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::kit::{Counters, ECHO, add, copy_folder, key_of, open, options, tenant};
 use crate::disk::Storage;
 use crate::fence::Fence;
-use crate::log::NodeLog;
+use crate::log::{LogOptions, NodeLog};
 use crate::{Engine, OpenError, ReadError, RowError, Scope, StoreKind, Workers};
 
 /// A value and a command that can be found in a file.
@@ -121,8 +121,8 @@ async fn a_flipped_bit_in_a_log_entry_stops_the_replay() {
     let path = damaged.join("log.redb");
     let log = NodeLog::open(
         &Storage::files(),
-        &path,
-        1 << 20,
+        &damaged,
+        LogOptions::with_bytes(1 << 20),
         Workers::Threads,
         Fence::new(),
     )

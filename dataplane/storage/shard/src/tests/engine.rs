@@ -224,13 +224,13 @@ async fn a_folder_is_refused_to_other_nodes_other_clusters_and_old_incarnations(
         Engine::open(other),
         Err(OpenError::Foreign { .. })
     ));
-    std::fs::write(temp.path().join("format"), "tessera shard storage 5\n").unwrap();
+    std::fs::write(temp.path().join("format"), "tessera shard storage 6\n").unwrap();
     let newer = Engine::open(options(temp.path(), 6));
     assert!(matches!(
         newer,
         Err(OpenError::NewerFormat {
-            found: 5,
-            supported: 4,
+            found: 6,
+            supported: 5,
             ..
         })
     ));

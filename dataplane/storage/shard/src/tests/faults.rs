@@ -14,11 +14,10 @@ use super::disk::TestDisk;
 use super::kit::{Counters, FOREIGN, PANIC, add, count, open_on, open_store, options, tenant};
 use crate::disk::Storage;
 use crate::fence::Fence;
-use crate::log::{GroupLog, LogHandle, NodeLog};
+use crate::folder::JOURNAL_FILE;
+use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
 use crate::raft_types::{Types, Vote};
 use crate::{Engine, ProposeError, ReadError, Scope, ShardId, Store, Workers};
-
-const LOG: &str = "log.redb";
 
 async fn open_in(disk: &TestDisk, folder: &std::path::Path) -> (Engine, Store<Counters>) {
     let engine = open_on(options(folder, 1), disk).unwrap();
@@ -31,7 +30,7 @@ async fn a_proposal_is_answered_only_after_its_entry_is_synced() {
     let (temp, disk) = (tempfile::tempdir().unwrap(), TestDisk::new());
     let (engine, store) = open_in(&disk, temp.path()).await;
     for _ in 0..20 {
-        let before = disk.syncs(LOG);
+        let before = disk.syncs(JOURNAL_FILE);
         disk.hold("log");
         let mut proposal = Box::pin(add(&store, tenant(1), b"a"));
         assert!(poll!(&mut proposal).is_pending());
@@ -48,7 +47,7 @@ async fn a_proposal_is_answered_only_after_its_entry_is_synced() {
             applied + 1,
             "not even applied before the sync"
         );
-        assert!(disk.syncs(LOG) > before);
+        assert!(disk.syncs(JOURNAL_FILE) > before);
     }
     engine.shutdown().await;
 }
@@ -56,9 +55,16 @@ async fn a_proposal_is_answered_only_after_its_entry_is_synced() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_vote_is_answered_only_after_it_and_all_earlier_appends_are_synced() {
     let (temp, disk) = (tempfile::tempdir().unwrap(), TestDisk::new());
-    let path = temp.path().join(LOG);
+    let options = LogOptions::with_bytes(1 << 20);
     let storage = Storage::Other(Arc::new(disk.clone()));
-    let log = NodeLog::open(&storage, &path, 1 << 20, Workers::Threads, Fence::new()).unwrap();
+    let log = NodeLog::open(
+        &storage,
+        temp.path(),
+        options,
+        Workers::Threads,
+        Fence::new(),
+    )
+    .unwrap();
     let group = GroupLog::load(&log, ShardId::from_u64(1)).unwrap();
     let (mut handle, mut voter) = (LogHandle(Arc::clone(&group)), LogHandle(group));
     disk.hold("log");
@@ -122,7 +128,7 @@ async fn commands_that_are_submitted_during_a_sync_share_the_next_one() {
         .submit(Scope::Group, Bytes::new())
         .unwrap();
     disk.until_held().await;
-    let before = disk.syncs(LOG);
+    let before = disk.syncs(JOURNAL_FILE);
     // 400 commands of 100 tenants in four groups.
     let names = (0..400u16).zip((0..100u8).cycle());
     let names = names.map(|(i, number)| (tenant(number * 2), i.to_le_bytes()));
@@ -142,7 +148,7 @@ async fn commands_that_are_submitted_during_a_sync_share_the_next_one() {
             .into_iter()
             .all(|answer| answer.is_ok())
     );
-    let syncs = disk.syncs(LOG) - before;
+    let syncs = disk.syncs(JOURNAL_FILE) - before;
     assert!(syncs <= 40, "{syncs} syncs for 401 commands");
     engine.shutdown().await;
 }
@@ -203,11 +209,7 @@ async fn a_failed_sync_of_the_state_fences_the_running_node() {
         .unwrap()
         .clone()
         .unwrap();
-    // Applying syncs too, if the file has to grow for the command.
-    assert!(
-        ["applying", "committing state"].contains(&cause.during),
-        "{cause}"
-    );
+    assert_eq!(cause.during, "committing state");
     engine.shutdown().await;
 }
 

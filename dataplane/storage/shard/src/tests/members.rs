@@ -456,13 +456,13 @@ fn a_read_fails_while_a_snapshot_replaces_the_rows() {
         cluster.add(1, 7, b"a").await;
         let shard = cluster.shard(1, 7).await;
         let state = &shard.replica().state;
-        assert!(state.view(View::now).is_ok());
+        assert!(state.view(View::new).is_ok());
         let looked = |steps: &[bool]| {
-            let view = state.view(|database, extent| {
+            let view = state.view(|version, extent| {
                 for is_installing in steps {
                     state.group.set_installing(*is_installing);
                 }
-                View::now(database, extent)
+                View::new(version, extent)
             });
             view.map(drop)
         };
@@ -471,7 +471,7 @@ fn a_read_fails_while_a_snapshot_replaces_the_rows() {
         state.group.set_installing(false);
         let meanwhile = looked(&[true, false]);
         assert_eq!(meanwhile, Err(ReadError::Installing), "it began and ended");
-        assert!(state.view(View::now).is_ok());
+        assert!(state.view(View::new).is_ok());
         cluster.end().await;
     });
 }

@@ -9,11 +9,11 @@ use tessera_tenancy::NodeId;
 
 use crate::checksum::{Tag, insert_sealed};
 use crate::error::RowError;
+use crate::log::archive::remove_entries;
 use crate::log::group::{GroupLog, REPLAY_ENTRIES};
 use crate::log::rows::{
     ENTRIES, META, MetaKind, encode_log_id, encode_vote, insert_entry, meta_key,
 };
-use crate::log::writer::remove_entries;
 use crate::raft_types::{Entry, LogId, Membership, Vote, log_id};
 use crate::range::ShardId;
 
@@ -79,7 +79,7 @@ impl GroupLog {
         let mut from = applied.map_or(0, |id| id.index + 1).max(first);
         while from < end {
             let until = end.min(from + REPLAY_ENTRIES);
-            self.read_disk(from..until)?
+            self.read_archive(from..until)?
                 .into_iter()
                 .for_each(&mut visit);
             from = until;

@@ -1,76 +1,57 @@
 //! Reads checksums of log entries, to compare replicas.
 
-use std::ops::Range;
+use redb::ReadableDatabase as _;
 
-use redb::{ReadTransaction, ReadableDatabase as _};
-
-use crate::checksum::{Tag, unseal};
 use crate::error::{ReadError, RowError};
 use crate::log::group::GroupLog;
 use crate::log::position::{LogChecksum, LogPosition};
-use crate::log::rows::{ENTRIES, decode_entry, entry_key};
+use crate::log::rows::encode_entry;
+use crate::raft_types::Entry;
 
 /// How many entries one call reads at most.
 pub(crate) const CHECKSUMS_MAX: u64 = 4096;
 
-const MISSING: RowError = RowError::undecodable("log: an entry is missing");
-
 impl GroupLog {
     /// The entries `from..=upto` that are on disk and not purged, at most [`CHECKSUMS_MAX`]. Each
-    /// one is verified. Blocks.
+    /// archived one is verified. Blocks.
     pub(crate) fn checksums(&self, from: u64, upto: u64) -> Result<Vec<LogChecksum>, ReadError> {
-        let (range, txn) = self.durable(from, upto)?;
-        if range.is_empty() {
-            return Ok(Vec::new());
-        }
-        let table = txn.open_table(ENTRIES).map_err(RowError::storage)?;
-        let (from, until) = (
-            entry_key(self.shard, range.start),
-            entry_key(self.shard, range.end),
-        );
-        let rows = table
-            .range(from.as_slice()..until.as_slice())
-            .map_err(RowError::storage)?;
-        let mut checksums = Vec::new();
-        for (row, expected) in rows.zip(range.clone()) {
-            let (key, value) = row.map_err(RowError::storage)?;
-            let checksum = checksum(key.value(), value.value())?;
-            if checksum.position.index != expected {
-                return Err(MISSING.into());
-            }
-            checksums.push(checksum);
-        }
-        let count = u64::try_from(checksums.len()).unwrap_or(u64::MAX);
-        if count == range.end - range.start {
-            Ok(checksums)
-        } else {
-            Err(MISSING.into())
-        }
-    }
-
-    /// The part of `from..=upto` that is on disk, and a read transaction. Both are taken under one
-    /// lock, so that no entry is purged or truncated in between.
-    fn durable(&self, from: u64, upto: u64) -> Result<(Range<u64>, ReadTransaction), ReadError> {
         let database = self.node_log.database().get().ok_or(ReadError::Closed)?;
+        // The transaction begins under the lock, so that no entry is purged or truncated in between.
         let state = self.memory.lock();
         let from = from.max(state.first);
         let end = state.durable.map_or(0, |durable| durable.min(upto) + 1);
+        let end = end.min(from.saturating_add(CHECKSUMS_MAX));
+        let archived_end = end.min(state.archived.map_or(0, |last| last + 1)).max(from);
+        let (_, newest) = state.plan_read(archived_end, end);
         let txn = database.begin_read().map_err(RowError::storage)?;
-        Ok((from..end.min(from.saturating_add(CHECKSUMS_MAX)), txn))
+        drop(state);
+        let mut checksums = Vec::new();
+        for index in from..archived_end {
+            for entry in self.read_archive_at(&txn, index..index + 1)? {
+                checksums.push(checksum(&entry)?);
+            }
+        }
+        for entry in &newest {
+            checksums.push(checksum(entry)?);
+        }
+        Ok(checksums)
     }
 }
 
-fn checksum(key: &[u8], stored: &[u8]) -> Result<LogChecksum, RowError> {
-    let entry = decode_entry(key, stored)?;
-    let value = unseal(Tag::Entries, key, stored).unwrap_or_default();
+fn checksum(entry: &Entry) -> Result<LogChecksum, RowError> {
+    let mut hasher = crc32fast::Hasher::new();
+    encode_entry(entry, |parts| {
+        parts.iter().for_each(|part| hasher.update(part));
+    })?;
     Ok(LogChecksum {
         position: LogPosition::of(entry.log_id),
-        checksum: crc32fast::hash(value),
+        checksum: hasher.finalize(),
     })
 }
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
     use std::path::Path;
 
     use openraft::EntryPayload;
@@ -81,15 +62,17 @@ mod tests {
     use crate::Workers;
     use crate::disk::Storage;
     use crate::fence::Fence;
-    use crate::log::{LogHandle, NodeLog};
-    use crate::raft_types::{Entry, Types, log_id};
+    use crate::log::rows::{ENTRIES, entry_key};
+    use crate::log::{LogHandle, LogOptions, NodeLog};
+    use crate::raft_types::{Types, log_id};
     use crate::range::{ShardId, StoreKind};
 
+    const MISSING: RowError = RowError::undecodable("log: an entry is missing");
     const SHARD: ShardId = ShardId::initial(StoreKind::Inbox, 0);
 
     fn open(folder: &Path) -> (NodeLog, LogHandle) {
-        let (files, path) = (Storage::files(), folder.join("log.redb"));
-        let log = NodeLog::open(&files, &path, 1 << 20, Workers::Threads, Fence::new()).unwrap();
+        let (files, options) = (Storage::files(), LogOptions::with_bytes(1 << 20));
+        let log = NodeLog::open(&files, folder, options, Workers::Threads, Fence::new()).unwrap();
         let group = LogHandle(GroupLog::load(&log, SHARD).unwrap());
         (log, group)
     }
@@ -145,6 +128,8 @@ mod tests {
         let temp = tempfile::tempdir().unwrap();
         let (log, mut group) = open(temp.path());
         append(&mut group, 0..5, true).await;
+        // This archives the entries.
+        log.write_meta(Vec::new()).await.unwrap();
         let change = |index, value: Option<&[u8]>| {
             let txn = log.database().get_open().unwrap().begin_write().unwrap();
             let mut table = txn.open_table(ENTRIES).unwrap();

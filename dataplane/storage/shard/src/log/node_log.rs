@@ -1,0 +1,180 @@
+//! The log of all groups of a node, as the rest of the engine uses it.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_tenancy::ClusterLevel;
+use tokio::sync::oneshot;
+
+use crate::database::SharedDatabase;
+use crate::disk::Storage;
+use crate::error::{OpenError, RowError};
+use crate::fence::Fence;
+use crate::folder::{ARCHIVE_FILE, JOURNAL_FILE};
+use crate::level::KnownLevel;
+use crate::log::archive::take_over_journal;
+use crate::log::journal::{self, Journal};
+use crate::log::op::{MetaChange, Op};
+use crate::log::writer::{Writer, WritingSince};
+use crate::options::EngineOptions;
+use crate::range::ShardId;
+use crate::runtime::Random;
+use crate::space::Capacity;
+use crate::workers::{WorkQueue, Worker, Workers};
+
+/// The journal takes at most one part in this many of [`Capacity::Bytes`].
+const CAPACITY_PART: u64 = 16;
+
+/// The options of a log.
+#[derive(Clone)]
+pub(crate) struct LogOptions {
+    pub(crate) cache_bytes: usize,
+    /// The size of the journal. As many bytes of entries may be kept in memory.
+    pub(crate) journal_bytes: usize,
+    pub(crate) level: KnownLevel,
+    pub(crate) random: Option<Random>,
+}
+
+impl LogOptions {
+    pub(crate) fn of(options: &EngineOptions) -> Self {
+        let allowed = match options.capacity {
+            Capacity::Measured => u64::MAX,
+            Capacity::Bytes(total) => total / CAPACITY_PART,
+        };
+        // With room for two checkpoints, the entries of a busy group are purged before they would be archived.
+        let wanted = options.checkpoint_bytes.saturating_mul(2);
+        Self {
+            cache_bytes: options.log_cache_bytes,
+            journal_bytes: wanted.min(usize::try_from(allowed).unwrap_or(usize::MAX)),
+            level: options.level.clone(),
+            random: options.environment.random.clone(),
+        }
+    }
+
+    /// For a log without an engine.
+    pub(crate) fn with_bytes(bytes: usize) -> Self {
+        Self {
+            cache_bytes: bytes,
+            journal_bytes: bytes,
+            level: KnownLevel::new(ClusterLevel::LATEST),
+            random: None,
+        }
+    }
+}
+
+/// The files of the log and their writer. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct NodeLog {
+    database: SharedDatabase,
+    fence: Fence,
+    workers: Workers,
+    /// Its length is limited by what all proposers together may have in flight.
+    queue: WorkQueue<Op>,
+    worker: Arc<Worker>,
+    writing_since: WritingSince,
+}
+
+impl std::fmt::Debug for NodeLog {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("NodeLog")
+    }
+}
+
+impl NodeLog {
+    /// Opens the log in a folder, creates it if necessary, and starts its writer. Then the archive has everything.
+    pub(crate) fn open(
+        storage: &Storage,
+        folder: &Path,
+        options: LogOptions,
+        workers: Workers,
+        fence: Fence,
+    ) -> Result<Self, OpenError> {
+        let (path, journal_path) = (&folder.join(ARCHIVE_FILE), folder.join(JOURNAL_FILE));
+        let mut nonce = 0;
+        let database = SharedDatabase::open(storage, path, options.cache_bytes, |database| {
+            let journal = journal::read_file(storage, &journal_path).map_err(RowError::storage)?;
+            let first_nonce = || {
+                options
+                    .random
+                    .as_ref()
+                    .map_or_else(rand::random, |random| random())
+            };
+            nonce = take_over_journal(&*database.get_open()?, &journal, first_nonce)?;
+            Ok(())
+        })?;
+        let journal = Journal::new(storage.clone(), journal_path, options.journal_bytes, nonce);
+        let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
+        let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());
+        let worker = queue
+            .start("tessera-log", storage, writer)
+            .map_err(|source| OpenError::io(path, source))?;
+        Ok(Self {
+            database,
+            fence,
+            workers,
+            queue,
+            worker: Arc::new(worker),
+            writing_since,
+        })
+    }
+
+    pub(crate) const fn database(&self) -> &SharedDatabase {
+        &self.database
+    }
+
+    pub(crate) const fn workers(&self) -> Workers {
+        self.workers
+    }
+
+    /// For how long the write in progress has lasted.
+    pub(crate) fn disk_wait(&self) -> Duration {
+        let since = *self.writing_since.lock();
+        since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    /// Queues an operation. If the log has failed or is closed, the operation gets an error.
+    pub(super) fn push(&self, op: Op) {
+        let is_urgent = !matches!(op, Op::Committed { .. });
+        if let Err(op) = self.queue.push(op, is_urgent) {
+            op.fail("the log is closed");
+        }
+    }
+
+    /// Writes rows of the meta table; `None` removes a row. Durable when this returns.
+    pub(crate) async fn write_meta(&self, rows: Vec<MetaChange>) -> io::Result<()> {
+        let (done, answer) = oneshot::channel();
+        self.push(Op::Meta { rows, done });
+        answer
+            .await
+            .unwrap_or_else(|_| Err(io::Error::other("the writer of the log has ended")))
+    }
+
+    /// Deletes everything of a group, and changes rows of the meta table in the same transaction.
+    /// Durable when this returns.
+    pub(crate) async fn delete_group(
+        &self,
+        shard: ShardId,
+        rows: Vec<MetaChange>,
+    ) -> io::Result<()> {
+        let (done, answer) = oneshot::channel();
+        self.push(Op::DeleteGroup { shard, rows, done });
+        answer
+            .await
+            .unwrap_or_else(|_| Err(io::Error::other("the writer of the log has ended")))
+    }
+
+    /// Accepts nothing more. The writer writes what is queued and ends.
+    pub(crate) fn begin_close(&self) {
+        self.queue.begin_close();
+    }
+
+    /// Writes what is queued and ends the writer. Readers can still use the file.
+    pub(crate) async fn close(&self) {
+        self.begin_close();
+        if let Err(panicked) = self.worker.join().await {
+            self.fence.trip("ending the log writer", &panicked);
+        }
+    }
+}

@@ -1,0 +1,396 @@
+//! The changed rows of one table, in key order, while they are only in memory.
+//!
+//! This is a copy-on-write B+ tree. A clone costs O(1) and never changes, so readers need no lock. Nodes are removed when
+//! they are empty, but never merged, because a tree lives only until the next checkpoint.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+/// Rows of a leaf, and children of a branch. Each change copies the nodes on its path, so they are small.
+const NODE_LEN_MAX: usize = 16;
+/// What a changed row costs in addition to its bytes: in memory, and in a checkpoint, which has to write its page.
+const ROW_COST: usize = 256;
+
+/// Words at the start of a key that a node has itself. Most keys are no longer.
+const HEAD_WORDS: usize = 5;
+
+/// The start of a key, filled up with zeros. A search compares these, and so seldom follows a pointer to a key, which would
+/// miss the processor's cache.
+#[derive(Debug, Clone, Copy, Default)]
+struct Head([u64; HEAD_WORDS]);
+
+impl Head {
+    fn of(key: &[u8]) -> Self {
+        let mut bytes = [[0; 8]; HEAD_WORDS];
+        let len = key.len().min(size_of::<Self>());
+        bytes.as_flattened_mut()[..len].copy_from_slice(&key[..len]);
+        Self(bytes.map(u64::from_be_bytes))
+    }
+}
+
+/// A key with its head.
+#[derive(Debug, Clone, Copy)]
+struct Key<'k> {
+    head: &'k Head,
+    bytes: &'k [u8],
+}
+
+impl Key<'_> {
+    /// The order of the bytes.
+    fn order(self, other: Self) -> Ordering {
+        for (own, others) in self.head.0.iter().zip(&other.head.0) {
+            if own != others {
+                return own.cmp(others);
+            }
+        }
+        match self.bytes.len().min(other.bytes.len()) <= size_of::<Head>() {
+            true => self.bytes.len().cmp(&other.bytes.len()),
+            false => self.bytes.cmp(other.bytes),
+        }
+    }
+}
+
+/// How a row differs from the older rows below it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ChangeKind {
+    /// There is no older row. If this one is deleted, nothing has to be written.
+    Inserted,
+    Replaced,
+    Deleted,
+}
+
+/// A changed row. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(super) struct Change {
+    head: Head,
+    /// The key, and then the value.
+    bytes: Arc<[u8]>,
+    key_len: u32,
+    pub(super) kind: ChangeKind,
+}
+
+impl Change {
+    /// The key has at most [`KEY_BYTES_MAX`](crate::KEY_BYTES_MAX) bytes and a prefix.
+    pub(super) fn new(kind: ChangeKind, key: &[u8], value: &[u8]) -> Self {
+        // Unlike a conversion from a vector, this allocates only once.
+        let mut bytes: Arc<[u8]> = std::iter::repeat_n(0, key.len() + value.len()).collect();
+        let (key_part, value_part) = Arc::make_mut(&mut bytes).split_at_mut(key.len());
+        key_part.copy_from_slice(key);
+        value_part.copy_from_slice(value);
+        Self {
+            head: Head::of(key),
+            bytes,
+            key_len: u32::try_from(key.len()).unwrap_or(u32::MAX),
+            kind,
+        }
+    }
+
+    pub(super) fn key(&self) -> &[u8] {
+        &self.bytes[..self.key_len as usize]
+    }
+
+    fn search_key(&self) -> Key<'_> {
+        let (head, bytes) = (&self.head, self.key());
+        Key { head, bytes }
+    }
+
+    /// `None` if the row is deleted.
+    pub(super) fn value(&self) -> Option<&[u8]> {
+        (self.kind != ChangeKind::Deleted).then(|| &self.bytes[self.key_len as usize..])
+    }
+
+    /// The same without a copy.
+    pub(super) fn shared_value(&self) -> Option<Bytes> {
+        self.value().map(|_| Bytes::from_owner(Value(self.clone())))
+    }
+
+    fn cost(&self) -> usize {
+        ROW_COST + self.bytes.len()
+    }
+}
+
+/// Keeps the value of a change alive.
+struct Value(Change);
+
+impl AsRef<[u8]> for Value {
+    fn as_ref(&self) -> &[u8] {
+        self.0.value().unwrap_or_default()
+    }
+}
+
+/// Changed rows by key. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Changes {
+    root: Arc<Node>,
+    cost: usize,
+}
+
+#[derive(Debug, Clone)]
+enum Node {
+    Leaf(Vec<Change>),
+    /// Never empty.
+    Branch(Vec<Child>),
+}
+
+#[derive(Debug, Clone)]
+struct Child {
+    /// No key of this child is smaller. Not valid for the first child of a branch.
+    from: Arc<[u8]>,
+    head: Head,
+    node: Arc<Node>,
+}
+
+impl Child {
+    fn search_key(&self) -> Key<'_> {
+        let (head, bytes) = (&self.head, &*self.from);
+        Key { head, bytes }
+    }
+}
+
+impl Changes {
+    /// Approximate bytes that these changes need in memory and in a checkpoint.
+    pub(super) const fn cost(&self) -> usize {
+        self.cost
+    }
+
+    pub(super) fn get(&self, bytes: &[u8]) -> Option<&Change> {
+        let head = &Head::of(bytes);
+        let key = Key { head, bytes };
+        let (changes, _) = self.root.leaf_for(key);
+        changes.get(position(changes, key).ok()?)
+    }
+
+    /// Replaces the change of a key by what `replace` returns for it. `None` stands for no change.
+    pub(super) fn replace<E>(
+        &mut self,
+        bytes: &[u8],
+        replace: impl FnOnce(Option<&Change>) -> Result<Option<Change>, E>,
+    ) -> Result<(), E> {
+        let head = &Head::of(bytes);
+        let key = Key { head, bytes };
+        let cost = &mut self.cost;
+        let root = Arc::make_mut(&mut self.root);
+        root.replace(key, |old| {
+            let new = replace(old)?;
+            *cost = *cost + new.as_ref().map_or(0, Change::cost) - old.map_or(0, Change::cost);
+            Ok(new)
+        })?;
+        if root.len() == 0 {
+            *root = Node::default();
+        } else if let Some(right) = root.split() {
+            let left = Child {
+                from: Arc::default(),
+                head: Head::default(),
+                node: Arc::new(std::mem::take(root)),
+            };
+            *root = Node::Branch(vec![left, right]);
+        }
+        Ok(())
+    }
+
+    /// The changes with `from <= key < until`.
+    pub(super) fn range<'a>(&'a self, from: &[u8], until: Option<&'a [u8]>) -> Range<'a> {
+        let (head, bytes) = (&Head::of(from), from);
+        let from = Key { head, bytes };
+        let (leaf, next_leaf) = self.root.leaf_for(from);
+        let first = position(leaf, from).unwrap_or_else(|after| after);
+        Range {
+            root: &self.root,
+            leaf: &leaf[first..],
+            next_leaf,
+            until,
+        }
+    }
+}
+
+impl Default for Node {
+    fn default() -> Self {
+        Self::Leaf(Vec::new())
+    }
+}
+
+impl Node {
+    const fn len(&self) -> usize {
+        match self {
+            Self::Leaf(changes) => changes.len(),
+            Self::Branch(children) => children.len(),
+        }
+    }
+
+    /// The leaf in which a key belongs, and the child with which the next leaf begins.
+    fn leaf_for(&self, key: Key<'_>) -> (&[Change], Option<&Child>) {
+        let (mut node, mut next_leaf) = (self, None);
+        loop {
+            match node {
+                Self::Leaf(changes) => return (changes, next_leaf),
+                Self::Branch(children) => {
+                    let at = child_for(children, key);
+                    next_leaf = children.get(at + 1).or(next_leaf);
+                    node = &children[at].node;
+                }
+            }
+        }
+    }
+
+    /// Afterwards the node may be empty, or too long by one.
+    fn replace<E>(
+        &mut self,
+        key: Key<'_>,
+        replace: impl FnOnce(Option<&Change>) -> Result<Option<Change>, E>,
+    ) -> Result<(), E> {
+        match self {
+            Self::Leaf(changes) => match position(changes, key) {
+                Ok(at) => match replace(Some(&changes[at]))? {
+                    Some(new) => changes[at] = new,
+                    None => drop(changes.remove(at)),
+                },
+                Err(at) => {
+                    if let Some(new) = replace(None)? {
+                        changes.insert(at, new);
+                    }
+                }
+            },
+            Self::Branch(children) => {
+                let at = child_for(children, key);
+                let child = Arc::make_mut(&mut children[at].node);
+                child.replace(key, replace)?;
+                if child.len() == 0 {
+                    children.remove(at);
+                } else if let Some(right) = child.split() {
+                    children.insert(at + 1, right);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the second half of a node that is too long.
+    fn split(&mut self) -> Option<Child> {
+        if self.len() <= NODE_LEN_MAX {
+            return None;
+        }
+        let (from, right) = match self {
+            Self::Leaf(changes) => {
+                let right = changes.split_off(NODE_LEN_MAX / 2);
+                (Arc::from(right[0].key()), Self::Leaf(right))
+            }
+            Self::Branch(children) => {
+                let right = children.split_off(NODE_LEN_MAX / 2);
+                (Arc::clone(&right[0].from), Self::Branch(right))
+            }
+        };
+        let node = Arc::new(right);
+        let head = Head::of(&from);
+        Some(Child { from, head, node })
+    }
+}
+
+fn position(changes: &[Change], key: Key<'_>) -> Result<usize, usize> {
+    changes.binary_search_by(|change| change.search_key().order(key))
+}
+
+fn child_for(children: &[Child], key: Key<'_>) -> usize {
+    children[1..].partition_point(|child| child.search_key().order(key).is_le())
+}
+
+/// See [`Changes::range`].
+pub(super) struct Range<'a> {
+    root: &'a Node,
+    /// What is left of the current leaf.
+    leaf: &'a [Change],
+    next_leaf: Option<&'a Child>,
+    until: Option<&'a [u8]>,
+}
+
+impl<'a> Iterator for Range<'a> {
+    type Item = &'a Change;
+
+    fn next(&mut self) -> Option<&'a Change> {
+        let until = self.until;
+        let is_within = |key: &[u8]| until.is_none_or(|until| key < until);
+        while self.leaf.is_empty() {
+            let next = self.next_leaf.filter(|next| is_within(&next.from))?;
+            (self.leaf, self.next_leaf) = self.root.leaf_for(next.search_key());
+        }
+        let change = self.leaf.split_off_first()?;
+        is_within(change.key()).then_some(change)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+    use std::convert::Infallible;
+
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    type Model = BTreeMap<Vec<u8>, u8>;
+
+    fn set(changes: &mut Changes, key: &[u8], value: Option<u8>) {
+        let new = value.map(|value| Change::new(ChangeKind::Inserted, key, &[value]));
+        let Ok(()) = changes.replace::<Infallible>(key, |_| Ok(new));
+    }
+
+    fn rows(changes: &Changes, from: &[u8], until: Option<&[u8]>) -> Vec<(Vec<u8>, u8)> {
+        let row = |change: &Change| (change.key().to_vec(), change.value().unwrap()[0]);
+        changes.range(from, until).map(row).collect()
+    }
+
+    fn key(number: u16) -> Vec<u8> {
+        [&b"a prefix"[..], &number.to_be_bytes()].concat()
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(32))]
+
+        #[test]
+        fn each_clone_keeps_the_rows_of_its_moment(
+            runs in vec((0..2_000u16, 1..400u16, any::<Option<u8>>()), 1..24),
+            (from, len) in (0..2_400u16, 0..600u16),
+        ) {
+            let (mut changes, mut model, mut clones) = (Changes::default(), Model::new(), Vec::new());
+            for (first, count, value) in runs {
+                for key in (first..first + count).map(key) {
+                    set(&mut changes, &key, value);
+                    match value {
+                        Some(value) => model.insert(key, value),
+                        None => model.remove(&key),
+                    };
+                }
+                clones.push((changes.clone(), model.clone()));
+            }
+            let (from, until) = (key(from), key(from + len));
+            for (changes, model) in clones {
+                prop_assert_eq!(rows(&changes, &[], None), Vec::from_iter(model.clone()));
+                let within = model.range(from.clone()..until.clone());
+                let within: Vec<_> = within.map(|(key, value)| (key.clone(), *value)).collect();
+                prop_assert_eq!(rows(&changes, &from, Some(&until)), within);
+                let found = changes.get(&from).and_then(Change::shared_value);
+                prop_assert_eq!(found.map(|value| value[0]), model.get(&from).copied());
+                prop_assert_eq!(changes.cost(), model.len() * (ROW_COST + from.len() + 1));
+            }
+        }
+
+        #[test]
+        fn keys_are_compared_as_slices(prefix in vec(0..2u8, 25..45), ends in [vec(0..2u8, 0..12), vec(0..2u8, 0..12)]) {
+            let [a, b] = ends.map(|end| [&prefix[..], &end].concat());
+            let [a_change, b_change] = [&a, &b].map(|key| Change::new(ChangeKind::Inserted, key, b""));
+            prop_assert_eq!(a_change.search_key().order(b_change.search_key()), a.cmp(&b));
+        }
+    }
+
+    #[test]
+    fn a_tree_can_be_used_again_after_its_last_row_was_removed() {
+        let mut changes = Changes::default();
+        for value in [Some(1), None] {
+            (0..2_000).for_each(|number| set(&mut changes, &key(number), value));
+        }
+        set(&mut changes, b"a", Some(2));
+        assert_eq!(rows(&changes, &[], None), [(b"a".to_vec(), 2)]);
+    }
+}
