@@ -282,7 +282,10 @@ impl Connection {
     /// Handles packets, then gives their messages to the stores.
     fn handle_and_submit(&mut self) -> Result<Option<Box<Step>>, End> {
         let step = self.handle_packets();
-        self.submit_batches();
+        match step {
+            Ok(None) => self.submit_batches_soon(),
+            Ok(Some(_)) | Err(_) => self.submit_batches(),
+        }
         let goes_on = matches!(&step, Ok(Some(step)) if step.is_next_turn());
         if !goes_on
             && self.turn.take_burst()

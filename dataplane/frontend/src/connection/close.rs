@@ -33,6 +33,8 @@ impl Connection {
     /// Tells the client why, closes the stream, and cleans up.
     pub(super) async fn close(mut self, end: End) {
         tracing::debug!(peer = %self.peer, ?end, "connection ended");
+        // The flush and the will must come after the last messages.
+        self.submit_batches();
         self.store_last_publishes(&end).await;
         let pending_disconnect = self.report_ended(&end);
         let Some(session) = &mut self.session else {
@@ -50,7 +52,8 @@ impl Connection {
         session.needs_flush |= matches!(end, End::Error(_))
             || self.inbound.has_unanswered_publishes()
             || session.pending_qos0 > 0;
-        if !session.needs_flush {
+        // Another node attaches the session once this connection is flushed. Then its acknowledgements would be refused.
+        if !session.needs_flush && !self.state.inbox.has_unstored_acks(&session.inbox.session) {
             session.outbox.note_flushed();
         }
         // Nothing polls them any more. An acknowledgement among them would block the last one, which follows below.
@@ -73,6 +76,9 @@ impl Connection {
             session
                 .store_last_acknowledgement(&state, acknowledged_below)
                 .await;
+            if !session.needs_flush {
+                session.outbox.note_flushed();
+            }
             session.detach(&state, &end, loans).await;
             if let Some(pending) = pending_disconnect {
                 state.inbox.finish_disconnect(*pending).await;

@@ -1,14 +1,15 @@
 //! The work that a connection waits for: mostly for stores to have something on disk.
 
 use std::borrow::Cow;
+use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt as _, StreamExt as _};
 use tessera_inbox::SessionError;
 use tessera_limits::Refusal;
 use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
@@ -121,16 +122,34 @@ type Pending = Pin<Box<dyn Future<Output = Completion> + Send>>;
 /// The work that is not done yet. The receive maximums of client and server bound it. It allocates nothing while it is
 /// empty.
 #[derive(Debug, Default)]
-pub(crate) struct Completions(Option<Box<FuturesUnordered<Pending>>>);
+pub(crate) struct Completions(Option<Box<Waiting>>);
+
+#[derive(Default)]
+struct Waiting {
+    /// Most connections wait for one thing at a time. That needs none of the allocations of a set.
+    first: Option<Pending>,
+    others: Option<FuturesUnordered<Pending>>,
+}
+
+impl fmt::Debug for Waiting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Waiting")
+    }
+}
 
 impl Completions {
     pub(crate) fn push(&mut self, pending: impl Future<Output = Completion> + Send + 'static) {
-        self.0.get_or_insert_default().push(Box::pin(pending));
+        let (waiting, pending) = (self.0.get_or_insert_default(), Box::pin(pending));
+        if waiting.first.is_none() && waiting.others.is_none() {
+            waiting.first = Some(pending);
+        } else {
+            waiting.others.get_or_insert_default().push(pending);
+        }
     }
 
     /// Whether there is nothing to wait for.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.as_ref().is_none_or(|pending| pending.is_empty())
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.0.is_none()
     }
 
     /// Waits for the next one; for ever if there is none. Cancel safe.
@@ -140,23 +159,41 @@ impl Completions {
 
     /// The same as a poll: a task that waits for other things too needs less memory with it.
     pub(crate) fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Completion> {
-        let Some(pending) = &mut self.0 else {
+        let Some(waiting) = &mut self.0 else {
             return Poll::Pending;
         };
-        match pending.poll_next_unpin(cx) {
-            Poll::Ready(Some(completion)) => Poll::Ready(completion),
-            Poll::Ready(None) => {
-                self.0 = None;
-                Poll::Pending
-            }
-            Poll::Pending => Poll::Pending,
+        let polled = waiting.poll_next(cx);
+        if waiting.first.is_none()
+            && waiting
+                .others
+                .as_ref()
+                .is_none_or(FuturesUnordered::is_empty)
+        {
+            self.0 = None;
         }
+        polled
     }
 
     /// One that is done now.
     pub(crate) fn take_ready(&mut self) -> Option<Completion> {
-        use futures_util::FutureExt as _;
-        let pending = self.0.as_mut()?;
-        pending.next().now_or_never().flatten()
+        self.next().now_or_never()
+    }
+}
+
+impl Waiting {
+    fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Completion> {
+        if let Some(Poll::Ready(completion)) = self.first.as_mut().map(|first| first.poll_unpin(cx))
+        {
+            self.first = None;
+            return Poll::Ready(completion);
+        }
+        match self
+            .others
+            .as_mut()
+            .map(|others| others.poll_next_unpin(cx))
+        {
+            Some(Poll::Ready(Some(completion))) => Poll::Ready(completion),
+            Some(Poll::Ready(None) | Poll::Pending) | None => Poll::Pending,
+        }
     }
 }

@@ -13,7 +13,7 @@ use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::metrics::DropReason;
-use crate::outbox::bounds::MEMORY_STEP_BYTES;
+use crate::outbox::bounds::{MEMORY_STEP_BYTES, is_far_from_full};
 use crate::outbox::{EndReason, WillPath};
 use crate::publish::system_topics::send_current_values;
 use crate::state::FrontendState;
@@ -58,10 +58,7 @@ impl Session {
                 }) if next == self.inbox.next_fetch => {
                     self.load_payload(state, payload);
                 }
-                Ok(fetched) if fetched.next == self.inbox.next_fetch => {
-                    self.inbox.available = false;
-                    self.inbox.is_caught_up = true;
-                }
+                Ok(fetched) if fetched.next == self.inbox.next_fetch => self.note_caught_up(state),
                 Ok(fetched) => {
                     let first = self.inbox.next_fetch;
                     let has_room = self.deliver_fetched(state, &fetched);
@@ -69,6 +66,9 @@ impl Session {
                     moved |= !fetched.messages.is_empty() && self.inbox.next_fetch != first;
                     if !has_room {
                         return moved;
+                    }
+                    if fetched.is_last {
+                        self.note_caught_up(state);
                     }
                 }
                 Err(error) => {
@@ -83,6 +83,16 @@ impl Session {
         }
         self.take_shared_messages(state);
         moved
+    }
+
+    fn note_caught_up(&mut self, state: &FrontendState) {
+        // The room of a member decides who gets the next message of a shared subscription.
+        if self.shared_memberships.filters().next().is_some() {
+            state
+                .inbox
+                .note_taken(&self.inbox.session, self.inbox.next_fetch);
+        }
+        (self.inbox.available, self.inbox.is_caught_up) = (false, true);
     }
 
     fn fetch(&self, state: &FrontendState, room: usize) -> Result<Fetched, SessionError> {
@@ -148,7 +158,8 @@ impl Session {
             .note_dropped(DropReason::Expired, fetched.expired + expired);
         self.outbox
             .note_dropped(DropReason::NotAuthorized, denied.len() as u64);
-        self.inbox.next_fetch = no_room_for.unwrap_or(fetched.next);
+        let next_fetch = no_room_for.unwrap_or(fetched.next);
+        let from = std::mem::replace(&mut self.inbox.next_fetch, next_fetch);
         if let Some(replays) = self.replay.open_mut() {
             replays.note_fetched_below(self.inbox.next_fetch);
         }
@@ -162,9 +173,22 @@ impl Session {
             let times = &state.metrics.stored_delivery_times;
             times.add(Duration::from_millis(waited_ms), delivered);
         }
+        let is_all_sent = denied.is_empty() && superseded.is_empty() && too_large + expired == 0;
+        if !(is_all_sent && self.may_delay_acks(from, fetched)) {
+            state.inbox.note_urgent(&self.inbox.session, fetched.next);
+        }
         self.mark_skipped(state, fetched, &denied, superseded);
         self.store_acknowledged(state);
         no_room_for.is_none()
+    }
+
+    /// Whether a fetch has only messages that the client may get again after a crash, and their room in the queue is not
+    /// needed soon.
+    fn may_delay_acks(&self, from: u64, fetched: &Fetched) -> bool {
+        let is_qos1 = |queued: &Queued| queued.qos == Qos::AtLeastOnce;
+        fetched.next - from == fetched.messages.len() as u64
+            && fetched.messages.iter().all(is_qos1)
+            && is_far_from_full(&self.tenant.limits, fetched.queue_use)
     }
 
     /// Adds the sequence numbers of wills that the client has got at QoS 0 already, and keeps the list in order.
@@ -284,7 +308,8 @@ impl Session {
         })
     }
 
-    /// Tells the inbox how far the client has acknowledged. The next call waits until the inbox has answered.
+    /// Tells the inbox how far the client has acknowledged. If that is urgent, the next call waits until the inbox has
+    /// answered.
     pub(crate) fn store_acknowledged(&mut self, state: &Arc<FrontendState>) {
         if !self.inbox.has_queue() || self.inbox.acknowledging {
             return;
@@ -294,6 +319,9 @@ impl Session {
             return;
         }
         self.inbox.acknowledged_below = below;
+        if state.inbox.acknowledge_later(&self.inbox.session, below) {
+            return;
+        }
         self.inbox.acknowledging = true;
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.completions.push(async move {

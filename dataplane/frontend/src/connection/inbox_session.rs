@@ -41,7 +41,7 @@ pub(crate) struct InboxSession {
     pub(super) is_caught_up: bool,
     /// The inbox knows, or is being told, that all messages below this number are acknowledged.
     pub(super) acknowledged_below: u64,
-    /// It is being told now.
+    /// The inbox is being told of an urgent acknowledgement now.
     pub(super) acknowledging: bool,
 }
 

@@ -12,7 +12,7 @@ use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
 use crate::diagnostics::{Affected, Loss};
-use crate::publish::route::submit_batches;
+use crate::publish::route::{submit_batches, submit_batches_soon};
 
 impl Connection {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.
@@ -46,8 +46,22 @@ impl Connection {
 
     /// Submits the tenant's open batches to the stores, and charges the tenant for all messages.
     pub(super) fn submit_batches(&mut self) {
-        if let Some(session) = &mut self.session {
+        if let Some(session) = &self.session {
             submit_batches(&self.state, &session.tenant);
+        }
+        self.pay();
+    }
+
+    /// The same when all packets are handled. See [`submit_batches_soon`].
+    pub(super) fn submit_batches_soon(&mut self) {
+        if let Some(session) = &self.session {
+            submit_batches_soon(&self.state, &session.tenant, self.now);
+        }
+        self.pay();
+    }
+
+    fn pay(&mut self) {
+        if let Some(session) = &mut self.session {
             session.pay(&self.state, self.now);
         }
         if let count @ 1.. = self.turn.take_acknowledged() {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use tessera_inbox::{OverflowPolicy, QueueBound, QueueBounds, TenantBounds};
+use tessera_inbox::{OverflowPolicy, QueueBound, QueueBounds, QueueUse, TenantBounds};
 use tessera_limits::TenantLimits;
 use tessera_retain::RetainBounds;
 use tessera_session::OutboundBounds;
@@ -67,6 +67,14 @@ pub(crate) fn queue_bounds(limits: &TenantLimits, refusable: bool) -> QueueBound
         bytes_max: values.at_most(LimitCode::QueueBytes),
         overflow: overflow_policy(settings.queue_overflow, refusable),
     })
+}
+
+/// Whether a stored queue is so far from its limits that acknowledged messages may stay in it a little longer.
+pub(crate) fn is_far_from_full(limits: &TenantLimits, queue_use: QueueUse) -> bool {
+    queue_use.is_far_below(
+        &queue_bounds(limits, false),
+        inbox_bounds(limits).queue_bytes,
+    )
 }
 
 /// What the tenant's setting means for a full queue. If the publisher cannot be refused, the new message is dropped

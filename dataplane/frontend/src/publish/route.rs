@@ -11,7 +11,7 @@ mod share;
 mod stored;
 
 pub(crate) use share::return_loan;
-pub(crate) use stored::submit_batches;
+pub(crate) use stored::{submit_batches, submit_batches_soon};
 
 pub(crate) use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture, Transient};
 

@@ -1,12 +1,14 @@
-//! Messages for a store, collected while the packets of one read are handled. They go to the store with one command,
-//! which costs much less than one for each.
+//! Messages for a store, collected while the packets of one read are handled, or those of many connections that are ready
+//! at the same time. They go to the store with one command, which costs much less than one for each.
 //!
-//! Whoever adds messages must call [`StoreBatch::submit`] before it waits for anything.
+//! Whoever adds messages must call [`StoreBatch::submit`] before it waits for anything, or do what
+//! [`StoreBatch::plan_submit`] says.
 
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::Shared;
@@ -15,6 +17,8 @@ use tokio::sync::oneshot;
 
 /// Bytes of message bodies in one command. The stores give each tenant turns of about this size.
 const BYTES_MAX: usize = 16 * 1024;
+/// If two connections of a tenant want to submit within this time, more of them are probably ready.
+const BUSY_WITHIN: Duration = Duration::from_micros(100);
 
 /// The messages of one tenant that a store does not have yet. `R`: a message, as the store takes it. `O`: what happened
 /// to it.
@@ -22,6 +26,25 @@ pub(crate) struct StoreBatch<R, O> {
     open: Mutex<Option<OpenBatch<R, O>>>,
     /// Whether `open` has messages. Only changed while it is locked.
     has_some: AtomicBool,
+    timing: Mutex<Timing>,
+}
+
+#[derive(Debug, Default)]
+struct Timing {
+    /// When a submit was last planned.
+    planned_at: Option<Duration>,
+    /// A task will submit the open batch.
+    is_deferred: bool,
+}
+
+/// When the open batch is submitted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SubmitPlan {
+    /// There is none, or a task will do it.
+    Nothing,
+    Now,
+    /// The caller must start a task that lets other tasks run, and then calls [`StoreBatch::submit_deferred`].
+    Deferred,
 }
 
 /// Resolves when the store has answered, with an outcome for each message.
@@ -84,6 +107,34 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
         added
     }
 
+    /// Decides whether the messages that were added wait for those of other connections.
+    pub(crate) fn plan_submit(&self, now: Duration) -> SubmitPlan {
+        if !self.has_some.load(Ordering::Relaxed) {
+            return SubmitPlan::Nothing;
+        }
+        let mut timing = self.timing.lock();
+        let is_busy = timing
+            .planned_at
+            .replace(now)
+            .is_some_and(|at| now < at + BUSY_WITHIN);
+        if timing.is_deferred {
+            return SubmitPlan::Nothing;
+        }
+        timing.is_deferred = is_busy;
+        if is_busy {
+            SubmitPlan::Deferred
+        } else {
+            SubmitPlan::Now
+        }
+    }
+
+    /// See [`SubmitPlan::Deferred`].
+    pub(crate) fn submit_deferred(&self, send: impl FnOnce(Vec<R>) -> Pending<O>) {
+        // First, so that whoever is told that a task will submit has added its messages by now.
+        self.timing.lock().is_deferred = false;
+        self.submit_before(send, || {});
+    }
+
     /// Gives the store what was added.
     pub(crate) fn submit(&self, send: impl FnOnce(Vec<R>) -> Pending<O>) {
         // Whoever has added something sees that there is something, or another one has submitted it.
@@ -141,6 +192,7 @@ impl<R, O> Default for StoreBatch<R, O> {
         Self {
             open: Mutex::new(None),
             has_some: AtomicBool::new(false),
+            timing: Mutex::default(),
         }
     }
 }
@@ -181,6 +233,27 @@ mod tests {
         assert_eq!(*sent.lock(), expected);
         let outcomes = futures_util::future::join_all(added.map(Added::outcome)).await;
         assert_eq!(outcomes, [10, 20, 30, 40, 50, 60].map(Some));
+    }
+
+    #[test]
+    fn only_messages_that_follow_others_closely_wait_and_one_task_submits_them_all() {
+        let (batch, sent) = (StoreBatch::default(), Mutex::new(Vec::new()));
+        let send = |messages: Vec<u32>| -> Pending<u32> {
+            sent.lock().push(messages);
+            Box::pin(std::future::pending())
+        };
+        let add = |message, now| {
+            drop(batch.add(message, size(1), send));
+            batch.plan_submit(now)
+        };
+        assert_eq!(batch.plan_submit(Duration::ZERO), SubmitPlan::Nothing);
+        assert_eq!(add(1, Duration::ZERO), SubmitPlan::Now);
+        batch.submit(send);
+        assert_eq!(add(2, BUSY_WITHIN / 2), SubmitPlan::Deferred);
+        assert_eq!(add(3, BUSY_WITHIN * 2), SubmitPlan::Nothing);
+        batch.submit_deferred(send);
+        assert_eq!(add(4, BUSY_WITHIN * 3), SubmitPlan::Now);
+        assert_eq!(*sent.lock(), [vec![1], vec![2, 3]]);
     }
 
     #[tokio::test]

@@ -31,8 +31,9 @@ use tessera_store_base::{DueTenants, fences};
 use tessera_tenancy::TenantId;
 
 use crate::command::Command;
+use crate::handoff::QueueChange;
 use crate::keys::is_shared_queue_name;
-use crate::owners::{Owners, SessionKey};
+use crate::owners::{Owners, Registered, SessionKey};
 use crate::reply::Reply;
 use crate::shared_members::SharedMembers;
 
@@ -57,8 +58,8 @@ pub(crate) struct Machine {
 /// can see it.
 #[derive(Default)]
 struct Pending {
-    /// The names of the queues that each command has made grow, in the order of the commands.
-    grown_queues: Vec<(TenantId, Vec<Vec<u8>>)>,
+    /// How each command has changed queues, in the order of the commands.
+    queue_changes: Vec<(TenantId, Vec<QueueChange>)>,
     /// Tenants with sessions that expire, and when the first one does.
     due: BTreeMap<TenantId, u64>,
     /// Tenants with wills that wait, and when the first one is due.
@@ -74,8 +75,8 @@ struct Pending {
 /// What a command did besides changing rows.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Effects {
-    /// Names of queues that grew.
-    pub(crate) grown_queues: Vec<Vec<u8>>,
+    /// Queues that grew, or dropped messages.
+    pub(crate) queue_changes: Vec<QueueChange>,
     /// When the first session ends of those that were set offline, or a large payload can be removed.
     pub(crate) due_ms: Option<u64>,
     /// When the first will is due of those that now wait.
@@ -124,9 +125,9 @@ impl Machine {
         if effects.is_loaded {
             self.pending.lock().is_loaded = true;
         }
-        if !effects.grown_queues.is_empty() {
-            let grown = (tenant, effects.grown_queues);
-            self.pending.lock().grown_queues.push(grown);
+        if !effects.queue_changes.is_empty() {
+            let changes = (tenant, effects.queue_changes);
+            self.pending.lock().queue_changes.push(changes);
         }
     }
 
@@ -134,22 +135,24 @@ impl Machine {
     ///
     /// Owners are looked up only after the commit. One that registers between a command and its commit does not see
     /// the new messages in its first fetch, so it must be woken too.
-    fn wake_readers(&self, grown_queues: Vec<(TenantId, Vec<Vec<u8>>)>) {
-        if self.owners.is_empty() {
+    fn wake_readers(&self, queue_changes: Vec<(TenantId, Vec<QueueChange>)>) {
+        if queue_changes.is_empty() || self.owners.is_empty() {
             return;
         }
-        let (mut woken, mut shared_queues) = (BTreeSet::new(), BTreeSet::new());
-        for (tenant, names) in grown_queues {
-            for name in &names {
-                if is_shared_queue_name(name) {
-                    shared_queues.insert(SessionKey::of_bytes(tenant, name));
-                } else if let Some(owner) = self.owners.owner(tenant, name)
-                    && woken.insert(Arc::as_ptr(&owner).cast::<()>().addr())
-                {
-                    owner.available();
+        let commit = self.owners.next_commit();
+        let (mut to_wake, mut shared_queues) = (Vec::new(), BTreeSet::new());
+        for (tenant, changes) in queue_changes {
+            for QueueChange { name, appended } in changes {
+                if is_shared_queue_name(&name) {
+                    shared_queues.insert(SessionKey::of_bytes(tenant, &name));
+                } else {
+                    let note = |registered: &Registered| registered.note_change(commit, appended);
+                    to_wake.extend(self.owners.with(tenant, &name, note).flatten());
                 }
             }
         }
+        // Only now, so that each owner writes all of its messages at once.
+        to_wake.iter().for_each(|owner| owner.available());
         for share in &shared_queues {
             self.shared_members.notify(share);
         }
@@ -192,14 +195,17 @@ impl StateMachine for Machine {
         if pending.is_loaded {
             self.full_scan_due.store(true, Ordering::Release);
         }
-        self.wake_readers(pending.grown_queues);
+        self.wake_readers(pending.queue_changes);
     }
 
     /// Called after a start or a snapshot: many rows changed, and no command told what.
     fn opened(&self, _rows: &dyn Rows) -> Result<(), RowError> {
         self.full_scan_due.store(true, Ordering::Release);
-        for owner in self.owners.all() {
-            owner.available();
+        for registered in self.owners.all() {
+            if let Some(progress) = registered.progress {
+                progress.close_handoff();
+            }
+            registered.owner.available();
         }
         self.shared_members.notify_all();
         Ok(())
@@ -291,6 +297,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
         Command::DropQueued(request) => overflow::drop_queued(change, request),
         Command::TakeShared(take) => share::take(change, take),
         Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
+        Command::AcknowledgeAll(all) => acknowledge::acknowledge_all(change, all),
         Command::Mark {
             fence,
             sequence,

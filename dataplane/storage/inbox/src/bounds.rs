@@ -31,6 +31,9 @@ pub(crate) const OVERFLOW_ROWS_MAX: usize = 256;
 /// Rows of an ended session, or of acknowledged messages, that one step removes.
 pub(crate) const REMOVED_ROWS_MAX: usize = 400;
 
+/// Sessions whose acknowledgements share a command.
+pub(crate) const ACKNOWLEDGED_SESSIONS_MAX: usize = 64;
+
 /// Messages that one command moves from one queue to another. Each touches up to two batches and a
 /// mark. The command ends after the batch that reaches this number.
 pub(crate) const MOVED_MAX: usize = 200;

@@ -32,7 +32,8 @@ use crate::tenant_bounds::TenantBounds;
 pub(crate) use drop_queued::{DropQueued, PausedOwner};
 pub(crate) use event_log::LogCommand;
 use fields::{
-    read_inserts, read_will_end, write_detach, write_end_will, write_inserts, write_set_offline,
+    read_acknowledged, read_inserts, read_will_end, write_acknowledged, write_detach,
+    write_end_will, write_inserts, write_set_offline,
 };
 pub(crate) use subscriptions::NewSubscription;
 use subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
@@ -111,6 +112,9 @@ pub(crate) enum Command<'a> {
     TakeShared(TakeShared<'a>),
     /// All messages with a smaller sequence number are acknowledged.
     Acknowledge { fence: Fence<'a>, below: u64 },
+    /// The same for several sessions, but it removes no marks. Needs
+    /// [`ClusterLevel::ACKNOWLEDGE_ALL`](tessera_tenancy::ClusterLevel::ACKNOWLEDGE_ALL).
+    AcknowledgeAll(Vec<Acknowledged<'a>>),
     /// Drops some of the oldest messages of a queue. Needs
     /// [`ClusterLevel::DROP_QUEUED`](tessera_tenancy::ClusterLevel::DROP_QUEUED).
     DropQueued(DropQueued<'a>),
@@ -205,6 +209,13 @@ pub(crate) struct Qos2Packet<'a> {
     pub(crate) checksum: u32,
 }
 
+/// One session of [`Command::AcknowledgeAll`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Acknowledged<'a> {
+    pub(crate) fence: Fence<'a>,
+    pub(crate) below: u64,
+}
+
 /// Fields of [`Command::TakeShared`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TakeShared<'a> {
@@ -254,9 +265,22 @@ pub(crate) struct InsertTarget<'a> {
 impl<'a> Command<'a> {
     /// The bytes for the log.
     pub(crate) fn encode(&self) -> Bytes {
-        let mut out = Writer::with_capacity(64);
+        let mut out = Writer::with_capacity(self.usual_len());
         self.write(out.u8(FORM));
         out.finish().into()
+    }
+
+    /// A guess at the length of the encoded command, so that its bodies are copied only once.
+    fn usual_len(&self) -> usize {
+        const FIELDS_LEN: usize = 64;
+        let len = |insert: &Insert<'_>| insert.body.len() + FIELDS_LEN * (1 + insert.targets.len());
+        if let Self::Insert(insert) = self.without_bounds() {
+            return len(insert);
+        }
+        if let Self::InsertAll(inserts) = self.without_bounds() {
+            return inserts.iter().map(len).sum();
+        }
+        FIELDS_LEN
     }
 
     /// How the command uses the disk. If the disk is full, only commands that free space, or that
@@ -274,6 +298,7 @@ impl<'a> Command<'a> {
             | Self::Confirm { .. }
             | Self::TakeShared(_)
             | Self::Acknowledge { .. }
+            | Self::AcknowledgeAll(_)
             | Self::DropQueued(_)
             | Self::Mark { .. }
             | Self::PublishReceived { .. }
@@ -369,6 +394,7 @@ impl<'a> Command<'a> {
             Self::Acknowledge { fence, below } => {
                 fence.write(out.u8(kind::ACKNOWLEDGE)).varint(*below);
             }
+            Self::AcknowledgeAll(all) => write_acknowledged(out, all),
             Self::Mark {
                 fence,
                 sequence,
@@ -442,6 +468,14 @@ fn read_detach<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
     })
 }
 
+fn read_mark<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(Command::Mark {
+        fence: Fence::read(reader)?,
+        sequence: reader.varint()?,
+        mark: Mark::decode(reader.take(2)?)?,
+    })
+}
+
 fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
     Some(match kind {
         kind::ATTACH => Command::Attach(Attach::read(reader)?),
@@ -485,11 +519,8 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             fence: Fence::read(reader)?,
             below: reader.varint()?,
         },
-        kind::MARK => Command::Mark {
-            fence: Fence::read(reader)?,
-            sequence: reader.varint()?,
-            mark: Mark::decode(reader.take(2)?)?,
-        },
+        kind::ACKNOWLEDGE_ALL => Command::AcknowledgeAll(read_acknowledged(reader)?),
+        kind::MARK => read_mark(reader)?,
         kind::PUBLISHING => Command::Publishing {
             fence: Fence::read(reader)?,
             id: reader.u16()?,

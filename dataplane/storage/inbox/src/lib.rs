@@ -14,10 +14,10 @@
 //!    the session, by `Command::Attach` and `apply/attach.rs`.
 //! 5. The connection reads its queue with `fetch` in `service/owner.rs` (`query.rs` reads the rows)
 //!    and sends the messages. If the client is online when a message arrives, the store calls
-//!    `Owner::available` first.
-//! 6. The client acknowledges. `acknowledge` sends `Command::Acknowledge`, and
-//!    `apply/acknowledge.rs` removes the messages from the queue. A block is removed with the last
-//!    batch that refers to it.
+//!    `Owner::available` first, and the fetch gets the message from its commit (`handoff.rs`).
+//! 6. The client acknowledges. `service/acknowledge.rs` sends `Command::Acknowledge`, mostly a little
+//!    later together with those of other sessions. `apply/acknowledge.rs` removes the messages from
+//!    the queue. A block is removed with the last batch that refers to it.
 //!
 //! # Where to find what
 //! - [`Inbox`]: the service, all that other crates call. [`Owner`]: a connection, as this store
@@ -26,7 +26,7 @@
 //!   does.
 //! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
 //!   limits.
-//! - `query`, `scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`: what is only
+//! - `query`, `scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
 //!   in memory.
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
@@ -107,6 +107,7 @@ mod error;
 mod event_log;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
+mod handoff;
 mod keys;
 mod owners;
 mod progress;
@@ -133,8 +134,8 @@ pub use event_log::{
     Note, ReaderCursor, SeenClient, SeenPage, event_origin,
 };
 pub use queue::{
-    Fetched, InsertOutcome, InsertRequest, OverflowPolicy, QueueBound, QueueBounds, Queued,
-    SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
+    Fetched, InsertOutcome, InsertRequest, OverflowPolicy, QueueBound, QueueBounds, QueueUse,
+    Queued, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
 pub use registration::{Nodes, Registration};
 pub use service::{

@@ -5,17 +5,17 @@ use std::collections::hash_map::RandomState;
 use std::fmt;
 use std::hash::BuildHasher as _;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use hashbrown::HashTable;
 use parking_lot::RwLock;
 use tessera_mqtt::ClientId;
-use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::{PrincipalId, TenantId};
 
+use crate::handoff::Appended;
 use crate::progress::OwnerProgress;
 use crate::registration::Registration;
-use crate::session::Owner;
+use crate::session::{Owner, Ownership};
 
 /// [`Owners`] is divided into this many parts, each with its own lock. A power of two.
 const PARTS: usize = 64;
@@ -51,14 +51,6 @@ impl SessionKey {
     }
 }
 
-/// Identifies one attach to one session. The epoch alone is not enough: transient and stored
-/// sessions count their epochs separately.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Ownership {
-    pub(crate) incarnation: SessionIncarnation,
-    pub(crate) epoch: OwnerEpoch,
-}
-
 /// The owner of a session.
 #[derive(Clone)]
 pub(crate) struct Registered {
@@ -69,6 +61,20 @@ pub(crate) struct Registered {
     pub(crate) progress: Option<Arc<OwnerProgress>>,
     /// `None` if this node has no other nodes beside it.
     pub(crate) registration: Option<Registration>,
+}
+
+impl Registered {
+    /// Notes that a commit has changed the session's queue. Returns the owner, unless the same commit has returned it before.
+    pub(crate) fn note_change(
+        &self,
+        commit: u64,
+        appended: Option<Appended>,
+    ) -> Option<Arc<dyn Owner>> {
+        let appended = appended.filter(|message| message.ownership == self.ownership);
+        let progress = self.progress.as_ref();
+        let is_first = progress.is_none_or(|progress| progress.note_change(commit, appended));
+        is_first.then(|| Arc::clone(&self.owner))
+    }
 }
 
 impl fmt::Debug for Registered {
@@ -102,6 +108,7 @@ pub(crate) struct Owners {
     hasher: RandomState,
     parts: Box<[Part]>,
     len: AtomicUsize,
+    commits: AtomicU64,
 }
 
 impl Default for Owners {
@@ -116,11 +123,17 @@ impl Owners {
             hasher: RandomState::new(),
             parts: std::iter::repeat_with(Part::default).take(PARTS).collect(),
             len: AtomicUsize::new(0),
+            commits: AtomicU64::new(1),
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.len.load(Ordering::Relaxed) == 0
+    }
+
+    /// A number for a commit of any shard that no other commit has. It is never 0.
+    pub(crate) fn next_commit(&self) -> u64 {
+        self.commits.fetch_add(1, Ordering::Relaxed)
     }
 
     /// Sets the owner. Returns the former one.
@@ -195,17 +208,17 @@ impl Owners {
     }
 
     /// All owners, in the order of their clients.
-    pub(crate) fn all(&self) -> Vec<Arc<dyn Owner>> {
+    pub(crate) fn all(&self) -> Vec<Registered> {
         let mut all = Vec::new();
         for part in &self.parts {
             let part = part.read();
             all.extend(part.iter().map(|entry| {
                 let client = (entry.tenant, Arc::clone(&entry.client));
-                (client, Arc::clone(&entry.registered.owner))
+                (client, entry.registered.clone())
             }));
         }
         all.sort_by(|(a, _), (b, _)| a.cmp(b));
-        all.into_iter().map(|(_, owner)| owner).collect()
+        all.into_iter().map(|(_, registered)| registered).collect()
     }
 
     /// The owner, if it has this registration or an earlier one.
@@ -219,11 +232,6 @@ impl Owners {
             is_older.then(|| Arc::clone(&found.owner))
         });
         found.flatten()
-    }
-
-    /// The owner.
-    pub(crate) fn owner(&self, tenant: TenantId, client: &[u8]) -> Option<Arc<dyn Owner>> {
-        self.with(tenant, client, |registered| Arc::clone(&registered.owner))
     }
 
     fn hash(&self, tenant: TenantId, client: &[u8]) -> u64 {
@@ -242,6 +250,7 @@ mod tests {
     use super::*;
     use crate::session::LiveGrant;
     use tessera_mqtt::Message;
+    use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 
     struct Nobody;
 

@@ -4,8 +4,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
+
+use crate::handoff::{Appended, Handoff};
 
 /// The progress of one owner.
 #[derive(Debug, Default)]
@@ -15,6 +17,9 @@ pub(crate) struct OwnerProgress {
     taken_below: AtomicU64,
     /// Messages of shared subscriptions for this owner that are being committed.
     committing: AtomicUsize,
+    handoff: Mutex<Handoff>,
+    /// The last commit that has changed the queue.
+    commit: AtomicU64,
     acks: Mutex<Acks>,
     commit_ended: Notify,
 }
@@ -29,6 +34,12 @@ struct Acks {
     requested: u64,
     done: u64,
     committing: bool,
+    /// Acknowledgements below this are not delayed.
+    urgent: u64,
+    /// What is acknowledged without a caller that waits.
+    delayed: u64,
+    /// The session is listed among those with delayed acknowledgements.
+    is_delayed: bool,
 }
 
 /// What a caller of [`OwnerProgress::request_ack`] has to do.
@@ -85,6 +96,21 @@ impl OwnerProgress {
         self.taken_below.load(Ordering::Acquire)
     }
 
+    pub(crate) fn handoff(&self) -> MutexGuard<'_, Handoff> {
+        self.handoff.lock()
+    }
+
+    /// The next fetch reads the rows.
+    pub(crate) fn close_handoff(&self) {
+        self.handoff().offer(None);
+    }
+
+    /// Notes that a commit has changed the queue. Returns whether this is its first change.
+    pub(crate) fn note_change(&self, commit: u64, appended: Option<Appended>) -> bool {
+        self.handoff().offer(appended);
+        self.commit.swap(commit, Ordering::Relaxed) != commit
+    }
+
     /// Messages of shared subscriptions for this owner that are being committed.
     pub(crate) fn committing(&self) -> usize {
         self.committing.load(Ordering::Acquire)
@@ -107,6 +133,43 @@ impl OwnerProgress {
         })
     }
 
+    /// The same without a caller that waits. Returns whether the session has to be listed as delayed.
+    pub(crate) fn delay_ack(&self, below: u64) -> bool {
+        let mut acks = self.acks.lock();
+        acks.delayed = acks.delayed.max(below);
+        !std::mem::replace(&mut acks.is_delayed, true)
+    }
+
+    pub(crate) fn note_urgent(&self, below: u64) {
+        let mut acks = self.acks.lock();
+        acks.urgent = acks.urgent.max(below);
+    }
+
+    /// Whether the acknowledgement of an urgent message is not committed yet.
+    pub(crate) fn has_urgent_acks(&self) -> bool {
+        let acks = self.acks.lock();
+        acks.urgent > acks.done
+    }
+
+    /// The session is not listed as delayed any more. Returns its delayed acknowledgement, unless that is committed.
+    pub(crate) fn take_delayed_ack(&self) -> Option<u64> {
+        let mut acks = self.acks.lock();
+        acks.is_delayed = false;
+        (acks.delayed > acks.done).then_some(acks.delayed)
+    }
+
+    /// The sequence number below which messages are acknowledged, unless that is committed.
+    pub(crate) fn unstored_ack(&self) -> Option<u64> {
+        let acks = self.acks.lock();
+        Some(acks.requested.max(acks.delayed)).filter(|below| *below > acks.done)
+    }
+
+    /// It is committed that all messages with smaller sequence numbers are acknowledged.
+    pub(crate) fn note_ack_stored(&self, below: u64) {
+        let mut acks = self.acks.lock();
+        acks.done = acks.done.max(below);
+    }
+
     /// Resolves when the next commit has ended. Call it before [`request_ack`](Self::request_ack).
     pub(crate) fn commit_ended(&self) -> tokio::sync::futures::Notified<'_> {
         self.commit_ended.notified()
@@ -116,8 +179,7 @@ impl OwnerProgress {
 impl AckCommit<'_> {
     /// Everything below [`Self::below`] is committed.
     pub(crate) fn finish(self) {
-        let mut acks = self.progress.acks.lock();
-        acks.done = acks.done.max(self.below);
+        self.progress.note_ack_stored(self.below);
     }
 }
 

@@ -14,7 +14,7 @@ use crate::body::{decode_body, large_payload_of};
 use crate::keys::{
     BlockId, Row, SessionPrefix, marks_from, queue_from, read_filter, subscriptions_of, wills_of,
 };
-use crate::queue::{Fetched, Queued};
+use crate::queue::{Fetched, QueueUse, Queued};
 use crate::registration::RegistrationRow;
 use crate::rows::{
     Mark, PublishState, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
@@ -192,6 +192,11 @@ pub(crate) fn fetch(
         blocks: BTreeMap::new(),
         fetched: Fetched {
             next: from.max(start.min(session.next)),
+            queue_use: QueueUse {
+                messages: session.queue_messages(),
+                bytes: session.queue_bytes,
+                tenant_bytes: figures(rows, tenant)?.queue_bytes,
+            },
             ..Fetched::default()
         },
     };
@@ -201,6 +206,7 @@ pub(crate) fn fetch(
             break;
         }
     }
+    fetch.fetched.is_last = fetch.fetched.next >= session.next;
     Ok(fetch.fetched)
 }
 
@@ -228,7 +234,10 @@ fn batches(
             return ControlFlow::Break(());
         }
         found.push((last, batch));
-        ControlFlow::Continue(())
+        match last + 1 < until {
+            true => ControlFlow::Continue(()),
+            false => ControlFlow::Break(()),
+        }
     })?;
     decoded((!damaged).then_some(found), "batch")
 }
@@ -329,18 +338,14 @@ impl Fetch<'_> {
         }
         self.bytes += usize::try_from(reference.len).unwrap_or(usize::MAX);
         self.fetched.to_load = large_payload;
-        self.fetched.messages.push(Queued {
+        let queued = Queued::new(
             sequence,
-            message: body.message,
-            writer: body.writer,
-            qos: reference.delivery.qos,
-            retain: reference.delivery.retain,
-            subscription_ids: reference.delivery.subscription_ids.clone(),
-            is_shared: reference.delivery.share.is_some(),
-            will: reference.delivery.will,
-            stored_at_ms: batch.stored_at_ms,
+            body,
+            &reference.delivery,
+            batch.stored_at_ms,
             left,
-        });
+        );
+        self.fetched.messages.push(queued);
         Ok(())
     }
 

@@ -9,6 +9,8 @@ use tessera_store_base::payloads::PayloadRef;
 use tessera_store_base::{PublishOrigin, SessionIncarnation};
 use tessera_tenancy::PrincipalId;
 
+use crate::batch::Delivery;
+use crate::body::Body;
 use crate::will::WillNumber;
 
 /// Subscription Identifiers that one delivery may have. With more, the message is refused as
@@ -192,6 +194,29 @@ pub struct Queued {
     pub left: Option<Duration>,
 }
 
+impl Queued {
+    pub(crate) fn new(
+        sequence: u64,
+        body: Body,
+        delivery: &Delivery,
+        stored_at_ms: u64,
+        left: Option<Duration>,
+    ) -> Self {
+        Self {
+            sequence,
+            message: body.message,
+            writer: body.writer,
+            qos: delivery.qos,
+            retain: delivery.retain,
+            subscription_ids: delivery.subscription_ids.clone(),
+            is_shared: delivery.share.is_some(),
+            will: delivery.will,
+            stored_at_ms,
+            left,
+        }
+    }
+}
+
 /// The result of a fetch.
 #[derive(Debug, Clone, Default)]
 pub struct Fetched {
@@ -212,18 +237,44 @@ pub struct Fetched {
     /// Set if the message at `next` has a large payload that is not in memory. [Load](crate::Inbox::load_payload) it, and
     /// keep it until the next fetch.
     pub to_load: Option<PayloadRef>,
+    /// The queue had no message at `next`. The owner is told when it gets one.
+    pub is_last: bool,
+    /// What the queue holds.
+    pub queue_use: QueueUse,
+}
+
+/// What counts against the limits of a queue. That includes messages whose acknowledgements are not stored yet.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct QueueUse {
+    /// Messages in the queue.
+    pub messages: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// The bytes in all queues of the tenant.
+    pub tenant_bytes: u64,
+}
+
+impl QueueUse {
+    /// Acknowledged messages may take one part in this many of a queue.
+    const PART: u64 = 16;
+    /// And there may be this many, which is also how many a client gets again after a crash.
+    const MESSAGES_MAX: u64 = 64;
+
+    /// Whether there is so much room that acknowledged messages may stay a little longer.
+    pub fn is_far_below(&self, bounds: &QueueBounds, tenant_bytes_max: Option<u64>) -> bool {
+        self.messages < (u64::from(bounds.messages_max) / Self::PART).min(Self::MESSAGES_MAX)
+            && self.bytes < bounds.bytes_max / Self::PART
+            && tenant_bytes_max.is_none_or(|max| self.tenant_bytes < max / 2)
+    }
 }
 
 impl Fetched {
     /// There are no messages now.
-    pub(crate) const fn nothing(from: u64) -> Self {
+    pub(crate) fn nothing(from: u64) -> Self {
         Self {
-            messages: Vec::new(),
-            skipped: Vec::new(),
-            unsent: Vec::new(),
-            expired: 0,
             next: from,
-            to_load: None,
+            is_last: true,
+            ..Self::default()
         }
     }
 }

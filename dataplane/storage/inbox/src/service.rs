@@ -1,6 +1,7 @@
 //! The service that a node calls.
 
 mod abandoned;
+mod acknowledge;
 mod attach;
 mod backup;
 mod browse;
@@ -26,8 +27,8 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
 use tessera_shard::{
-    ChangeError, DiskState, Engine, OpenError, ProposeError, ReadError, RowError, Rows, Shard,
-    ShardId, ShardStatus, Store, StoreKind,
+    ChangeError, DiskState, Engine, OpenError, Proposal, ProposeError, ReadError, RowError, Rows,
+    Shard, ShardId, ShardStatus, Store, StoreKind,
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
@@ -47,6 +48,7 @@ use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
 use crate::will::WillNumber;
 
+use acknowledge::DelayedAcks;
 pub use backup::{RoutesCursor, SessionRoutes};
 pub use browse::{Dropped, QueuePage};
 pub use event_log::PendingDisconnect;
@@ -78,6 +80,7 @@ struct Inner {
     /// Members of shared subscriptions that are connected here.
     shared_members: Arc<SharedMembers>,
     client_locks: ClientLocks,
+    delayed_acks: DelayedAcks,
     transient_epoch: AtomicU64,
     /// The wills of connections whose detach is not answered yet, and what happens to them.
     detaching: Mutex<BTreeMap<SessionKey, (WillNumber, WillEnd)>>,
@@ -140,6 +143,7 @@ impl Inbox {
             owners: memory.owners,
             shared_members: memory.shared_members,
             client_locks: ClientLocks::default(),
+            delayed_acks: DelayedAcks::new(),
             transient_epoch: AtomicU64::new(1),
             detaching: Mutex::default(),
             abandoned: Mutex::default(),
@@ -272,11 +276,12 @@ impl Inbox {
 
     /// Commits one command of a tenant. If the answer cannot be read, it counts as `Malformed`.
     async fn propose(&self, tenant: TenantId, command: Command<'_>) -> Result<Reply, ProposeError> {
-        let reply = self
-            .inner
-            .store
-            .submit(tenant, Vec::new(), (&command).into());
+        let reply = self.submit(tenant, &command);
         Ok(Reply::decode(&reply.await?).unwrap_or(Reply::Malformed))
+    }
+
+    fn submit(&self, tenant: TenantId, command: &Command<'_>) -> Proposal {
+        self.inner.store.submit(tenant, Vec::new(), command.into())
     }
 
     /// Reads rows of a tenant's shard.

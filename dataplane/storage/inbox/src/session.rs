@@ -57,6 +57,14 @@ pub struct SessionRef {
     pub registration: Option<Registration>,
 }
 
+/// Identifies one attach to one session. The epoch alone is not enough: transient and stored
+/// sessions count their epochs separately.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Ownership {
+    pub(crate) incarnation: SessionIncarnation,
+    pub(crate) epoch: OwnerEpoch,
+}
+
 /// What happens to a will when its connection ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WillEnd {

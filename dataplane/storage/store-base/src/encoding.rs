@@ -7,42 +7,50 @@ pub struct Writer(Vec<u8>);
 
 impl Writer {
     /// With memory for so many bytes.
+    #[inline]
     pub fn with_capacity(bytes: usize) -> Self {
         Self(Vec::with_capacity(bytes))
     }
 
     /// All bytes that were written.
+    #[inline]
     pub fn finish(self) -> Vec<u8> {
         self.0
     }
 
     /// One byte.
+    #[inline]
     pub fn u8(&mut self, value: u8) -> &mut Self {
         self.0.push(value);
         self
     }
 
     /// One byte, 0 or 1.
+    #[inline]
     pub fn flag(&mut self, value: bool) -> &mut Self {
         self.u8(u8::from(value))
     }
 
     /// Two bytes.
+    #[inline]
     pub fn u16(&mut self, value: u16) -> &mut Self {
         self.raw(&value.to_be_bytes())
     }
 
     /// Four bytes.
+    #[inline]
     pub fn u32(&mut self, value: u32) -> &mut Self {
         self.raw(&value.to_be_bytes())
     }
 
     /// Eight bytes.
+    #[inline]
     pub fn u64(&mut self, value: u64) -> &mut Self {
         self.raw(&value.to_be_bytes())
     }
 
     /// Seven bits in each byte, the lowest first. The top bit says that more bytes follow.
+    #[inline]
     pub fn varint(&mut self, mut value: u64) -> &mut Self {
         while let Some(low) = u8::try_from(value & 0x7F).ok().filter(|_| value >= 0x80) {
             self.u8(low | 0x80);
@@ -52,6 +60,7 @@ impl Writer {
     }
 
     /// A flag, then the number if there is one.
+    #[inline]
     pub fn optional_varint(&mut self, value: Option<u64>) -> &mut Self {
         self.flag(value.is_some());
         match value {
@@ -61,12 +70,14 @@ impl Writer {
     }
 
     /// The bytes without their length.
+    #[inline]
     pub fn raw(&mut self, bytes: &[u8]) -> &mut Self {
         self.0.extend_from_slice(bytes);
         self
     }
 
     /// The length in two bytes, then the bytes. For MQTT strings: they have at most 65,535 bytes.
+    #[inline]
     pub fn name(&mut self, bytes: &[u8]) -> &mut Self {
         let len = u16::try_from(bytes.len());
         debug_assert!(len.is_ok(), "a name of MQTT has at most 65,535 bytes");
@@ -75,11 +86,13 @@ impl Writer {
     }
 
     /// The length as a [`varint`](Self::varint), then the bytes.
+    #[inline]
     pub fn blob(&mut self, bytes: &[u8]) -> &mut Self {
         self.count(bytes.len()).raw(bytes)
     }
 
     /// How many items follow.
+    #[inline]
     pub fn count(&mut self, count: usize) -> &mut Self {
         self.varint(u64::try_from(count).unwrap_or(u64::MAX))
     }
@@ -96,6 +109,7 @@ impl<'a> Reader<'a> {
     }
 
     /// `value`, if all bytes were read.
+    #[inline]
     pub fn end<T>(self, value: T) -> Option<T> {
         self.0.is_empty().then_some(value)
     }
@@ -106,6 +120,7 @@ impl<'a> Reader<'a> {
     }
 
     /// So many bytes.
+    #[inline]
     pub fn take(&mut self, len: usize) -> Option<&'a [u8]> {
         let (head, tail) = self.0.split_at_checked(len)?;
         self.0 = tail;
@@ -119,11 +134,13 @@ impl<'a> Reader<'a> {
     }
 
     /// One byte.
+    #[inline]
     pub fn u8(&mut self) -> Option<u8> {
         self.array::<1>().map(|[byte]| byte)
     }
 
     /// One byte, 0 or 1.
+    #[inline]
     pub fn flag(&mut self) -> Option<bool> {
         match self.u8()? {
             0 => Some(false),
@@ -133,27 +150,32 @@ impl<'a> Reader<'a> {
     }
 
     /// Two bytes.
+    #[inline]
     pub fn u16(&mut self) -> Option<u16> {
         self.array().map(u16::from_be_bytes)
     }
 
     /// Four bytes.
+    #[inline]
     pub fn u32(&mut self) -> Option<u32> {
         self.array().map(u32::from_be_bytes)
     }
 
     /// Eight bytes.
+    #[inline]
     pub fn u64(&mut self) -> Option<u64> {
         self.array().map(u64::from_be_bytes)
     }
 
     /// Sixteen bytes.
+    #[inline]
     pub fn id(&mut self) -> Option<[u8; 16]> {
         self.array()
     }
 
     /// Seven bits in each byte. Only the shortest form is accepted, so that equal numbers have
     /// equal bytes.
+    #[inline]
     pub fn varint(&mut self) -> Option<u64> {
         let mut value = 0_u64;
         for shift in (0..64).step_by(7) {
@@ -171,6 +193,7 @@ impl<'a> Reader<'a> {
     }
 
     /// A flag, then the number if there is one. Outer `None`: the bytes cannot be read.
+    #[inline]
     pub fn optional_varint(&mut self) -> Option<Option<u64>> {
         match self.flag()? {
             false => Some(None),
@@ -179,17 +202,20 @@ impl<'a> Reader<'a> {
     }
 
     /// A [`varint`](Self::varint) of at most 32 bits.
+    #[inline]
     pub fn varint_u32(&mut self) -> Option<u32> {
         self.varint()?.try_into().ok()
     }
 
     /// The length in two bytes, then the bytes.
+    #[inline]
     pub fn name(&mut self) -> Option<&'a [u8]> {
         let len = self.u16()?;
         self.take(usize::from(len))
     }
 
     /// The length as a [`varint`](Self::varint), then the bytes.
+    #[inline]
     pub fn blob(&mut self) -> Option<&'a [u8]> {
         let len = usize::try_from(self.varint()?).ok()?;
         self.take(len)
@@ -197,6 +223,7 @@ impl<'a> Reader<'a> {
 
     /// How many items follow. This is at most the number of bytes that are left, so memory for them
     /// can be reserved.
+    #[inline]
     pub fn count(&mut self) -> Option<usize> {
         let count = usize::try_from(self.varint()?).ok()?;
         (count <= self.0.len()).then_some(count)

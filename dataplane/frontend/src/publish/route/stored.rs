@@ -1,6 +1,7 @@
 //! Messages for stored queues and for the store of retained messages.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tessera_dist::Receiver;
 use tessera_events::{Event, Sampled};
@@ -18,7 +19,7 @@ use crate::outbox::bounds::{Full, queue_bounds, retain_bounds};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
-use crate::tenant::store_batch::{Added, Pending, Size};
+use crate::tenant::store_batch::{Added, Pending, Size, SubmitPlan};
 use crate::tenant::store_future::{DeliveryError, Refused, Transient, within_deadline};
 
 /// Submits the tenant's open batches to the inbox and to the store of retained messages.
@@ -29,9 +30,29 @@ pub(crate) fn submit_batches(state: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
     tenant.puts.submit(|puts| send_puts(state, tenant, puts));
 }
 
+/// The same, but messages for stored queues may wait until the tenant's other connections that are ready have added theirs.
+/// For a caller that submits no other command before it calls [`submit_batches`].
+pub(crate) fn submit_batches_soon(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, now: Duration) {
+    tenant.puts.submit(|puts| send_puts(state, tenant, puts));
+    match tenant.inserts.plan_submit(now) {
+        SubmitPlan::Nothing => {}
+        SubmitPlan::Now => submit_batches(state, tenant),
+        SubmitPlan::Deferred => {
+            state.detach(submit_deferred(Arc::clone(state), Arc::clone(tenant)));
+        }
+    }
+}
+
+async fn submit_deferred(state: Arc<FrontendState>, tenant: Arc<Tenant>) {
+    tokio::task::yield_now().await;
+    let send = |requests| send_inserts(&state, &tenant, requests);
+    tenant.inserts.submit_deferred(send);
+    state.tenants.release(tenant);
+}
+
 impl Walk<'_> {
     /// Puts the message into the stored queues that were collected so far, with one command. A message for few queues
-    /// shares it with others of the same read.
+    /// shares it with others.
     pub(super) fn insert(&mut self) {
         if self.fan_out.inboxes.is_empty() {
             return;

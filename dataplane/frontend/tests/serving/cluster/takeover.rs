@@ -32,6 +32,27 @@ async fn a_client_that_connects_elsewhere_is_taken_over_with_its_session() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_connection_that_takes_over_on_any_node_gets_no_message_that_was_just_acknowledged() {
+    let cluster = Cluster::start().await;
+    let hello = Hello::persistent(ACME, "moving");
+    let mut publisher = cluster.connected(3, &Hello::new(ACME, "publisher")).await;
+    let mut device = cluster.connected(1, &hello).await;
+    device.subscribe("news", Qos::AtLeastOnce).await;
+    for (round, node) in [1, 2, 2, 3, 1, 2].into_iter().enumerate() {
+        let payload = round.to_string();
+        let news = message("news", &payload, Qos::AtLeastOnce);
+        publisher.publish_message(news).await;
+        assert_eq!(device.receive_payload().await, payload);
+        // The server has read the PUBACK when it answers this.
+        device.expect_nothing().await;
+        let next = cluster.connected(node, &hello).await;
+        assert_eq!(device.ended_with().await, ReasonCode::SessionTakenOver);
+        device = next;
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn of_many_that_race_for_a_client_identifier_one_is_left() {
     let cluster = Cluster::start().await;
     for hello in [

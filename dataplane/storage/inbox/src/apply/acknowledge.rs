@@ -3,8 +3,8 @@
 use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
-use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
-use crate::command::Fence;
+use crate::bounds::{ACKNOWLEDGED_SESSIONS_MAX, REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
+use crate::command::{Acknowledged, Fence};
 use crate::keys::{Row, SessionPrefix, marks_from, queue_from};
 use crate::query::read_batch;
 use crate::reply::Reply;
@@ -32,6 +32,36 @@ pub(super) fn acknowledge(
     } else {
         Reply::Done
     })
+}
+
+/// The same for several sessions whose acknowledged messages have no marks. Former owners are left out.
+pub(super) fn acknowledge_all(
+    change: &mut Change<'_>,
+    all: &[Acknowledged<'_>],
+) -> Result<Reply, RowError> {
+    if all.len() > ACKNOWLEDGED_SESSIONS_MAX {
+        return Ok(Reply::Malformed);
+    }
+    let mut removed = 0;
+    for Acknowledged { fence, below } in all {
+        if removed >= REMOVED_ROWS_MAX as u64 || change.is_step_full() {
+            return Ok(Reply::More);
+        }
+        let Some(mut row) = change.owned(*fence)? else {
+            continue;
+        };
+        let (before, below) = (row, row.next.min(*below));
+        let has_more = acknowledge_batches(change, fence.client, &mut row, below)?;
+        row.sent_below = row.sent_below.max(row.cursor);
+        if row != before {
+            change.put_session(fence.client, &row);
+        }
+        if has_more {
+            return Ok(Reply::More);
+        }
+        removed += row.cursor - before.cursor;
+    }
+    Ok(Reply::Done)
 }
 
 /// PUBREC or PUBCOMP arrived for one message.

@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use tessera_shard::{ApplyContext, RowError, RowsMut};
 use tessera_store_base::payloads::{PayloadRef, PayloadRows};
+use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::TenantId;
 
 use super::Effects;
@@ -15,10 +16,13 @@ use crate::batch::{Batch, BatchBytes, Reference};
 use crate::body::{large_payload_of, queued_len};
 use crate::bounds::{BLOCK_BYTES_MAX, MOVED_MAX, REMOVED_BLOCKS_MAX};
 use crate::command::Fence;
+use crate::handoff::{Appended, QueueChange, QueueName};
 use crate::keys::{BlockId, Row, SessionPrefix, Span};
+use crate::queue::QueueUse;
 use crate::rows::{
     Presence, SessionRow, SubscriptionRow, TenantRow, decode_refs, empty_block, encode_refs,
 };
+use crate::session::Ownership;
 use crate::tenant_bounds::TenantBounds;
 
 /// The changes of one command. [`finish`](Self::finish) writes what was collected.
@@ -304,13 +308,14 @@ impl<'a> Change<'a> {
     }
 
     /// Adds a message to a queue. If the last batch is from the same log entry, the message goes
-    /// into it.
+    /// into it. With its `body`, it is handed off to the session's owner.
     pub(super) fn append(
         &mut self,
         name: &[u8],
         row: &mut SessionRow,
         entry: Entry,
         reference: &Reference,
+        body: Option<Bytes>,
     ) -> Result<(), RowError> {
         if self.extend_last_batch(name, row, entry, reference)? {
             self.refer_to(entry, reference);
@@ -319,8 +324,34 @@ impl<'a> Change<'a> {
         row.queue_bytes += u64::from(reference.len);
         self.figures.queue_messages += 1;
         self.figures.queue_bytes += u64::from(reference.len);
-        self.note_grown(name);
+        self.entry_has_bodies = true;
+        match body {
+            Some(body) => self.note_appended(name, row, body, reference),
+            None => self.note_queue_change(name),
+        }
         Ok(())
+    }
+
+    fn note_appended(&mut self, name: &[u8], row: &SessionRow, body: Bytes, reference: &Reference) {
+        let appended = Appended {
+            ownership: Ownership {
+                incarnation: SessionIncarnation(row.incarnation),
+                epoch: OwnerEpoch(row.epoch),
+            },
+            sequence: row.next - 1,
+            body,
+            delivery: reference.delivery.clone(),
+            stored_at_ms: self.cx.time_ms,
+            queue_use: QueueUse {
+                messages: row.queue_messages(),
+                bytes: row.queue_bytes,
+                tenant_bytes: self.figures.queue_bytes,
+            },
+        };
+        self.effects.queue_changes.push(QueueChange {
+            name: QueueName::from_slice(name),
+            appended: Some(appended),
+        });
     }
 
     /// A batch refers to a block to which it did not refer before.
@@ -405,16 +436,16 @@ impl<'a> Change<'a> {
         self.figures.queue_bytes = self.figures.queue_bytes.saturating_sub(u64::from(len));
     }
 
-    fn note_grown(&mut self, client: &[u8]) {
-        if self
-            .effects
-            .grown_queues
-            .last()
-            .is_none_or(|last| last != client)
-        {
-            self.effects.grown_queues.push(client.to_vec());
+    /// The owner of a queue must read its rows again.
+    pub(super) fn note_queue_change(&mut self, name: &[u8]) {
+        let changes = &mut self.effects.queue_changes;
+        let is_noted = |last: &QueueChange| last.appended.is_none() && *last.name == *name;
+        if !changes.last().is_some_and(is_noted) {
+            changes.push(QueueChange {
+                name: QueueName::from_slice(name),
+                appended: None,
+            });
         }
-        self.entry_has_bodies = true;
     }
 
     /// A session ends, or continues a step, at this time.

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use tessera_shard::RowError;
 
 use super::change::{BodyLocation, Change};
@@ -15,6 +16,7 @@ use crate::body::{has_expired, large_payload_of, queued_len};
 use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SPAN_MAX, TARGETS_MAX};
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::event_log::PUBLISHER_INCARNATION;
+use crate::handoff::Appended;
 use crate::keys::{Row, shared_queue_name};
 use crate::queue::{InsertOutcome, OverflowPolicy};
 use crate::reply::Reply;
@@ -243,6 +245,7 @@ fn store_all(
     let mut insertion = Insertion {
         insert,
         location: None,
+        body: None,
         rows_left,
     };
     let mut outcomes = Vec::with_capacity(insert.targets.len());
@@ -261,6 +264,8 @@ struct Insertion<'a> {
     insert: &'a Insert<'a>,
     /// Where the body is. Set when the first queue takes the message.
     location: Option<BodyLocation>,
+    /// A copy of the body for the owners to which it is handed off. Set for the first one.
+    body: Option<Bytes>,
     /// Rows that may still be changed to make room.
     rows_left: &'a mut usize,
 }
@@ -336,6 +341,11 @@ impl Insertion<'_> {
             delivery: recipient.delivery.as_ref().clone(),
         };
         let entry = change.entry();
-        change.append(&recipient.name, &mut recipient.row, entry, &reference)
+        let body = self.insert.body;
+        let is_handed_off = recipient.row.presence == Presence::Online
+            && Appended::is_simple(body, &reference.delivery);
+        let copy = || Bytes::copy_from_slice(body);
+        let body = is_handed_off.then(|| self.body.get_or_insert_with(copy).clone());
+        change.append(&recipient.name, &mut recipient.row, entry, &reference, body)
     }
 }

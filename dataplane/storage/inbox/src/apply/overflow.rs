@@ -151,6 +151,9 @@ pub(super) fn make_room(
         }
         batches *= 2;
     }
+    if dropped > 0 {
+        change.note_queue_change(client);
+    }
     Ok(dropped)
 }
 

@@ -118,7 +118,13 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Rep
                 delivery: delivery_to_member(&reference.delivery, terms, filter),
                 ..reference.clone()
             };
-            change.append(fence.client, &mut member, entry_of(&batch), &reference)?;
+            change.append(
+                fence.client,
+                &mut member,
+                entry_of(&batch),
+                &reference,
+                None,
+            )?;
             queue.cursor = sequence + 1;
             queue.queue_bytes = queue.queue_bytes.saturating_sub(u64::from(reference.len));
             change.count_out(reference.len);
@@ -247,7 +253,7 @@ fn return_message(
         delivery: share.published(),
         ..reference.clone()
     };
-    change.append(&name, &mut queue, entry_of(batch), &reference)?;
+    change.append(&name, &mut queue, entry_of(batch), &reference, None)?;
     change.put_session(&name, &queue);
     change.note_moved();
     Ok(true)

@@ -24,13 +24,13 @@ use crate::batch::Delivery;
 use crate::body::encode_body;
 use crate::command::{Attach, Fence, Insert, InsertTarget, NewSubscription, Origin};
 use crate::keys::{Row, SessionPrefix};
-use crate::owners::{Ownership, Registered};
+use crate::owners::Registered;
 use crate::query::{self, FetchBounds};
 use crate::queue::{Fetched, InsertOutcome, OverflowPolicy, QueueBound, QueueBounds};
 use crate::reply::AttachOutcome;
 use crate::rows::SessionRow;
 use crate::scan;
-use crate::session::{EXPIRY_NEVER, Intent, WillEnd};
+use crate::session::{EXPIRY_NEVER, Intent, Ownership, WillEnd};
 
 const OWN: PrincipalId = PrincipalId::from_bytes([0x11; 16]);
 const OTHER: PrincipalId = PrincipalId::from_bytes([0x12; 16]);

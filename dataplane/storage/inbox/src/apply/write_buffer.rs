@@ -7,6 +7,7 @@ use tessera_shard::{RowError, RowsMut};
 use tessera_tenancy::TenantId;
 
 use crate::batch::BatchBytes;
+use crate::handoff::QueueName;
 use crate::keys::{BlockId, Row, SessionPrefix};
 use crate::rows::SessionRow;
 
@@ -14,9 +15,9 @@ use crate::rows::SessionRow;
 #[derive(Debug, Default)]
 pub(super) struct WriteBuffer {
     /// By client identifier or name of a shared queue.
-    sessions: BTreeMap<Vec<u8>, SessionRow>,
+    sessions: BTreeMap<QueueName, SessionRow>,
     /// By the same names.
-    batches: BTreeMap<Vec<u8>, OpenBatch>,
+    batches: BTreeMap<QueueName, OpenBatch>,
     pub(super) block: Option<OpenBlock>,
 }
 
@@ -47,7 +48,7 @@ impl WriteBuffer {
     pub(super) fn put_session(&mut self, name: &[u8], row: &SessionRow) {
         match self.sessions.get_mut(name) {
             Some(there) => *there = *row,
-            None => drop(self.sessions.insert(name.to_vec(), *row)),
+            None => drop(self.sessions.insert(QueueName::from_slice(name), *row)),
         }
     }
 
@@ -60,7 +61,7 @@ impl WriteBuffer {
     }
 
     pub(super) fn put_batch(&mut self, name: &[u8], batch: OpenBatch) {
-        self.batches.insert(name.to_vec(), batch);
+        self.batches.insert(QueueName::from_slice(name), batch);
     }
 
     /// Writes the batch of one queue.

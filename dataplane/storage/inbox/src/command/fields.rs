@@ -4,8 +4,8 @@ use tessera_store_base::{NodeSession, Reader, Writer};
 use tessera_tenancy::{NodeId, PrincipalId};
 
 use super::{
-    Attach, Fence, Insert, InsertTarget, NewWill, Origin, Qos2Packet, StoreSession, TakeShared,
-    kind,
+    Acknowledged, Attach, Fence, Insert, InsertTarget, NewWill, Origin, Qos2Packet, StoreSession,
+    TakeShared, kind,
 };
 use crate::batch::Delivery;
 use crate::queue::{OverflowPolicy, QueueBounds};
@@ -26,6 +26,22 @@ impl<'a> Fence<'a> {
             epoch: reader.varint()?,
         })
     }
+}
+
+pub(super) fn write_acknowledged(out: &mut Writer, all: &[Acknowledged<'_>]) {
+    out.u8(kind::ACKNOWLEDGE_ALL).count(all.len());
+    for Acknowledged { fence, below } in all {
+        fence.write(out).varint(*below);
+    }
+}
+
+pub(super) fn read_acknowledged<'a>(reader: &mut Reader<'a>) -> Option<Vec<Acknowledged<'a>>> {
+    let count = reader.count()?;
+    let read = |_| {
+        let (fence, below) = (Fence::read(reader)?, reader.varint()?);
+        Some(Acknowledged { fence, below })
+    };
+    (0..count).map(read).collect()
 }
 
 impl<'a> Attach<'a> {

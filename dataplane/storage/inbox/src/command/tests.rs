@@ -371,6 +371,10 @@ fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
             Command::Acknowledge { fence, below: 5 },
             "0109000263310304 05",
         ),
+        (
+            Command::AcknowledgeAll(vec![Acknowledged { fence, below: 5 }; 2]),
+            "0148 02 000263310304 05 000263310304 05",
+        ),
         (mark, "010a000263310304 05 0100"),
         (
             Command::Publishing { fence, id: 258 },

@@ -19,13 +19,15 @@ use crate::client_lock::Contended;
 use crate::command::{Attach, Command, Fence, LogCommand, NewWill};
 use crate::error::{AttachError, SessionError};
 use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
-use crate::owners::{Ownership, Registered, SessionKey};
+use crate::owners::{Registered, SessionKey};
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::registration::Registration;
 use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::Mark;
-use crate::session::{AttachRequest, Attached, FormerOwner, SessionKind, SessionRef, WillEnd};
+use crate::session::{
+    AttachRequest, Attached, FormerOwner, Ownership, SessionKind, SessionRef, WillEnd,
+};
 use crate::session_end::SessionEnd;
 use crate::will::WillNumber;
 
@@ -111,6 +113,13 @@ impl Inbox {
         };
         abandoned.key = None;
         let former = self.take_over(request, &attached.session);
+        if attached.sent_below > attached.cursor || !attached.released.is_empty() {
+            // A former owner has sent these messages, so they may have marks.
+            self.note_urgent(
+                &attached.session,
+                attached.sent_below.max(attached.cursor + 1),
+            );
+        }
         self.check_taken_elsewhere(&key);
         Ok(Attached { former, ..attached })
     }
@@ -323,6 +332,7 @@ impl Inbox {
         let tenant = request.tenant;
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
+            self.submit_unstored_acks(tenant, attach.client);
             let command = self.bounded(tenant, attach_command(attach, &request.log));
             let (reply, logged) = without_log(self.propose(tenant, command).await?);
             let Reply::Attach {

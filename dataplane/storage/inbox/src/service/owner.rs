@@ -10,13 +10,12 @@ use tessera_tenancy::TenantId;
 use super::Inbox;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
-use crate::owners::Ownership;
-use crate::progress::{AckCommit, AckTask, OwnerProgress};
+use crate::progress::OwnerProgress;
 use crate::query::{self, FetchBounds};
 use crate::queue::Fetched;
 use crate::reply::Reply;
 use crate::rows::{Mark, Presence};
-use crate::session::{SessionKind, SessionRef};
+use crate::session::{Ownership, SessionKind, SessionRef};
 
 impl Inbox {
     /// Reads messages from the sequence number `from` on: at most `messages_max`, and at most
@@ -36,11 +35,30 @@ impl Inbox {
     ) -> Result<Fetched, SessionError> {
         let progress = self.progress(session)?;
         progress.note_taken(from);
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
         let bounds = FetchBounds {
             messages_max,
             bytes_max,
         };
+        let handed_off = progress.handoff().take(from, bounds, now_ms);
+        let fetched = if let Some(fetched) = handed_off {
+            fetched
+        } else {
+            let fetched = self.fetch_from_rows(session, from, bounds, now_ms)?;
+            progress.handoff().open_after(&fetched, bounds);
+            fetched
+        };
+        progress.note_sent(fetched.next);
+        Ok(fetched)
+    }
+
+    fn fetch_from_rows(
+        &self,
+        session: &SessionRef,
+        from: u64,
+        bounds: FetchBounds,
+        now_ms: u64,
+    ) -> Result<Fetched, SessionError> {
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
         let ours = (session.incarnation.0, session.epoch.0);
         let fetched = self.read(tenant, |rows| {
             let row = query::session(rows, tenant, client)?;
@@ -56,8 +74,14 @@ impl Inbox {
         })?;
         let mut fetched = fetched.ok_or(SessionError::Stale)?;
         self.complete_last_message(tenant, &mut fetched);
-        progress.note_sent(fetched.next);
         Ok(fetched)
+    }
+
+    /// The owner has taken all messages below this number. A fetch from there says the same.
+    pub fn note_taken(&self, session: &SessionRef, below: u64) {
+        if let Ok(progress) = self.progress(session) {
+            progress.note_taken(below);
+        }
     }
 
     /// Gives a large message its payload if that is in memory, and leaves the message for a later fetch otherwise.
@@ -69,7 +93,7 @@ impl Inbox {
             last.message.payload = payload;
             fetched.to_load = None;
         } else {
-            fetched.next = last.sequence;
+            (fetched.next, fetched.is_last) = (last.sequence, false);
             fetched.messages.pop();
         }
     }
@@ -82,22 +106,6 @@ impl Inbox {
         payload: PayloadRef,
     ) -> Result<Option<Bytes>, ReadError> {
         self.inner.payloads.load(tenant, payload).await
-    }
-
-    /// All messages with smaller sequence numbers are acknowledged, and leave the queue.
-    /// Idempotent. While one call is being committed, other calls wait, and are then committed
-    /// together.
-    pub async fn acknowledge(&self, session: &SessionRef, below: u64) -> Result<(), SessionError> {
-        let progress = self.progress(session)?;
-        loop {
-            let commit_ended = progress.commit_ended();
-            match progress.request_ack(below) {
-                AckTask::Done => return Ok(()),
-                // The commit may fail. Then one of the waiting callers tries.
-                AckTask::Wait => commit_ended.await,
-                AckTask::Commit(commit) => return self.commit_acks(session, commit).await,
-            }
-        }
     }
 
     /// PUBREC arrived for a QoS 2 message. When this returns, PUBREL may be sent.
@@ -124,27 +132,6 @@ impl Inbox {
             mark,
         };
         done(&self.command(session, command).await?)
-    }
-
-    /// Commits acknowledgements for all callers that wait.
-    async fn commit_acks(
-        &self,
-        session: &SessionRef,
-        commit: AckCommit<'_>,
-    ) -> Result<(), SessionError> {
-        let below = commit.below;
-        loop {
-            let command = Command::Acknowledge {
-                fence: Fence::of(session),
-                below,
-            };
-            let reply = self.command(session, command).await?;
-            if reply != Reply::More {
-                done(&reply)?;
-                commit.finish();
-                return Ok(());
-            }
-        }
     }
 
     pub(super) async fn command(

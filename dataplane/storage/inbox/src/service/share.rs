@@ -13,12 +13,12 @@ use super::{Inbox, key_of};
 use crate::command::{Command, StoreSession, TakeShared};
 use crate::error::SessionError;
 use crate::keys::shared_queue_name;
-use crate::owners::{Ownership, SessionKey};
+use crate::owners::SessionKey;
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::reply::{AttachOutcome, Reply};
 use crate::rows::Presence;
-use crate::session::{Owner, SessionKind, SessionRef, WillEnd};
+use crate::session::{Owner, Ownership, SessionKind, SessionRef, WillEnd};
 use crate::shared_members::SharedMembership;
 
 impl Inbox {

@@ -3,6 +3,7 @@
 use super::*;
 use crate::batch::BATCH_REFERENCES_MAX;
 use crate::bounds::{OVERFLOW_ROWS_MAX, PACKET_IDS_MAX, REMOVED_BLOCKS_MAX, REMOVED_ROWS_MAX};
+use crate::command::Acknowledged;
 use crate::rows::Mark;
 
 #[test]
@@ -191,6 +192,30 @@ fn many_acknowledgements_go_in_steps() {
     assert_eq!(steps, count.div_ceil(REMOVED_BLOCKS_MAX));
     assert_eq!((batches(&world), blocks(&world)), (0, 0));
     invariants::check(&world.rows);
+}
+
+#[test]
+fn the_acknowledgements_of_many_sessions_go_in_steps_and_leave_former_owners_out() {
+    let mut world = World::new();
+    let owners = ["a", "b", "c"].map(|client| world.attach(tenant(1), client, false).0);
+    for owner in &owners {
+        for _ in 0..REMOVED_BLOCKS_MAX {
+            world.insert(owner, "m");
+        }
+    }
+    let (next_owner, _) = world.attach(tenant(1), "a", false);
+    let below = u64::try_from(REMOVED_BLOCKS_MAX).unwrap();
+    let all = owners.iter().map(|owner| Acknowledged {
+        fence: owner.fence(),
+        below,
+    });
+    let acknowledge = Command::AcknowledgeAll(all.collect());
+    for expected in [Reply::More, Reply::Done, Reply::Done] {
+        assert_eq!(world.apply(tenant(1), &acknowledge), expected);
+        invariants::check(&world.rows);
+    }
+    assert_eq!(batches(&world), REMOVED_BLOCKS_MAX);
+    assert_eq!(world.fetch(&next_owner, 0).messages[0].sequence, 0);
 }
 
 #[test]

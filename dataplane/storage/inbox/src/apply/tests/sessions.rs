@@ -394,7 +394,7 @@ fn register(owners: &Owners, session: &Owned) -> Arc<Woken> {
                 incarnation: SessionIncarnation(session.incarnation),
                 epoch: OwnerEpoch(session.epoch),
             },
-            progress: None,
+            progress: Some(Arc::default()),
             registration: None,
         },
     );

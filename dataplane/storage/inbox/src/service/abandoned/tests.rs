@@ -8,8 +8,7 @@ use tessera_tenancy::{ClusterId, Incarnation, NodeId, PrincipalId};
 
 use super::*;
 use crate::event_log::AttachLog;
-use crate::owners::Ownership;
-use crate::session::{AttachRequest, LiveGrant, Owner, SessionKind};
+use crate::session::{AttachRequest, LiveGrant, Owner, Ownership, SessionKind};
 
 const TENANT: TenantId = TenantId::from_bytes([1; 16]);
 const START_MS: u64 = 1_000_000;
