@@ -25,8 +25,11 @@ use crate::workers::Work;
 /// How many purged entries are deleted in one transaction. Deleting costs as much as inserting, so
 /// a large purge is divided, to keep appends fast.
 const SWEEP_ROWS: u64 = 1024;
-/// A full journal is archived in this many transactions, for the same reason.
+/// A full journal is archived in at most this many transactions, for the same reason.
 const ARCHIVE_STEPS: usize = 32;
+/// Each of them also archives this many times what is appended with it. Then the three quarters of an almost full journal are
+/// archived before the last quarter is used, and no append has to wait for all of them at once.
+const ARCHIVED_PER_APPENDED: usize = 4;
 
 /// When the write in progress began.
 pub(super) type WritingSince = Arc<Mutex<Option<Instant>>>;
@@ -36,8 +39,8 @@ pub(super) type WritingSince = Arc<Mutex<Option<Instant>>>;
 enum Archiving {
     /// None. The transaction only purges.
     Nothing,
-    /// One of [`ARCHIVE_STEPS`], because the journal is almost full.
-    Step,
+    /// About this many bytes, because the journal is almost full.
+    Step(usize),
     /// All, with those of the current operations. The journal starts again.
     Everything,
 }
@@ -192,17 +195,14 @@ impl Writer {
             return Some(Archiving::Everything);
         }
         let must_purge = !self.sweeps.is_empty() || ops.iter().any(Op::is_meta);
+        let step = self.journal.capacity().div_ceil(ARCHIVE_STEPS) + ARCHIVED_PER_APPENDED * bytes;
         match (self.journal.is_almost_full(), must_purge) {
             (false, false) => None,
             // This costs little more than the transaction itself, and keeps the journal short.
-            _ if self.unarchived.bytes() <= self.step_bytes() => Some(Archiving::Everything),
-            (true, _) => Some(Archiving::Step),
+            _ if self.unarchived.bytes() <= step => Some(Archiving::Everything),
+            (true, _) => Some(Archiving::Step(step)),
             (false, true) => Some(Archiving::Nothing),
         }
-    }
-
-    const fn step_bytes(&self) -> usize {
-        self.journal.capacity().div_ceil(ARCHIVE_STEPS)
     }
 
     fn write_archive(&mut self, ops: &[Op], archiving: Archiving) -> Result<(), RowError> {
@@ -244,7 +244,7 @@ impl Writer {
         self.sweep(table)?;
         match archiving {
             Archiving::Nothing => Ok(Vec::new()),
-            Archiving::Step => self.unarchived.archive_entries(table, self.step_bytes()),
+            Archiving::Step(bytes) => self.unarchived.archive_entries(table, bytes),
             Archiving::Everything => {
                 self.unarchived.archive_committed(table)?;
                 self.unarchived.archive_entries(table, usize::MAX)

@@ -170,6 +170,25 @@ async fn entries_that_are_purged_soon_never_reach_the_archive() {
     assert_eq!([JOURNAL_FILE, ARCHIVE_FILE].map(has_entry), [true, false]);
 }
 
+#[tokio::test]
+async fn large_appends_do_not_wait_until_a_full_journal_is_archived_at_once() {
+    let disk = TestDisk::new();
+    let mut logs = Logs::open(&disk);
+    let (bytes, temp) = (JOURNAL_BYTES / 16 - 128, tempfile::tempdir().unwrap());
+    let mut archived = 0;
+    for count in 1..=40 {
+        logs.take(0, Step::Append { bytes }).await;
+        disk.cut(temp.path(), || true);
+        let file = std::fs::read(temp.path().join(ARCHIVE_FILE)).unwrap();
+        let runs = || file.chunk_by(|a, b| a == b);
+        let is_archived = |index: &u8| runs().any(|run| run[0] == *index && run.len() >= bytes);
+        let more = (archived + 1..count).take_while(is_archived).count();
+        assert!(more <= 6, "{more} entries with append {count}");
+        archived += u8::try_from(more).unwrap();
+    }
+    assert!(archived > 16, "{archived}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_released_format_stays_until_the_level_is_raised_and_returns_with_a_shutdown() {
     let temp = tempfile::tempdir().unwrap();
