@@ -16,7 +16,7 @@ use tessera_mqtt::Qos;
 
 use self::stream::{Latest, Stream, report_order, stream_of};
 use super::analysis::{Analysis, Key, Message, Received, Sub};
-use super::history::MessageId;
+use super::history::{MessageId, Moment};
 use super::verdict::{Clause, Judged, Ruling};
 
 pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
@@ -55,24 +55,36 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
 }
 
 /// Whether the message was first published before the receiver subscribed above QoS 0. Then the receiver may have it only
-/// because the publisher sent it again. A subscription with No Local does not count for its own client's messages.
+/// because the publisher sent it again.
 fn is_older_than_subscription(
     analysis: &Analysis<'_>,
     message: &Message,
     received: &Received<'_>,
 ) -> bool {
+    message.sends.len() > 1 && !is_subscribed(analysis, message, received, message.begun())
+}
+
+/// Whether a subscription above QoS 0 surely lasted from the message's first PUBLISH to `until`. One with No Local does not
+/// count for its own client's messages.
+fn is_subscribed(
+    analysis: &Analysis<'_>,
+    message: &Message,
+    received: &Received<'_>,
+    until: Moment,
+) -> bool {
     let mut subs = analysis.subs_for(received.key, &message.topic);
-    let existed = |sub: &Sub| {
+    subs.any(|sub: &Sub| {
         let is_own = sub.no_local && sub.key == message.publisher;
         let owes_delivery =
             !is_own && sub.session == received.session && sub.granted > Qos::AtMostOnce;
-        owes_delivery && sub.surely_exists(message.begun(), message.begun())
-    };
-    message.sends.len() > 1 && !subs.any(existed)
+        owes_delivery && sub.surely_exists(message.begun(), until)
+    })
 }
 
-/// Whether the first copy may have expired before the later message was delivered, and this is another copy. The
-/// publisher sent it again, or the server did, with DUP: it must complete a delivery that it began.
+/// Whether the first copy may have been lost rightly before the later message was delivered, and this is another copy.
+///
+/// If it expired, the publisher sent it again, or the server did, with DUP: it must complete a delivery that it began. If the
+/// receiver unsubscribed before the server had routed it, only the publisher can have sent it again.
 fn may_be_a_later_copy(
     analysis: &Analysis<'_>,
     message: &Message,
@@ -80,6 +92,8 @@ fn may_be_a_later_copy(
     latest: &Latest,
 ) -> bool {
     let again = message.sends.get(1);
-    (received.delivery.dup || again.is_some_and(|again| *again < received.moment))
-        && analysis.may_have_expired(message, latest.1)
+    let was_sent_again = again.is_some_and(|again| *again < received.moment);
+    let may_have_expired = analysis.may_have_expired(message, latest.1);
+    (may_have_expired && (received.delivery.dup || was_sent_again))
+        || (was_sent_again && !is_subscribed(analysis, message, received, latest.1))
 }

@@ -70,6 +70,34 @@ fn c3_the_next_connection_gets_unacknowledged_messages_again_with_dup_and_in_ord
 /// The client subscribes to `a/#` between messages 1 and 2, and gets 2 before the second PUBLISH of 1. That is allowed only
 /// if its earlier subscription did not owe it the first copy of 1.
 #[test]
+fn c3_a_message_that_was_routed_between_two_subscriptions_may_come_later_if_it_was_sent_again() {
+    let build = |unsubscribes: bool, is_sent_again: bool| {
+        move |builder: &mut HistoryBuilder| {
+            let (subscriber, publisher) = (builder.open(1, 1), builder.open(1, 2));
+            let [one, two] = [1, 2].map(|number| message(number, "a/b", AtLeastOnce));
+            builder.subscribe(subscriber, "a/b", AtLeastOnce);
+            builder.send(publisher, one.clone());
+            builder.send(publisher, two.clone());
+            if unsubscribes {
+                builder.unsubscribe(subscriber, "a/b");
+                builder.subscribe(subscriber, "a/b", AtLeastOnce);
+            }
+            builder.deliver(subscriber, &two);
+            if is_sent_again {
+                builder.close(publisher, End::Abrupt);
+                let publisher = builder.connect((1, 2), persistent(NEVER), true);
+                builder.publish(publisher, resent(&one));
+            }
+            builder.deliver(subscriber, &one);
+            builder.quiet();
+        }
+    };
+    keeps(Clause::InOrder, build(true, true));
+    breaks(Clause::InOrder, build(false, true));
+    breaks(Clause::InOrder, build(true, false));
+}
+
+#[test]
 fn c3_an_own_message_that_no_local_kept_back_may_come_later_if_it_was_sent_again() {
     let build = |no_local: bool, is_own: bool, is_sent_again: bool| {
         move |builder: &mut HistoryBuilder| {
