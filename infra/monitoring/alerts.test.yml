@@ -125,3 +125,12 @@ tests:
       - expr: *fired
         eval_time: 4m
         exp_samples: [{ labels: '{alertname="TesseraClockWrong", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_backup_age_seconds{instance="a"}', values: "129601+60x30" }
+      - { series: 'tessera_backup_age_seconds{instance="b"}', values: "86400+60x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="TesseraBackupOld", instance="a"}', value: 1 }]

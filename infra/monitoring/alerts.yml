@@ -50,6 +50,14 @@ groups:
           runbook: docs/alerts.md#tesseradiskfull
 
       # Nodes are not scraped at the same moment. Without the offset, steady changes would look like a late node.
+      - alert: TesseraBackupOld
+        expr: tessera_backup_age_seconds > 36 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The newest backup is more than 36 hours old.
+          runbook: docs/alerts.md#tesserabackupold
+
       - alert: TesseraClockWrong
         expr: abs(tessera_clock_difference_seconds) >= 5
         for: 2m

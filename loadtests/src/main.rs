@@ -7,7 +7,7 @@
 //! - `noisy_neighbour`: measures a quiet tenant beside fourteen kinds of load of another one.
 //! - `http_messages`: measures publishing over HTTP beside MQTT, and the delay of events. `http_client`: its client.
 //! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
-//! - `many_tenants`: measures the control plane and PostgreSQL with many tenants.
+//! - `many_tenants`: measures the control plane and PostgreSQL with many tenants. `backups`: their backup and restore.
 //! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
 //! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
@@ -26,6 +26,7 @@
 //! `pairs` and `read_your_subscribe` work with any MQTT broker, so that two brokers can be compared. Each run ends by
 //! itself.
 
+mod backups;
 mod client;
 mod cluster_cost;
 mod cluster_rounds;
@@ -90,6 +91,8 @@ enum Scenario {
     /// Starts installations with 2,000 and 20,000 tenants. Measures pages of usage, audit log and tenants, and the work of
     /// PostgreSQL. Needs root and PostgreSQL
     ManyTenants(many_tenants::ManyTenantsOptions),
+    /// Creates many small tenants in a running `tessera dev`. Measures their backup and restore, and a quiet tenant beside them
+    Backups(backups::BackupOptions),
     /// Changes a limit in a running `tessera dev`, and measures how soon it is in force on all nodes
     LiveChange(live_change::LiveOptions),
     /// Kills the node of a running `tessera dev` under load, and looks for acknowledged messages that are missing
@@ -132,6 +135,7 @@ async fn main() -> anyhow::Result<()> {
         Scenario::HttpMessages(options) => options.run(arguments.target.ready_file()).await,
         Scenario::IdleTenants(options) => options.run(arguments.target.ready_file()).await,
         Scenario::ManyTenants(options) => options.run().await,
+        Scenario::Backups(options) => options.run(arguments.target.ready_file()).await,
         Scenario::LiveChange(options) => options.run(arguments.target.ready_file()).await,
         Scenario::Pairs(options) => {
             let target = arguments.target.resolve()?;

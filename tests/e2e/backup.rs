@@ -1,5 +1,6 @@
 //! `tessera backup` and `tessera restore`, with every command of `docs/backup.md`.
 
+mod many_tenants;
 mod operator;
 mod s3;
 
@@ -13,7 +14,7 @@ use serde_json::json;
 
 use crate::clients::{Login, v311};
 use crate::cluster;
-use crate::dev::{Sandbox, kill, until};
+use crate::dev::{Sandbox, kill, text, until};
 
 use operator::{Operator, QUEUED, retained, take_everything};
 use s3::S3;
@@ -24,6 +25,8 @@ const CHECK: &str = "backup check --from /var/backups/tessera/acme";
 const RESTORE_TENANT: &str = "restore tenant acme --from /var/backups/tessera/acme --yes";
 const RESTORE_DATA: &str =
     "restore tenant acme --from /var/backups/tessera/monday --data-only --yes";
+const RESTORE_COPY: &str =
+    "restore tenant acme --from /var/backups/tessera/monday --as acme-staging --yes";
 const RESTORE_WITHOUT_KEY: &str =
     "restore tenant acme --from /var/backups/tessera/acme --ignore-server-key --yes";
 const RESTORE_NODE: &str = "restore node --from /var/backups/tessera/monday --yes";
@@ -39,6 +42,7 @@ fn the_tests_run_the_commands_of_the_page() {
         CHECK,
         RESTORE_TENANT,
         RESTORE_DATA,
+        RESTORE_COPY,
         RESTORE_WITHOUT_KEY,
         RESTORE_NODE,
         BACKUP_TO_S3,
@@ -64,6 +68,11 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
     let (device, demo) = (operator.create_acme().await, Login::of(&dev.ready, 0));
     let mut online = v311::Client::connect(&demo, "online", false).await;
     online.subscribe("news", QoS::AtLeastOnce).await;
+    // So one tenant is not small, and passes through a file of the node.
+    let large = "x".repeat(70_000);
+    online
+        .publish("large/a", QoS::AtLeastOnce, true, &large)
+        .await;
     let taken = operator.run(BACKUP_NODE).await;
     assert_eq!(taken[0]["slug"], "acme");
     assert_eq!(taken[0]["data"]["queued_messages"], QUEUED + 1);
@@ -91,6 +100,7 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
         "the deleted tenant stays deleted"
     );
     take_everything(&device).await;
+    assert!(retained(&demo, "large").await == BTreeSet::from([large]));
     until("the session that was online is offline", async || {
         let client = operator.run("client get demo online").await;
         client["online"] == false && client["subscriptions"] == 1
@@ -138,6 +148,78 @@ async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
         retained(&demo[2], "state").await,
         BTreeSet::from(["of demo".to_owned()])
     );
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn a_copy_gets_the_data_but_no_logins_and_the_original_notices_nothing() {
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let mut dev = sandbox.start().await;
+    let operator = operator(&sandbox, backups.path());
+    let device = operator.create_acme().await;
+    let narrowed = operator.login("narrowed").await;
+    let mut narrowed = v311::Client::connect(&narrowed, "narrowed", true).await;
+    narrowed
+        .publish("state/denied", QoS::AtLeastOnce, true, "denied")
+        .await;
+    operator
+        .run("credential policy acme narrowed --allow publish=other")
+        .await;
+    operator
+        .run("event-webhook set acme shop --url https://events.invalid/")
+        .await;
+    let mut online = v311::Client::connect(&device, "online", true).await;
+    online.subscribe("#", QoS::AtMostOnce).await;
+    assert_eq!(text(&online.next().await.payload), "open");
+    operator.run(BACKUP_NODE).await;
+    let original = operator.run("tenant get acme").await;
+
+    for taken in ["acme", "demo"] {
+        let line = RESTORE_COPY.replace("acme-staging", taken);
+        operator
+            .is_refused(&line, &format!("{taken} is another tenant here"))
+            .await;
+    }
+    let mut ids = Vec::new();
+    // The second restore replaces the copy.
+    for _ in 0..2 {
+        ids.push(operator.run(RESTORE_COPY).await[0]["id"].clone());
+        for list in [
+            "credential list",
+            "event-webhook list",
+            "api-key list --tenant",
+        ] {
+            assert_eq!(
+                operator.run(&format!("{list} acme-staging")).await,
+                json!([])
+            );
+        }
+        let copy = operator.run("tenant get acme-staging").await;
+        assert_eq!(
+            (&copy["plan"], &copy["settings"]),
+            (&original["plan"], &original["settings"])
+        );
+        let stolen = Login {
+            port: device.port,
+            username: "acme-staging.sensor".to_owned(),
+            password: device.password.clone(),
+        };
+        assert!(!stolen.is_accepted().await);
+        take_everything(
+            &operator
+                .login_to("acme-staging", "sensor --policy device")
+                .await,
+        )
+        .await;
+    }
+    assert!(ids[0] == ids[1] && ids[0] != original["id"]);
+
+    assert!(!online.has_messages().await, "it is still connected");
+    assert_eq!(
+        operator.run("tenant get acme").await["revision"],
+        original["revision"]
+    );
+    take_everything(&device).await;
     dev.stop().await;
 }
 

@@ -89,6 +89,8 @@ pub(crate) struct PlatformFigures {
     pub(crate) nodes: Vec<NodeView>,
     /// By the name of the limit.
     pub(crate) usage: BTreeMap<String, f64>,
+    /// In seconds. `None`: there was no backup of all nodes.
+    pub(crate) backup_age: Option<f64>,
 }
 
 impl PlatformFigures {
@@ -106,6 +108,10 @@ impl PlatformFigures {
         let live = self.nodes.iter().filter(|node| node.is_live(now)).count();
         let help = "nodes that this control plane has heard from in the last ten seconds";
         gauge("tessera_control_nodes_live", help, live as f64)?;
+        if let Some(age) = self.backup_age {
+            let help = "the age of the oldest data in the newest finished backup of all nodes";
+            gauge("tessera_backup_age_seconds", help, age)?;
+        }
         for (code, name, help) in TOTALS {
             gauge(
                 name,

@@ -51,6 +51,15 @@ pub struct SavedTenant {
     pub api_keys: Vec<SavedApiKey>,
 }
 
+/// The whole configuration of a tenant with few credentials, at one moment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SmallConfig {
+    /// The tenant.
+    pub tenant: SavedTenant,
+    /// Its live credentials, and its deleted ones.
+    pub pages: [CredentialPage; 2],
+}
+
 /// An API key of a tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -167,6 +176,43 @@ impl SavedTenant {
         let wrong = self.api_keys.iter().find(|key| !is_of_tenant(&key.role));
         wrong.map_or(Ok(()), |key| Err(BadConfig::Role(key.id)))
     }
+
+    /// Another tenant with the same limits, settings, policies and bans. Nobody can log in to it, it calls no webhook, and
+    /// it has no organization, whose spend limit it could use up.
+    ///
+    /// Its id follows from the original and the slug, so the next restore replaces this copy, and can replace nothing else.
+    #[must_use]
+    pub fn into_copy(mut self, slug: TenantSlug) -> Self {
+        self.objects.retain(|_, object| match object {
+            TenantObject::Policy(_) | TenantObject::Ban(_) => true,
+            TenantObject::TokenIssuer(_)
+            | TenantObject::CertificateAuthority(_)
+            | TenantObject::LoginWebhook(_)
+            | TenantObject::EventWebhook(_) => false,
+        });
+        Self {
+            id: derived_id(&[b"copy of ", self.id.as_bytes(), slug.as_str().as_bytes()]),
+            slug,
+            status: TenantStatus::Active,
+            plan: self.plan,
+            plan_version: self.plan_version,
+            plan_limits: self.plan_limits,
+            overrides: self.overrides,
+            organization: None,
+            labels: BTreeMap::new(),
+            settings: self.settings,
+            deletion_protection: false,
+            objects: self.objects,
+            api_keys: Vec::new(),
+        }
+    }
+
+    fn shared_policy(&self, id: ObjectId) -> Option<Statements> {
+        let Some(TenantObject::Policy(policy)) = self.objects.get(&id) else {
+            return None;
+        };
+        Some(policy.statements.clone())
+    }
 }
 
 impl CredentialPage {
@@ -201,6 +247,31 @@ impl CredentialPage {
             Self::Live(page) => page.iter().map(|one| &one.record.username).collect(),
             Self::Deleted(page) => page.iter().map(|one| &one.username).collect(),
         }
+    }
+
+    /// The page for a [copy](SavedTenant::into_copy), in which its credentials are deleted ones. So the copy withholds the
+    /// same stored messages as the original. A credential that may publish everything needs no record for that.
+    #[must_use]
+    pub fn into_deleted(self, tenant: &SavedTenant) -> Self {
+        let Self::Live(page) = self else {
+            return self;
+        };
+        let deleted = page
+            .into_iter()
+            .filter_map(|SavedCredential { id, record, .. }| {
+                let Policy::Statements(statements) =
+                    record.policy.resolved(|id| tenant.shared_policy(id))
+                else {
+                    return None;
+                };
+                let username = record.username;
+                Some(DeletedCredential {
+                    id,
+                    username,
+                    statements,
+                })
+            });
+        Self::Deleted(deleted.collect())
     }
 
     /// Where the next page begins. `None`: this is the last one.
@@ -266,7 +337,11 @@ impl ConfigCheck {
 /// The id under which a deleted tenant is restored. Its own id is never used again: a node that was away would still erase
 /// that tenant's data. The new id follows from the old one, so the next restore of the same backup finds the tenant.
 pub fn successor_of(deleted: TenantId) -> TenantId {
-    let hash = Checksum::of(&[b"successor of ", &deleted.as_bytes()[..]].concat());
+    derived_id(&[b"successor of ", deleted.as_bytes()])
+}
+
+fn derived_id(parts: &[&[u8]]) -> TenantId {
+    let hash = Checksum::of(&parts.concat());
     TenantId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
@@ -346,6 +421,32 @@ mod tests {
             let read: SavedApiKey = serde_json::from_str(&golden).unwrap();
             assert_eq!(serde_json::to_string(&read).unwrap(), golden);
         }
+    }
+
+    #[test]
+    fn a_copy_keeps_policies_and_limits_but_nothing_that_logs_in_or_calls_out() {
+        let mut original = tenant("tenant-admin");
+        let statements = json!([{"effect": "allow", "actions": ["publish"], "topics": ["a"]}]);
+        let [policy, authority] = [4, 5].map(|byte| ObjectId::from_bytes([byte; 16]));
+        let objects = json!({
+            policy.to_string(): {"type": "policy", "name": "narrow", "statements": statements},
+            authority.to_string(): {"type": "certificate_authority", "name": "factory", "certificate": "",
+                "subject": CertificateFingerprint::from_bytes([6; 32]), "username_from": "common_name", "policy": "allow_all"},
+        });
+        original.objects = serde_json::from_value(objects).unwrap();
+        original.organization = Some(OrganizationId::from_bytes([7; 16]));
+        let copy = |slug: &str| original.clone().into_copy(slug.parse().unwrap());
+        let staging = copy("staging");
+        assert_eq!(staging.objects.keys().collect::<Vec<_>>(), [&policy]);
+        assert_eq!((staging.api_keys.len(), staging.organization), (0, None));
+        assert_eq!(staging.overrides, original.overrides);
+        assert_eq!(copy("staging").id, staging.id);
+        let ids = [original.id, staging.id, copy("other").id, copy("acme").id];
+        assert_eq!(HashSet::from(ids).len(), ids.len());
+
+        let deleted = |policy| json!(page(policy, &[1]).into_deleted(&staging))["deleted"].clone();
+        assert_eq!(deleted(Policy::Shared(policy))[0]["statements"], statements);
+        assert_eq!(deleted(Policy::AllowAll), json!([]));
     }
 
     #[test]

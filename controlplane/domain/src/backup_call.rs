@@ -5,12 +5,16 @@
 //!                                                               └─ only the data ─> (the node loads it) <─┘
 //!                                                                                          └─> Finish ─> End
 //! ```
+//! `SaveSmall` and `RestoreSmall` do all steps but the last for several small tenants at once.
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::backup::{BackupNode, BackupRequest, Checksum};
+use tessera_tenancy::backup::{BackupNode, BackupRequest, Checksum, ExportedFile};
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
 
-use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant};
+use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant, SmallConfig};
+
+/// Small tenants of one call. Other changes of the configuration wait while theirs are committed.
+pub const SMALL_TENANTS_MAX: usize = 16;
 
 /// One call. Those that name no answer are answered with null.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +29,15 @@ pub enum BackupCall {
     ReadTenant(TenantId),
     /// Reads a [`CredentialPage`].
     ReadCredentials(TenantId, CredentialsAfter),
+    /// Reads those of the tenants that are small and on this node: a list of [`SmallTenant`].
+    SaveSmall(BackupId, NodeId, Vec<TenantId>),
+    /// Restores the data of small tenants. The answer lists those that are finished.
+    RestoreSmall(SmallRestore),
+    /// A backup of all nodes is finished.
+    Taken {
+        /// The moment of its oldest data, in Unix milliseconds. `None`: it has no tenant.
+        oldest_ms: Option<u64>,
+    },
     /// Finds the [`RestoreTarget`], and changes nothing.
     Plan(Box<Restore>),
     /// Suspends the tenant, or creates it suspended. The answer is the [`Attempt`]: the former one, if backup and node
@@ -51,6 +64,39 @@ pub struct BackupNodes {
     pub nodes: Vec<(NodeId, BackupNode)>,
     /// How many live nodes have not answered.
     pub nodes_missing: u32,
+}
+
+/// All that a backup has of a small tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SmallTenant {
+    /// Its configuration, which was read after its data.
+    pub config: SmallConfig,
+    /// What its data has.
+    pub file: ExportedFile,
+    /// Its data.
+    pub base64: String,
+}
+
+/// A part of a restore with [`RestoreScope::Node`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SmallRestore {
+    /// From which backup.
+    pub backup: BackupId,
+    /// The node that loads the data.
+    pub node: NodeId,
+    /// At most [`SMALL_TENANTS_MAX`].
+    pub tenants: Vec<SmallData>,
+}
+
+/// The data of a small tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SmallData {
+    /// Whose it is.
+    pub tenant: TenantId,
+    /// Its checksum.
+    pub file: Checksum,
+    /// Its bytes.
+    pub base64: String,
 }
 
 /// The restore of one tenant.

@@ -4,43 +4,74 @@
 
 use tessera_domain::backup::{
     CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
-    SavedCredential, SavedTenant,
+    SavedCredential, SavedTenant, SmallConfig,
 };
 use tessera_domain::{KeyOwner, Scopes};
-use tessera_tenancy::{
-    ChangeBody, CredentialId, CredentialRecord, ObjectType, Policy, TenantId, TenantObject,
-};
+use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, Policy, TenantId, TenantObject};
 
 use crate::api_keys::{API_KEYS_MAX, ApiKeyRow};
 use crate::convert::{from_json, id_bytes, parsed, to_json};
 use crate::credential_writes::{CredentialNew, SecretNew, WriteCredentialError};
 use crate::credentials::{CredentialKeys, CredentialRow};
 use crate::error::StoreError;
-use crate::objects::{CreateObjectError, ObjectRow};
+use crate::objects::CreateObjectError;
 use crate::store::{Store, Tx, View};
 use crate::tenants::{TenantRef, TenantRow, TenantUpdate};
-
-const OBJECT_TYPES: [ObjectType; 6] = [
-    ObjectType::Policy,
-    ObjectType::TokenIssuer,
-    ObjectType::CertificateAuthority,
-    ObjectType::LoginWebhook,
-    ObjectType::EventWebhook,
-    ObjectType::Ban,
-];
 
 impl Store {
     /// A tenant at one moment, without its credentials.
     pub async fn saved_tenant(&self, id: TenantId) -> Result<Option<SavedTenant>, StoreError> {
         let mut tx = self.begin_at_one_moment(View::Tenant(id)).await?;
-        let Some(tenant) = tx.tenant(&TenantRef::Id(id)).await? else {
+        let saved = tx.saved_tenant(id).await?;
+        tx.commit().await?;
+        Ok(saved)
+    }
+
+    /// A page of a tenant's credentials at one moment.
+    pub async fn saved_credentials(
+        &self,
+        tenant: TenantId,
+        after: &CredentialsAfter,
+    ) -> Result<CredentialPage, StoreError> {
+        let mut tx = self.begin_at_one_moment(View::Tenant(tenant)).await?;
+        let page = tx.saved_credentials(tenant, after).await?;
+        tx.commit().await?;
+        Ok(page)
+    }
+
+    /// A whole tenant at one moment. `None`: it does not exist, is being restored, or its credentials fill a page.
+    pub async fn saved_small_config(
+        &self,
+        id: TenantId,
+    ) -> Result<Option<SmallConfig>, StoreError> {
+        let mut tx = self.begin_at_one_moment(View::Tenant(id)).await?;
+        let pages = [
+            tx.saved_credentials(id, &CredentialsAfter::Live(None))
+                .await?,
+            tx.saved_credentials(id, &CredentialsAfter::Deleted(None))
+                .await?,
+        ];
+        let is_all = pages
+            .iter()
+            .all(|page| page.count() < CREDENTIALS_PER_PAGE as usize);
+        let tenant = match is_all && tx.unfinished_restore(id).await?.is_none() {
+            true => tx.saved_tenant(id).await?,
+            false => None,
+        };
+        tx.commit().await?;
+        Ok(tenant.map(|tenant| SmallConfig { tenant, pages }))
+    }
+}
+
+impl Tx {
+    async fn saved_tenant(&mut self, id: TenantId) -> Result<Option<SavedTenant>, StoreError> {
+        let Some(tenant) = self.tenant(&TenantRef::Id(id)).await? else {
             return Ok(None);
         };
-        let (quotas, objects) = (tx.quotas(id).await?, tx.all_objects(id).await?);
-        let api_keys = tx
+        let (quotas, objects) = (self.quotas(id).await?, self.all_objects(id).await?);
+        let api_keys = self
             .api_keys(KeyOwner::Tenant(id), None, API_KEYS_MAX)
             .await?;
-        tx.commit().await?;
         Ok(Some(SavedTenant {
             id,
             slug: tenant.slug,
@@ -61,29 +92,25 @@ impl Store {
         }))
     }
 
-    /// A page of a tenant's credentials at one moment.
-    pub async fn saved_credentials(
-        &self,
+    async fn saved_credentials(
+        &mut self,
         tenant: TenantId,
         after: &CredentialsAfter,
     ) -> Result<CredentialPage, StoreError> {
-        let mut tx = self.begin_at_one_moment(View::Tenant(tenant)).await?;
-        let page = match after {
+        Ok(match after {
             CredentialsAfter::Live(after) => {
                 let after = after.as_ref().map_or("", |name| name.as_str());
-                let rows = tx.credentials(tenant, after, CREDENTIALS_PER_PAGE).await?;
+                let rows = self
+                    .credentials(tenant, after, CREDENTIALS_PER_PAGE)
+                    .await?;
                 CredentialPage::Live(rows.iter().map(saved_credential).collect())
             }
             CredentialsAfter::Deleted(after) => {
-                CredentialPage::Deleted(tx.deleted_credentials(tenant, *after).await?)
+                CredentialPage::Deleted(self.deleted_credentials(tenant, *after).await?)
             }
-        };
-        tx.commit().await?;
-        Ok(page)
+        })
     }
-}
 
-impl Tx {
     /// Deletes the API keys of a tenant, and some of its stored answers and credentials. Returns whether there are more.
     pub async fn clear_credentials(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
         self.prefer_index_scans().await?;
@@ -341,15 +368,6 @@ impl Tx {
         ))
         .await?;
         Ok(())
-    }
-
-    async fn all_objects(&mut self, tenant: TenantId) -> Result<Vec<ObjectRow>, StoreError> {
-        let limit = u32::try_from(TenantObject::COUNT_MAX).unwrap_or(u32::MAX);
-        let mut all = Vec::new();
-        for object_type in OBJECT_TYPES {
-            all.extend(self.objects(tenant, object_type, "", limit).await?);
-        }
-        Ok(all)
     }
 }
 

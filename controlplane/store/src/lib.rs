@@ -13,7 +13,8 @@
 //! - [`deletions`]: deleted tenants, until every node has removed their data; [`unknown_tenants`]: data that
 //!   nodes have of others.
 //! - `purge`: deletes the rows of a deleted tenant in steps. `prune`: the same for expired rows.
-//! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is.
+//! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is;
+//!   `last_backup`: how old the newest backup is.
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
@@ -66,6 +67,7 @@ pub mod forwarded;
 pub mod idempotency;
 pub mod identity_providers;
 pub mod jobs;
+mod last_backup;
 pub mod links;
 pub mod listen;
 pub mod mail;

@@ -105,6 +105,23 @@ impl Tx {
         rows.into_iter().map(ObjectRow::try_from).collect()
     }
 
+    /// All objects of a tenant.
+    pub(crate) async fn all_objects(
+        &mut self,
+        tenant: TenantId,
+    ) -> Result<Vec<ObjectRow>, StoreError> {
+        let rows = sqlx::query_as!(
+            Row,
+            r#"select object_id, body, revision, config_revision, created_at, updated_at
+            from tenant_objects where tenant_id = $1 limit $2"#,
+            tenant.as_bytes(),
+            i64::try_from(TenantObject::COUNT_MAX).unwrap_or(i64::MAX)
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter().map(ObjectRow::try_from).collect()
+    }
+
     /// Creates an object, and records the change for the nodes. The transaction has locked the tenant, and found no
     /// object of this type and name.
     pub async fn create_object(

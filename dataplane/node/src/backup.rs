@@ -2,7 +2,8 @@
 //!
 //! A backup first writes the tenant's data into a file on this node (`export`), so that a slow or interrupted download
 //! keeps no old pages of the state in use. A restore first receives such a file and checks it (`check`), and only then
-//! replaces the data (`load`). Each of the three is a job that works only while its request is repeated.
+//! replaces the data (`load`). Each of the three is a job that works only while its request is repeated. The data of a
+//! small tenant is in the requests and responses instead.
 
 mod check;
 mod error;
@@ -14,6 +15,7 @@ mod load;
 mod records;
 
 use std::collections::HashMap;
+use std::io::Cursor;
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
@@ -25,7 +27,9 @@ use parking_lot::Mutex;
 use tessera_config::Config;
 use tessera_frontend::{Environment, Frontend, Stores};
 use tessera_shard::DiskState;
-use tessera_tenancy::backup::{BackupNode, BackupRequest, BackupResponse, Checksum};
+use tessera_tenancy::backup::{
+    BackupNode, BackupRequest, BackupResponse, Checksum, SMALL_BYTES_MAX,
+};
 use tessera_tenancy::{NodeResponse, TenantId};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
@@ -33,16 +37,17 @@ use tokio_util::sync::CancellationToken;
 
 use crate::cluster::{ClusterLevel, OperatorRequests};
 
-use check::Check;
+use check::{Check, Contents};
 use error::BackupError;
-use export::Export;
+use export::{Export, export_small};
 use files::Files;
 use load::Load;
+use records::Source;
 
 /// How long one request works on its job.
 const WORK_TIME: Duration = Duration::from_secs(1);
-/// Jobs at the same time. Further ones wait.
-const JOBS_MAX: usize = 8;
+/// Jobs at the same time: a restore has two calls with small tenants under way. Further ones wait.
+const JOBS_MAX: usize = 32;
 /// After so long without a request, a job gives way to others. An export then ends: it keeps old pages in use.
 const IDLE_AFTER: Duration = Duration::from_secs(15);
 /// After so long without a request, every job is forgotten. Its request then begins it again.
@@ -51,6 +56,8 @@ const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 const TIDY_EVERY: Duration = Duration::from_secs(5);
 /// Pause before the response to a request that has to wait for other jobs.
 const WAIT_PAUSE: Duration = Duration::from_millis(200);
+/// A low estimate of the bytes of a session, a subscription, or a message without its content.
+const ROW_BYTES: u64 = 16;
 
 /// What backups need of the node.
 pub(crate) struct BackupParts {
@@ -144,7 +151,17 @@ impl Backups {
             BackupRequest::Describe => Ok(BackupResponse::Node(BackupNode {
                 has_tenant: self.has(tenant),
                 server_keys: self.parts.server_keys.clone(),
+                knows_small: true,
             })),
+            BackupRequest::ExportSmall | BackupRequest::CheckSmall { .. }
+                if !self.may_be_small(tenant)? =>
+            {
+                Ok(BackupResponse::Declined)
+            }
+            BackupRequest::ExportSmall => {
+                export_small(&self.parts.stores, tenant, &self.parts.time).await
+            }
+            BackupRequest::CheckSmall { file, base64 } => self.check_small(file, &base64),
             BackupRequest::Read { file, offset } => {
                 let base64 = BASE64.encode(self.files.read(tenant, file, offset)?);
                 Ok(BackupResponse::Chunk { base64 })
@@ -165,7 +182,18 @@ impl Backups {
             }
             BackupRequest::Export { .. }
             | BackupRequest::Check { .. }
-            | BackupRequest::Load { .. } => self.work(tenant, request).await,
+            | BackupRequest::Load { .. }
+            | BackupRequest::LoadSmall { .. } => self.work(tenant, request).await,
+        }
+    }
+
+    fn check_small(&self, file: Checksum, base64: &str) -> Result<BackupResponse, BackupError> {
+        self.expect_level()?;
+        let mut contents = Contents::open(decode(base64)?, file, self.level())?;
+        loop {
+            if let ControlFlow::Break(response) = contents.check_next()? {
+                return Ok(response);
+            }
         }
     }
 
@@ -205,13 +233,20 @@ impl Backups {
             ));
         }
         if let BackupRequest::Load { file, .. } = request {
-            self.expect_level()?;
-            let load = Load::begin(&self.files, tenant, *file, self.parts.time.date_ahead_ms())?;
-            return Ok(Job::Load(load.into()));
+            return self.begin_load(tenant, Box::new(self.files.open(tenant, *file)?));
+        }
+        if let BackupRequest::LoadSmall { base64, .. } = request {
+            return self.begin_load(tenant, decode(base64)?);
         }
         let BackupParts { stores, time, .. } = &self.parts;
         let export = Export::begin(stores, &self.files, tenant, time).await?;
         Ok(Job::Export(export.into()))
+    }
+
+    fn begin_load(&self, tenant: TenantId, source: Source) -> Result<Job, BackupError> {
+        self.expect_level()?;
+        let load = Load::begin(tenant, source, self.parts.time.date_ahead_ms())?;
+        Ok(Job::Load(load.into()))
     }
 
     async fn steps(&self, job: &mut Job) -> Result<BackupResponse, BackupError> {
@@ -276,6 +311,17 @@ impl Backups {
         stores.dist.has(tenant) && stores.inbox.has(tenant) && stores.retain.has(tenant)
     }
 
+    /// Whether this node has the tenant, and its figures suggest that it is small.
+    fn may_be_small(&self, tenant: TenantId) -> Result<bool, BackupError> {
+        if !self.has(tenant) {
+            return Ok(false);
+        }
+        let inbox = self.parts.stores.inbox.figures(tenant)?;
+        let retained = self.parts.stores.retain.figures(tenant)?;
+        let rows = inbox.sessions + inbox.subscriptions + inbox.queue_messages + retained.messages;
+        Ok(inbox.queue_bytes + retained.bytes + rows * ROW_BYTES <= SMALL_BYTES_MAX as u64)
+    }
+
     /// The files of backups must not take the last space, which devices need.
     fn expect_room(&self) -> Result<(), BackupError> {
         match *self.parts.stores.inbox.disk_state().borrow() {
@@ -296,6 +342,11 @@ impl Backups {
         let operator_requests = self.parts.operator_requests.as_deref();
         operator_requests.map_or(ClusterLevel::LATEST, OperatorRequests::level)
     }
+}
+
+fn decode(base64: &str) -> Result<Source, BackupError> {
+    let bytes = BASE64.decode(base64).map_err(|_| BackupError::Damaged)?;
+    Ok(Box::new(Cursor::new(bytes)))
 }
 
 impl JobEntry {

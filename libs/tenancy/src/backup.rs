@@ -6,6 +6,8 @@
 //! ```
 //! In both, the tenant's data passes through a file on the node, which is named by its checksum. Each request takes a few
 //! seconds at most and may be repeated. So nothing goes on when the one who sends the requests has stopped.
+//!
+//! The data of a small tenant needs no file: `ExportSmall`, `CheckSmall` and `LoadSmall` carry all of it.
 
 use std::fmt;
 
@@ -17,6 +19,10 @@ use crate::ids::{AttemptId, BackupId};
 
 /// Bytes of a file that one request or response carries. As base64 they fit into a batch.
 pub const CHUNK_BYTES_MAX: usize = 512 * 1024;
+/// A tenant is small if its data has at most so many bytes, and so has its configuration.
+pub const SMALL_BYTES_MAX: usize = 64 * 1024;
+/// A whole batch of requests that each carry so much base64 still fits its bound.
+const BATCHED_BASE64_MAX: usize = 8 * 1024;
 
 /// One step of a backup or a restore, for the tenant that its [`NodeRequest`](crate::NodeRequest) names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,6 +68,41 @@ pub enum BackupRequest {
         /// Which file.
         file: Checksum,
     },
+    /// Send all data of a small tenant: [`BackupResponse::Small`] or [`BackupResponse::Declined`].
+    ExportSmall,
+    /// Check data like a file: [`BackupResponse::Done`], or [`BackupResponse::Declined`] unless the tenant is small now.
+    CheckSmall {
+        /// Its checksum.
+        file: Checksum,
+        /// All its bytes.
+        base64: String,
+    },
+    /// Load data that was checked like a file: [`BackupResponse::Done`].
+    LoadSmall {
+        /// All its bytes.
+        base64: String,
+        /// As for [`Load`](Self::Load).
+        attempt: AttemptId,
+    },
+}
+
+impl BackupRequest {
+    /// Whether it is alone in its batch. Only requests about small tenants come many at a time.
+    pub(crate) const fn is_large(&self) -> bool {
+        match self {
+            Self::ExportSmall => false,
+            Self::CheckSmall { base64, .. } | Self::LoadSmall { base64, .. } => {
+                base64.len() > BATCHED_BASE64_MAX
+            }
+            Self::Describe
+            | Self::Export { .. }
+            | Self::Read { .. }
+            | Self::Write { .. }
+            | Self::Check { .. }
+            | Self::Load { .. }
+            | Self::Remove { .. } => true,
+        }
+    }
 }
 
 /// The response to a [`BackupRequest`].
@@ -82,6 +123,15 @@ pub enum BackupResponse {
         /// Its length.
         bytes: u64,
     },
+    /// All data of a small tenant.
+    Small {
+        /// What it has.
+        file: ExportedFile,
+        /// The bytes.
+        base64: String,
+    },
+    /// The node does not have the tenant, or the tenant is not small.
+    Declined,
     /// It is done.
     Done,
     /// It is not finished: send the same request again.
@@ -107,6 +157,9 @@ pub struct BackupNode {
     pub has_tenant: bool,
     /// The fingerprints of the server keys that it accepts.
     pub server_keys: Vec<Checksum>,
+    /// It knows the requests about small tenants. An earlier version would refuse the whole batch that has one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub knows_small: bool,
 }
 
 /// A file with the data of a tenant.

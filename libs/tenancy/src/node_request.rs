@@ -132,7 +132,10 @@ impl NodeRequestKind {
 
     /// Whether it may fill much of a batch. Such a request is alone in its batch.
     pub const fn is_large(&self) -> bool {
-        matches!(self, Self::Backup { .. } | Self::Publish(_))
+        if let Self::Backup { request } = self {
+            return request.is_large();
+        }
+        matches!(self, Self::Publish(_))
     }
 }
 

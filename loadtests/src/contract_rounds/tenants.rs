@@ -45,12 +45,15 @@ struct ReadyFile {
 
 /// The API of an installation, for its administrator.
 pub(crate) fn api(ready: &Path) -> anyhow::Result<Client> {
+    let (url, key) = api_url_and_key(ready)?;
+    Ok(Client::builder(url).api_key(key).build()?)
+}
+
+pub(crate) fn api_url_and_key(ready: &Path) -> anyhow::Result<(String, String)> {
     let text = std::fs::read(ready).with_context(|| format!("reading {}", ready.display()))?;
     let file: ReadyFile =
         serde_json::from_slice(&text).context("the ready file has no API URL or no API key")?;
-    Ok(Client::builder(file.api_url)
-        .api_key(file.platform_api_key)
-        .build()?)
+    Ok((file.api_url, file.platform_api_key))
 }
 
 /// Creates tenants, with a credential each.
@@ -58,7 +61,7 @@ pub(crate) async fn make(ready: &Path, name: &str, count: usize) -> anyhow::Resu
     let client = api(ready)?;
     let run = std::process::id();
     let mut found = Vec::new();
-    for _ in 0..count {
+    for left in (0..count).rev() {
         let number = CREATED.fetch_add(1, Ordering::Relaxed) + 1;
         let slug = format!("{name}-{run}-{number}");
         let ensure = TenantEnsure {
@@ -74,7 +77,13 @@ pub(crate) async fn make(ready: &Path, name: &str, count: usize) -> anyhow::Resu
             username: "device".to_owned(),
             policy: None,
         };
-        let made = tenant.create_credential(&create, Wait::Applied).await?;
+        // Nodes apply changes in order, so waiting for the last one is enough.
+        let wait = if left == 0 {
+            Wait::Applied
+        } else {
+            Wait::Committed
+        };
+        let made = tenant.create_credential(&create, wait).await?;
         let access = Access {
             username: made.credential.mqtt_username,
             password: made.secret.expose().to_owned(),

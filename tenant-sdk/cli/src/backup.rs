@@ -4,10 +4,12 @@
 //! folder or S3 <─ storage ─ take, restore ─ calls ─> control plane ─ questions ─> a node that has the tenant
 //!                              contents                   └─> PostgreSQL
 //! ```
-//! `contents` is the form of a backup, and its check.
+//! `contents` is the form of a backup, and its check. `folder` has the files of one tenant, which may be in a pack.
 
 mod calls;
 mod contents;
+mod folder;
+mod progress;
 mod restore;
 mod storage;
 mod take;
@@ -15,7 +17,7 @@ mod take;
 use std::time::Duration;
 
 use tessera_domain::backup_call::RestoreScope;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, TenantSlug};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
@@ -24,7 +26,7 @@ use crate::output::{Format, Table, print};
 
 use calls::Calls;
 use contents::{Backup, Summary};
-use restore::Restoring;
+use restore::{RestoreOptions, restore};
 use storage::{S3Args, Storage};
 use take::Source;
 
@@ -75,6 +77,10 @@ enum RestoreAction {
         tenant: String,
         #[command(flatten)]
         from: FromArgs,
+        /// Restores a copy with this slug, and leaves the tenant itself alone. The copy gets the data, policies, limits and
+        /// settings, but no logins, API keys or webhooks.
+        #[arg(long = "as", value_name = "SLUG", conflicts_with_all = ["data_only", "ignore_server_key"])]
+        copy: Option<TenantSlug>,
         /// Keeps its present credentials, policies, settings and API keys.
         #[arg(long)]
         data_only: bool,
@@ -86,7 +92,7 @@ enum RestoreAction {
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Replaces the sessions, queues and retained messages of all tenants that a backup has, one after the other.
+    /// Replaces the sessions, queues and retained messages of all tenants that a backup has.
     Node {
         #[command(flatten)]
         from: FromArgs,
@@ -118,8 +124,9 @@ impl BackupArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let (source, to) = match self.action {
             BackupAction::Check { from } => {
-                let checked = from.open().await?.check_all().await?;
-                return print_tenants(self.api.output, &checked);
+                let backup = from.open().await?;
+                let checked = backup.check(&backup.index.tenants).await?;
+                return print_tenants(self.api.output, checked);
             }
             BackupAction::Tenant { tenant, to } => (Source::Tenant(tenant), to),
             BackupAction::Node { node, to } => (Source::Node(node.map(NodeId)), to),
@@ -127,7 +134,7 @@ impl BackupArgs {
         let calls = Calls::new(self.api.client()?);
         let storage = Storage::create(&to.to, &to.s3)?;
         let taken = take::take(&calls, &storage, &source).await?;
-        print_tenants(self.api.output, &taken)
+        print_tenants(self.api.output, taken)
     }
 }
 
@@ -138,33 +145,34 @@ impl RestoreArgs {
             RestoreAction::Tenant {
                 tenant,
                 from,
+                copy,
                 data_only,
                 ignore_server_key,
                 yes: _,
             } => {
-                let restoring = Restoring {
-                    calls,
-                    backup: from.open().await?,
+                let options = RestoreOptions {
                     scope: if data_only {
                         RestoreScope::TenantData
                     } else {
                         RestoreScope::Tenant
                     },
-                    needs_server_keys: !data_only && !ignore_server_key,
+                    needs_server_keys: !data_only && !ignore_server_key && copy.is_none(),
+                    copy,
                 };
-                restoring.run(&[restoring.backup.find(&tenant)?]).await?
+                let backup = from.open().await?;
+                restore(&calls, &backup, &[backup.find(&tenant)?], options).await?
             }
             RestoreAction::Node { from, yes: _ } => {
-                let restoring = Restoring {
-                    calls,
-                    backup: from.open().await?,
+                let options = RestoreOptions {
                     scope: RestoreScope::Node,
                     needs_server_keys: false,
+                    copy: None,
                 };
-                restoring.run(&restoring.backup.index.tenants).await?
+                let backup = from.open().await?;
+                restore(&calls, &backup, &backup.index.tenants, options).await?
             }
         };
-        print_tenants(self.api.output, &restored)
+        print_tenants(self.api.output, restored)
     }
 }
 
@@ -174,7 +182,8 @@ impl FromArgs {
     }
 }
 
-fn print_tenants(format: Format, tenants: &[Summary]) -> anyhow::Result<()> {
+fn print_tenants(format: Format, mut tenants: Vec<Summary>) -> anyhow::Result<()> {
+    tenants.sort_by(|a, b| a.slug.cmp(&b.slug));
     print(format, &tenants, || {
         let mut table = Table::new(&[
             "tenant",
@@ -186,7 +195,7 @@ fn print_tenants(format: Format, tenants: &[Summary]) -> anyhow::Result<()> {
             "retained",
             "bytes",
         ]);
-        for tenant in tenants {
+        for tenant in &tenants {
             let since_1970 = Duration::from_secs(tenant.data.taken_at_ms / 1_000);
             let taken_at = OffsetDateTime::UNIX_EPOCH
                 .saturating_add(since_1970.try_into().unwrap_or_default());

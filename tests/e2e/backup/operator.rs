@@ -69,8 +69,12 @@ impl Operator<'_> {
 
     /// Creates a credential of `acme`.
     pub(super) async fn login(&self, name_and_options: &str) -> Login {
+        self.login_to("acme", name_and_options).await
+    }
+
+    pub(super) async fn login_to(&self, tenant: &str, name_and_options: &str) -> Login {
         let created = self
-            .run(&format!("credential create acme {name_and_options}"))
+            .run(&format!("credential create {tenant} {name_and_options}"))
             .await;
         Login {
             port: self.sandbox.mqtt_port,

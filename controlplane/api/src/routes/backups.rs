@@ -1,7 +1,9 @@
 //! `/internal/v1/backups`: the steps of `tessera backup` and `tessera restore`, for administrators of the platform. They
 //! are not part of the API document: only these two commands can put them together.
 
+mod forwarding;
 mod restore;
+mod small;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +16,10 @@ use serde::Serialize;
 use tessera_api_types::ErrorCode;
 use tessera_domain::Scope;
 use tessera_domain::backup::{CredentialsAfter, SavedTenant};
-use tessera_domain::backup_call::{BackupCall, BackupNodes};
+use tessera_domain::backup_call::BackupCall;
 use tessera_store::{TenantRef, View};
-use tessera_tenancy::backup::{BackupRequest, BackupResponse, CHUNK_BYTES_MAX};
-use tessera_tenancy::{NodeId, NodeRequestKind, NodeResponse, TenantId};
+use tessera_tenancy::backup::{BackupRequest, CHUNK_BYTES_MAX};
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
@@ -25,6 +27,7 @@ use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::read::Read;
 
+use forwarding::{forward, nodes};
 pub(crate) use restore::refuse_while_restoring;
 
 /// Longest call, in bytes: a tenant with as many objects and API keys as it may have.
@@ -74,6 +77,11 @@ async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Respon
             }
             json(app.store.saved_credentials(tenant, &after).await?)
         }
+        BackupCall::SaveSmall(backup, node, tenants) => {
+            json(small::save(app, auditor, (backup, node), &tenants).await?)
+        }
+        BackupCall::RestoreSmall(wanted) => json(small::restore(app, auditor, &wanted).await?),
+        BackupCall::Taken { oldest_ms } => app.store.note_backup(oldest_ms).await.map(json)?,
         BackupCall::Plan(wanted) => json(restore::plan(app, &wanted).await?),
         BackupCall::Begin(wanted, node) => json(restore::begin(app, auditor, &wanted, node).await?),
         BackupCall::Clear(attempt) => json(restore::clear(app, attempt).await?),
@@ -104,44 +112,6 @@ async fn record(
     Ok(tx.commit().await?)
 }
 
-async fn nodes(app: &App, tenant: TenantId) -> Result<BackupNodes, ApiError> {
-    let request = BackupRequest::Describe;
-    let described = |response| {
-        let NodeResponse::Backup {
-            response: BackupResponse::Node(node),
-        } = response
-        else {
-            return None;
-        };
-        Some(node)
-    };
-    let mut collected = app
-        .request_all_nodes(Some(tenant), NodeRequestKind::Backup { request }, described)
-        .await?;
-    collected.responses.sort_by_key(|(node, _)| *node);
-    Ok(BackupNodes {
-        server_keys: app.server_key.fingerprints(),
-        nodes: collected.responses,
-        nodes_missing: collected.nodes_missing,
-    })
-}
-
-async fn forward(
-    app: &App,
-    tenant: TenantId,
-    node: NodeId,
-    request: BackupRequest,
-) -> Result<BackupResponse, ApiError> {
-    let response = app
-        .request_node(Some(tenant), node, NodeRequestKind::Backup { request })
-        .await?;
-    let NodeResponse::Backup { response } = response else {
-        let detail = format!("node {node} knows no backups: upgrade it");
-        return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
-    };
-    Ok(response)
-}
-
 async fn check_request(
     app: &App,
     tenant: TenantId,
@@ -156,6 +126,12 @@ async fn check_request(
         BackupRequest::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {
             let detail = format!("a node takes at most {CHUNK_BYTES_MAX} bytes at once");
             Err(ApiError::new(ErrorCode::BodyTooLarge, detail))
+        }
+        BackupRequest::ExportSmall
+        | BackupRequest::CheckSmall { .. }
+        | BackupRequest::LoadSmall { .. } => {
+            let detail = "only the control plane sends requests about small tenants";
+            Err(ApiError::new(ErrorCode::ValidationFailed, detail))
         }
         BackupRequest::Describe
         | BackupRequest::Read { .. }

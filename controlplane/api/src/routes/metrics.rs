@@ -54,6 +54,7 @@ async fn get_platform_metrics(
         newest: tx.config_head().await?.newest.revision,
         nodes: read.app.hub.nodes(),
         usage: tx.usage_of_all().await?,
+        backup_age: tx.backup_age().await?,
     };
     tx.commit().await?;
     answer(figures.page(Instant::now()))

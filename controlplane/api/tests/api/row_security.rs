@@ -409,6 +409,7 @@ async fn insert_other_rows(rig: &Rig) {
             select tenant_id, '1d', now(), organization_id, slug, plan, 1, 1 from tenants",
         "insert into usage_totals (step, start, organization_id) select '1d', now(), organization_id from organizations",
         "insert into former_tenants select tenant_id, organization_id, slug, plan, 1 from tenants",
+        "insert into last_backup (data_at) values (now())",
         "insert into currency (code) values ('EUR')",
         "insert into plan_prices values ('free', 1)",
         "insert into invoice_runs (month, due_at, finished_at) values ('2020-01-01Z', now(), now())",

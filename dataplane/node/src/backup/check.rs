@@ -1,6 +1,5 @@
 //! Checks a file that has arrived for a restore: its checksum, and that this version can load all of it.
 
-use std::fs::File;
 use std::ops::ControlFlow;
 
 use tessera_inbox::SessionsCheck;
@@ -10,14 +9,19 @@ use tessera_tenancy::backup::{BackupResponse, Checksum};
 
 use super::error::BackupError;
 use super::files::Files;
-use super::records::{Record, Records};
+use super::records::{Record, Records, Source};
 use crate::cluster::ClusterLevel;
 
 /// A job that checks a file before it is loaded. A file that fails is removed, so that the next attempt sends it again.
 pub(super) struct Check {
     tenant: TenantId,
+    contents: Contents,
+}
+
+/// Checks data page by page, wherever it is.
+pub(super) struct Contents {
     file: Checksum,
-    records: Records<File>,
+    records: Records<Source>,
     sessions: SessionsCheck,
     /// The level of the cluster, which must allow what the file has.
     level: ClusterLevel,
@@ -30,16 +34,13 @@ impl Check {
         file: Checksum,
         level: ClusterLevel,
     ) -> Result<Self, BackupError> {
-        let records = Records::open(files.open_received(tenant, file)?);
-        if records.is_err() {
+        let contents = Contents::open(Box::new(files.open_received(tenant, file)?), file, level);
+        if contents.is_err() {
             files.remove(tenant, file)?;
         }
         Ok(Self {
             tenant,
-            file,
-            records: records?,
-            sessions: SessionsCheck::default(),
-            level,
+            contents: contents?,
         })
     }
 
@@ -48,16 +49,31 @@ impl Check {
         &mut self,
         files: &Files,
     ) -> Result<ControlFlow<BackupResponse>, BackupError> {
-        let step = self.check_next();
+        let step = self.contents.check_next();
         match &step {
             Ok(ControlFlow::Continue(())) => {}
-            Ok(ControlFlow::Break(_)) => files.accept(self.tenant, self.file)?,
-            Err(_) => files.remove(self.tenant, self.file)?,
+            Ok(ControlFlow::Break(_)) => files.accept(self.tenant, self.contents.file)?,
+            Err(_) => files.remove(self.tenant, self.contents.file)?,
         }
         step
     }
+}
 
-    fn check_next(&mut self) -> Result<ControlFlow<BackupResponse>, BackupError> {
+impl Contents {
+    pub(super) fn open(
+        source: Source,
+        file: Checksum,
+        level: ClusterLevel,
+    ) -> Result<Self, BackupError> {
+        Ok(Self {
+            file,
+            records: Records::open(source)?,
+            sessions: SessionsCheck::default(),
+            level,
+        })
+    }
+
+    pub(super) fn check_next(&mut self) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let has_large_message = match self.records.read()? {
             Some(Record::Sessions(page)) => {
                 self.sessions.add(&page)?;

@@ -1,13 +1,16 @@
-//! Writes the data that a tenant has at one moment into a file.
+//! Writes the data that a tenant has at one moment into a file, or into a response if the tenant is small.
 
 use std::fs::File;
+use std::io::Write;
 use std::ops::ControlFlow;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use tessera_frontend::{Environment, Stores};
 use tessera_retain::RetainedPages;
 use tessera_store_base::Pages;
 use tessera_tenancy::TenantId;
-use tessera_tenancy::backup::{BackupResponse, ExportedFile};
+use tessera_tenancy::backup::{BackupResponse, ExportedFile, SMALL_BYTES_MAX};
 use tracing::info;
 
 use super::error::BackupError;
@@ -20,13 +23,67 @@ const UNSYNCED_BYTES_MAX: u64 = 4 << 20;
 /// A job that writes a tenant's data of one moment into a file.
 pub(super) struct Export {
     tenant: TenantId,
-    sessions: Pages,
-    retained: RetainedPages,
-    records: Records<File>,
+    writer: Writer<File>,
     name: Unfinished,
     synced_bytes: u64,
+}
+
+/// Writes a tenant's data of one moment, page by page.
+struct Writer<F> {
+    sessions: Pages,
+    retained: RetainedPages,
+    records: Records<F>,
     date_ahead_ms: i64,
-    summary: ExportedFile,
+    /// Its checksum and length are those of the header.
+    begun: ExportedFile,
+}
+
+impl<F: Write> Writer<F> {
+    async fn begin(
+        stores: &Stores,
+        tenant: TenantId,
+        time: &Environment,
+        file: F,
+    ) -> Result<Self, BackupError> {
+        let date_ms = time.date_ms();
+        let records = Records::create(file, date_ms)?;
+        // In this order, a QoS 2 publish that its session knows as finished is among the retained messages.
+        let (sessions, of_inbox) = stores.inbox.export(tenant).await?;
+        let (retained, of_retain) = stores.retain.export(tenant).await?;
+        let begun = ExportedFile {
+            checksum: records.checksum(),
+            bytes: records.bytes,
+            taken_at_ms: date_ms,
+            sessions: of_inbox.sessions,
+            queued_messages: of_inbox.queue_messages,
+            retained_messages: of_retain.messages,
+        };
+        Ok(Self {
+            sessions,
+            retained,
+            records,
+            date_ahead_ms: time.date_ahead_ms(),
+            begun,
+        })
+    }
+
+    /// Writes one page, or says what all pages have.
+    async fn write_page(&mut self) -> Result<ControlFlow<ExportedFile>, BackupError> {
+        let record = if let Some(page) = self.sessions.next_page().await? {
+            Record::Sessions(page.into())
+        } else if let Some(page) = self.retained.next_page().await? {
+            Record::Retained(page.into())
+        } else {
+            return Ok(ControlFlow::Break(ExportedFile {
+                checksum: self.records.checksum(),
+                bytes: self.records.bytes,
+                ..self.begun
+            }));
+        };
+        self.records
+            .write(&record.with_times_shifted(self.date_ahead_ms)?)?;
+        Ok(ControlFlow::Continue(()))
+    }
 }
 
 impl Export {
@@ -36,29 +93,12 @@ impl Export {
         tenant: TenantId,
         time: &Environment,
     ) -> Result<Self, BackupError> {
-        let date_ms = time.date_ms();
         let (file, name) = files.create(tenant)?;
-        let records = Records::create(file, date_ms)?;
-        // In this order, a QoS 2 publish that its session knows as finished is among the retained messages.
-        let (sessions, of_inbox) = stores.inbox.export(tenant).await?;
-        let (retained, of_retain) = stores.retain.export(tenant).await?;
-        let summary = ExportedFile {
-            checksum: records.checksum(),
-            bytes: records.bytes,
-            taken_at_ms: date_ms,
-            sessions: of_inbox.sessions,
-            queued_messages: of_inbox.queue_messages,
-            retained_messages: of_retain.messages,
-        };
         Ok(Self {
             tenant,
-            sessions,
-            retained,
-            records,
+            writer: Writer::begin(stores, tenant, time, file).await?,
             name,
             synced_bytes: 0,
-            date_ahead_ms: time.date_ahead_ms(),
-            summary,
         })
     }
 
@@ -67,31 +107,32 @@ impl Export {
         &mut self,
         files: &Files,
     ) -> Result<ControlFlow<BackupResponse>, BackupError> {
-        let record = if let Some(page) = self.sessions.next_page().await? {
-            Record::Sessions(page.into())
-        } else if let Some(page) = self.retained.next_page().await? {
-            Record::Retained(page.into())
-        } else {
-            return self.finish(files).map(ControlFlow::Break);
-        };
-        self.records
-            .write(&record.with_times_shifted(self.date_ahead_ms)?)?;
-        if self.records.bytes - self.synced_bytes >= UNSYNCED_BYTES_MAX {
-            self.records.file.sync_data()?;
-            self.synced_bytes = self.records.bytes;
+        let written = self.writer.write_page().await?;
+        let records = &self.writer.records;
+        if written.is_break() || records.bytes - self.synced_bytes >= UNSYNCED_BYTES_MAX {
+            records.file.sync_data()?;
+            self.synced_bytes = records.bytes;
         }
-        Ok(ControlFlow::Continue(()))
+        if let ControlFlow::Break(file) = written {
+            files.keep(&self.name, self.tenant, file.checksum)?;
+            info!(tenant = %self.tenant, bytes = file.bytes, "the data of a tenant is ready for a backup");
+        }
+        Ok(written.map_break(BackupResponse::Exported))
     }
+}
 
-    fn finish(&self, files: &Files) -> Result<BackupResponse, BackupError> {
-        let (checksum, bytes) = (self.records.checksum(), self.records.bytes);
-        self.records.file.sync_data()?;
-        files.keep(&self.name, self.tenant, checksum)?;
-        info!(tenant = %self.tenant, bytes, "the data of a tenant is ready for a backup");
-        Ok(BackupResponse::Exported(ExportedFile {
-            checksum,
-            bytes,
-            ..self.summary
-        }))
+/// All data of a tenant, unless it turns out not to be small.
+pub(super) async fn export_small(
+    stores: &Stores,
+    tenant: TenantId,
+    time: &Environment,
+) -> Result<BackupResponse, BackupError> {
+    let mut writer = Writer::begin(stores, tenant, time, Vec::new()).await?;
+    while writer.records.file.len() <= SMALL_BYTES_MAX {
+        if let ControlFlow::Break(file) = writer.write_page().await? {
+            let base64 = BASE64.encode(&writer.records.file);
+            return Ok(BackupResponse::Small { file, base64 });
+        }
     }
+    Ok(BackupResponse::Declined)
 }

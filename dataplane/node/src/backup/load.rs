@@ -1,7 +1,6 @@
 //! Replaces the data of a suspended tenant with that of a file. Each step is bounded, may be repeated, and is followed
 //! by a pause, so that other tenants do not become slower.
 
-use std::fs::File;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -11,14 +10,13 @@ use tessera_dist::{Dist, OwnerEpoch, Receiver, RouteError, RouteOptions};
 use tessera_frontend::{Frontend, Stores};
 use tessera_inbox::{RoutesCursor, SessionError, SessionRoutes, StoredSubscription};
 use tessera_retain::RetainedPage;
-use tessera_tenancy::backup::{BackupResponse, Checksum};
+use tessera_tenancy::backup::BackupResponse;
 use tessera_tenancy::{TenantId, TenantStatus};
 use tokio::time::{Instant, sleep};
 use tracing::info;
 
 use super::error::BackupError;
-use super::files::Files;
-use super::records::{Record, Records};
+use super::records::{Record, Records, Source};
 use crate::eraser::{CONNECTIONS_END_MAX, rest_after};
 
 /// Pause before it looks again whether the tenant's connections have ended.
@@ -27,7 +25,7 @@ const LOOK_PAUSE: Duration = Duration::from_millis(20);
 /// A job that replaces a suspended tenant's data with that of a file, step by step.
 pub(super) struct Load {
     tenant: TenantId,
-    records: Records<File>,
+    records: Records<Source>,
     stage: Stage,
     /// How far the dates in the file are ahead of the time of the stores.
     date_ahead_ms: i64,
@@ -52,15 +50,14 @@ enum Stage {
 
 impl Load {
     pub(super) fn begin(
-        files: &Files,
         tenant: TenantId,
-        file: Checksum,
+        source: Source,
         date_ahead_ms: i64,
     ) -> Result<Self, BackupError> {
         let since = Instant::now();
         Ok(Self {
             tenant,
-            records: Records::open(files.open(tenant, file)?)?,
+            records: Records::open(source)?,
             stage: Stage::Disconnecting { since },
             date_ahead_ms,
         })

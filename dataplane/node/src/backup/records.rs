@@ -22,6 +22,9 @@ const RETAINED: u8 = 2;
 /// The largest page is that of a retained message of 16 mebibytes, with its key.
 const PAGE_BYTES_MAX: usize = 17 << 20;
 
+/// What is read for a restore: a file, or the data of a small tenant in memory.
+pub(super) type Source = Box<dyn Read + Send + Sync>;
+
 /// A page of one store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Record {

@@ -6,7 +6,7 @@ use anyhow::{Context as _, bail};
 use serde::de::DeserializeOwned;
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
 use tessera_sdk::rest::{Client, Error};
-use tessera_tenancy::backup::{BackupRequest, BackupResponse};
+use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::{Instant, sleep};
 
@@ -52,6 +52,22 @@ impl Calls {
             }
             sleep(PAUSE).await;
         }
+    }
+
+    /// A node for small tenants whose ids follow each other, so that most have the same nodes, and the server keys of the control
+    /// plane. `None`: no node that may be used has the first tenant and knows the requests.
+    pub(super) async fn node_for_small(
+        &self,
+        tenants: &[TenantId],
+        only: Option<NodeId>,
+    ) -> Option<(NodeId, Vec<Checksum>)> {
+        let found: BackupNodes = self.call(BackupCall::Nodes(*tenants.first()?)).await.ok()?;
+        let mut able = found
+            .nodes
+            .iter()
+            .filter(|(_, node)| node.has_tenant && node.knows_small);
+        let (node, _) = able.find(|(id, _)| only.is_none_or(|only| only == *id))?;
+        Some((*node, found.server_keys))
     }
 
     /// Forwards a request to a node, and repeats it until it is finished.

@@ -5,6 +5,7 @@
 //!                                                   └> ten_…/data-000000, …
 //! ```
 //! So a backup is finished when `backup.sha256` exists. `begun.json` and `ten_…/progress.json` are only for continuing one.
+//! In form 2, the files of a small tenant may be a line of a [pack](super::folder).
 
 use anyhow::{Context as _, bail, ensure};
 use serde::de::DeserializeOwned;
@@ -13,10 +14,14 @@ use tessera_domain::backup::{ConfigCheck, CredentialPage, SavedTenant};
 use tessera_tenancy::backup::{Checksum, Checksummer, ExportedFile};
 use tessera_tenancy::{BackupId, TenantId, TenantSlug};
 
+use super::folder::{Folder, Pack, PackLine};
+use super::progress::Progress;
 use super::storage::Storage;
 
-/// The form that this version writes and reads.
-pub(super) const FORM: u32 = 1;
+/// The form of a backup without packs. Every version reads it.
+const FORM_PLAIN: u32 = 1;
+/// The form of one with packs.
+const FORM_PACKED: u32 = 2;
 pub(super) const BEGUN_FILE: &str = "begun.json";
 pub(super) const INDEX_FILE: &str = "backup.json";
 pub(super) const CHECKSUM_FILE: &str = "backup.sha256";
@@ -37,6 +42,9 @@ pub(super) struct Entry {
     pub(super) id: TenantId,
     pub(super) slug: TenantSlug,
     pub(super) file: StoredFile,
+    /// `None`: its files are not packed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) line: Option<PackLine>,
 }
 
 /// `tenant.json`
@@ -74,8 +82,27 @@ pub(super) struct Summary {
 /// A finished backup whose index is undamaged.
 #[derive(Debug)]
 pub(super) struct Backup {
-    pub(super) storage: Storage,
+    storage: Storage,
     pub(super) index: Index,
+}
+
+/// Opens the tenants of a backup. Those of a pack follow each other in the index, so it keeps the last pack.
+#[derive(Debug)]
+pub(super) struct Reader<'a> {
+    storage: &'a Storage,
+    last_pack: Option<Pack>,
+}
+
+impl Index {
+    pub(super) fn new(backup: BackupId, tenants: Vec<Entry>) -> Self {
+        let has_packs = tenants.iter().any(|entry| entry.line.is_some());
+        Self {
+            form: if has_packs { FORM_PACKED } else { FORM_PLAIN },
+            backup,
+            version: crate::VERSION.to_owned(),
+            tenants,
+        }
+    }
 }
 
 impl Backup {
@@ -95,16 +122,16 @@ impl Backup {
             );
         };
         let index = storage.read(INDEX_FILE).await?;
-        let index = index.with_context(|| damaged(&storage, INDEX_FILE, "is missing"))?;
+        let index = index.with_context(|| storage.damaged(INDEX_FILE, "is missing"))?;
         ensure!(
             line == checksum_line(&index),
-            damaged(&storage, INDEX_FILE, "has another checksum")
+            storage.damaged(INDEX_FILE, "has another checksum")
         );
         let foreign = || format!("{place} has no backup of Tessera");
         let Form { form } = serde_json::from_slice(&index).with_context(foreign)?;
         ensure!(
-            form == FORM,
-            "the backup in {place} has form {form}, and this version reads form {FORM}: upgrade it"
+            [FORM_PLAIN, FORM_PACKED].contains(&form),
+            "the backup in {place} has form {form}, and this version reads forms up to {FORM_PACKED}: upgrade it"
         );
         let index = serde_json::from_slice(&index).with_context(foreign)?;
         Ok(Self { storage, index })
@@ -120,24 +147,55 @@ impl Backup {
         })
     }
 
-    pub(super) async fn check_all(&self) -> anyhow::Result<Vec<Summary>> {
-        let mut tenants = Vec::new();
-        for entry in &self.index.tenants {
-            tenants.push(self.check(entry).await?);
-        }
-        Ok(tenants)
+    /// Reads all files of these tenants, and checks them.
+    pub(super) async fn check(&self, tenants: &[Entry]) -> anyhow::Result<Vec<Summary>> {
+        let progress = Progress::new("checked", tenants.len());
+        let checking = async {
+            let (mut reader, mut checked) = (self.reader(), Vec::new());
+            for entry in tenants {
+                let (files, folder) = reader.open(entry).await?;
+                files.check(&folder).await?;
+                checked.push(files.summary());
+                progress.add_tenants(1);
+                progress.add_bytes(files.data.bytes);
+            }
+            Ok(checked)
+        };
+        progress.show_during(checking).await
     }
 
-    /// Reads all files of a tenant, and checks them.
-    pub(super) async fn check(&self, entry: &Entry) -> anyhow::Result<Summary> {
-        let files: TenantFiles = entry.file.read_json(&self.storage).await?;
-        files.check(&self.storage).await?;
-        Ok(files.summary())
+    pub(super) const fn reader(&self) -> Reader<'_> {
+        Reader {
+            storage: &self.storage,
+            last_pack: None,
+        }
+    }
+}
+
+impl<'a> Reader<'a> {
+    pub(super) async fn open(
+        &mut self,
+        entry: &Entry,
+    ) -> anyhow::Result<(TenantFiles, Folder<'a>)> {
+        let folder = match &entry.line {
+            Some(line) => self.unpack(line).await?,
+            None => Folder::plain(self.storage),
+        };
+        Ok((entry.file.read_json(&folder).await?, folder))
+    }
+
+    async fn unpack(&mut self, line: &PackLine) -> anyhow::Result<Folder<'a>> {
+        if self.last_pack.as_ref().map(Pack::name) != Some(line.pack()) {
+            self.last_pack = Pack::read(self.storage, line.pack().to_owned()).await?;
+        }
+        let missing = || self.storage.damaged(line.pack(), "is missing");
+        let pack = self.last_pack.as_ref().with_context(missing)?;
+        pack.folder(self.storage, line)
     }
 }
 
 impl TenantFiles {
-    pub(super) async fn check(&self, storage: &Storage) -> anyhow::Result<()> {
+    pub(super) async fn check(&self, folder: &Folder<'_>) -> anyhow::Result<()> {
         let unusable = || {
             format!(
                 "the backup of tenant {} cannot be restored",
@@ -146,11 +204,11 @@ impl TenantFiles {
         };
         let mut config = ConfigCheck::default();
         for file in &self.credential_pages {
-            let page: CredentialPage = file.read_json(storage).await?;
+            let page: CredentialPage = file.read_json(folder).await?;
             config.add(&page).with_context(unusable)?;
         }
         config.finish(&self.tenant).with_context(unusable)?;
-        let data = checksum_of_parts(storage, &self.data_parts)
+        let data = checksum_of_parts(folder, &self.data_parts)
             .await?
             .checksum();
         ensure!(
@@ -181,19 +239,19 @@ impl StoredFile {
     }
 
     pub(super) async fn write(
-        storage: &Storage,
+        folder: &mut Folder<'_>,
         name: String,
         bytes: Vec<u8>,
     ) -> anyhow::Result<Self> {
         let file = Self::of(name, &bytes);
-        storage.write(&file.name, bytes).await?;
+        folder.write(&file.name, bytes).await?;
         Ok(file)
     }
 
     /// Its bytes, if they are those that were written.
-    pub(super) async fn read(&self, storage: &Storage) -> anyhow::Result<Vec<u8>> {
-        let damaged = |how: &str| damaged(storage, &self.name, how);
-        let bytes = storage.read(&self.name).await?;
+    pub(super) async fn read(&self, folder: &Folder<'_>) -> anyhow::Result<Vec<u8>> {
+        let damaged = |how: &str| folder.damaged(&self.name, how);
+        let bytes = folder.read(&self.name).await?;
         let bytes = bytes.with_context(|| damaged("is missing"))?;
         let (found, expected) = (bytes.len() as u64, self.bytes);
         ensure!(
@@ -209,21 +267,21 @@ impl StoredFile {
 
     pub(super) async fn read_json<T: DeserializeOwned>(
         &self,
-        storage: &Storage,
+        folder: &Folder<'_>,
     ) -> anyhow::Result<T> {
-        let parsed = serde_json::from_slice(&self.read(storage).await?);
-        parsed.with_context(|| format!("this version cannot read {}/{}", storage.place, self.name))
+        let parsed = serde_json::from_slice(&self.read(folder).await?);
+        parsed.with_context(|| format!("this version cannot read {}/{}", folder.place(), self.name))
     }
 }
 
 /// Reads and checks the parts of a file.
 pub(super) async fn checksum_of_parts(
-    storage: &Storage,
+    folder: &Folder<'_>,
     parts: &[StoredFile],
 ) -> anyhow::Result<Checksummer> {
     let mut checksummer = Checksummer::default();
     for part in parts {
-        checksummer.add(&part.read(storage).await?);
+        checksummer.add(&part.read(folder).await?);
     }
     Ok(checksummer)
 }
@@ -231,8 +289,4 @@ pub(super) async fn checksum_of_parts(
 /// The content of `backup.sha256`, as `sha256sum` writes it.
 pub(super) fn checksum_line(index: &[u8]) -> Vec<u8> {
     format!("{}  {INDEX_FILE}\n", Checksum::of(index)).into_bytes()
-}
-
-fn damaged(storage: &Storage, name: &str, how: &str) -> String {
-    format!("the backup in {} is damaged: {name} {how}", storage.place)
 }

@@ -89,16 +89,27 @@ impl Storage {
     }
 
     pub(super) fn open(place: &str, s3: &S3Args) -> anyhow::Result<Self> {
-        let store: Box<dyn ObjectStore> = match place.split_once("://") {
-            Some(("s3", rest)) => s3.open(rest)?,
+        match place.split_once("://") {
+            Some(("s3", rest)) => Ok(Self::new(s3.open(rest)?, place)),
             Some(_) => bail!("{place} is neither a folder nor of the form s3://BUCKET/PREFIX"),
-            None => {
-                fs::read_dir(place).with_context(|| format!("opening the folder {place}"))?;
-                Box::new(LocalFileSystem::new_with_prefix(place)?.with_fsync(true))
-            }
-        };
+            None => Self::in_folder(place),
+        }
+    }
+
+    pub(super) fn in_folder(place: &str) -> anyhow::Result<Self> {
+        fs::read_dir(place).with_context(|| format!("opening the folder {place}"))?;
+        let store = LocalFileSystem::new_with_prefix(place)?.with_fsync(true);
+        Ok(Self::new(Box::new(store), place))
+    }
+
+    fn new(store: Box<dyn ObjectStore>, place: &str) -> Self {
         let place = place.trim_end_matches('/').to_owned();
-        Ok(Self { store, place })
+        Self { store, place }
+    }
+
+    /// The error for one of its files.
+    pub(super) fn damaged(&self, name: &str, how: &str) -> String {
+        format!("the backup in {} is damaged: {name} {how}", self.place)
     }
 
     /// `None`: there is no such file.

@@ -1,32 +1,28 @@
-//! Makes a backup, or continues one: tenant by tenant, the data first and the configuration after it. In this order, the
-//! backup has the credential of every session and message, unless it was deleted.
+//! Makes a backup, or continues one: finds the tenants, gathers the small ones into packs, and writes the index last.
+
+mod small;
+mod tenant;
+
+use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use tessera_domain::backup::{
-    BadConfig, ConfigCheck, CredentialPage, CredentialsAfter, SavedTenant,
-};
-use tessera_domain::backup_call::{BackupCall, BackupNodes};
-use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum, Checksummer, ExportedFile};
+use tessera_domain::backup_call::{BackupCall, SMALL_TENANTS_MAX};
 use tessera_tenancy::{BackupId, NodeId, TenantId};
 
-use super::calls::{Calls, holder, lost_file};
+use super::calls::Calls;
 use super::contents::{
-    BEGUN_FILE, CHECKSUM_FILE, Entry, FORM, INDEX_FILE, Index, StoredFile, Summary, TenantFiles,
-    checksum_line, checksum_of_parts,
+    BEGUN_FILE, CHECKSUM_FILE, Entry, INDEX_FILE, Index, Summary, checksum_line,
 };
+use super::folder::{Folder, Pack, TENANTS_PER_PACK};
+use super::progress::Progress;
 use super::storage::Storage;
 use crate::output::note;
 
+use tenant::{Taken, Taking, finished_in, read_own};
+
 /// Tenants of one backup.
 const TENANTS_MAX: usize = 1_000_000;
-/// Bytes of one part of a tenant's data. An interrupted backup loses at most one part.
-const PART_BYTES: usize = 4 << 20;
-/// How often a configuration is read if it changes meanwhile so that its pages do not fit together.
-const CONFIG_READS_MAX: usize = 3;
 
 /// What to back up.
 #[derive(Debug)]
@@ -45,69 +41,106 @@ struct Begun {
     of: String,
 }
 
-/// `progress.json`: how much of a node's file the backup has.
-#[derive(Debug, Serialize, Deserialize)]
-struct Progress {
-    backup: BackupId,
-    node: NodeId,
-    file: ExportedFile,
-    parts: Vec<StoredFile>,
-}
-
-/// The configuration of a tenant, whose pages of credentials are written.
-struct Config {
-    tenant: SavedTenant,
-    credentials: usize,
-    pages: Vec<StoredFile>,
-}
-
-/// The backup of one tenant.
-struct Taking<'a> {
-    calls: &'a Calls,
-    storage: &'a Storage,
-    backup: BackupId,
-    tenant: TenantId,
-    /// Only from this node.
-    node: Option<NodeId>,
-}
+/// The finished tenants. They are taken in the order of their ids, so those of a pack follow each other.
+type Finished = BTreeMap<TenantId, Taken>;
 
 pub(super) async fn take(
     calls: &Calls,
     storage: &Storage,
     source: &Source,
 ) -> anyhow::Result<Vec<Summary>> {
-    let (tenants, node, of) = find_tenants(calls, source).await?;
-    let backup = begin(storage, of).await?;
-    let (mut entries, mut summaries) = (Vec::new(), Vec::new());
-    for tenant in tenants {
-        let taking = Taking {
-            calls,
-            storage,
-            backup,
-            tenant,
-            node,
+    let (mut tenants, node, of) = find_tenants(calls, source).await?;
+    tenants.sort_unstable();
+    let taking = Taking {
+        calls,
+        storage,
+        backup: begin(storage, of).await?,
+        node,
+        progress: Progress::new("backed up", tenants.len()),
+    };
+    let taken = async {
+        let packed = match source {
+            Source::Tenant(_) => Finished::new(),
+            Source::Node(_) => pack_small_tenants(&taking, &tenants).await?,
         };
-        let stopped =
-            || format!("the backup has stopped at tenant {tenant}; the same command continues it");
-        if let Some((file, summary)) = taking.run().await.with_context(stopped)? {
-            let slug = summary.slug.clone();
-            entries.push(Entry {
-                id: tenant,
-                slug,
-                file,
-            });
-            summaries.push(summary);
-        }
-    }
+        add_other_tenants(&taking, &tenants, packed).await
+    };
+    let taken = taking.progress.show_during(taken).await?.into_values();
+    let (entries, summaries): (Vec<_>, Vec<_>) = taken.map(|one| (one.entry, one.summary)).unzip();
     if let (Source::Tenant(name), []) = (source, &entries[..]) {
         bail!("tenant {name} was deleted meanwhile");
     }
-    finish(storage, backup, entries).await?;
+    finish(storage, taking.backup, entries).await?;
     note(&format!(
-        "the backup {backup} in {} is finished",
-        storage.place
+        "the backup {} in {} is finished",
+        taking.backup, storage.place
     ));
+    if matches!(source, Source::Node(None)) {
+        report(calls, &summaries).await;
+    }
     Ok(summaries)
+}
+
+async fn pack_small_tenants(taking: &Taking<'_>, tenants: &[TenantId]) -> anyhow::Result<Finished> {
+    let (mut finished, mut packs) = packed_before(taking).await?;
+    finished.retain(|id, _| tenants.binary_search(id).is_ok());
+    taking.progress.add_tenants(finished.len());
+    let missing = tenants.iter().filter(|id| !finished.contains_key(id));
+    let missing: Vec<TenantId> = missing.copied().collect();
+    for of_pack in missing.chunks(TENANTS_PER_PACK) {
+        let mut pack = Pack::new(Pack::name_of(packs));
+        for of_call in of_pack.chunks(SMALL_TENANTS_MAX) {
+            let taken = taking.take_small(of_call, &mut pack).await?;
+            taking.progress.add_tenants(taken.len());
+            finished.extend(taken.into_iter().map(|one| (one.entry.id, one)));
+        }
+        let written = pack.write(taking.storage).await;
+        packs +=
+            usize::from(written.context("the backup has stopped; the same command continues it")?);
+    }
+    Ok(finished)
+}
+
+async fn add_other_tenants(
+    taking: &Taking<'_>,
+    tenants: &[TenantId],
+    mut finished: Finished,
+) -> anyhow::Result<Finished> {
+    for id in tenants {
+        if !finished.contains_key(id) {
+            finished.extend(taking.take(*id).await?.map(|taken| (*id, taken)));
+            taking.progress.add_tenants(1);
+        }
+    }
+    Ok(finished)
+}
+
+/// The tenants that an interrupted command has packed whole, and the number of its packs.
+async fn packed_before(taking: &Taking<'_>) -> anyhow::Result<(Finished, usize)> {
+    let (storage, mut finished, mut packs) = (taking.storage, Finished::new(), 0);
+    while let Some(pack) = Pack::read(storage, Pack::name_of(packs)).await? {
+        for line in pack.lines() {
+            if let Ok(folder) = pack.folder(storage, &line)
+                && let Some(id) = folder.packed_tenant()
+                && let Some(mut taken) = finished_in(&folder, taking.backup, id).await?
+            {
+                taken.entry.line = Some(line);
+                finished.insert(id, taken);
+            }
+        }
+        packs += 1;
+    }
+    Ok((finished, packs))
+}
+
+/// Tells the control plane how old the backup's oldest data is, for its metric. The backup is finished even if this fails.
+async fn report(calls: &Calls, tenants: &[Summary]) {
+    let oldest_ms = tenants.iter().map(|tenant| tenant.data.taken_at_ms).min();
+    if let Err(error) = calls.call::<()>(BackupCall::Taken { oldest_ms }).await {
+        note(&format!(
+            "warning: the metric tessera_backup_age_seconds does not show this backup: {error}"
+        ));
+    }
 }
 
 /// The tenants, the node that they must be read from, and the source in words.
@@ -163,7 +196,7 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
     if storage.read(CHECKSUM_FILE).await?.is_some() {
         bail!("{place} has a finished backup, which is never overwritten: name another place");
     }
-    if let Some(begun) = read_own::<Begun>(storage, BEGUN_FILE).await? {
+    if let Some(begun) = read_own::<Begun>(&Folder::plain(storage), BEGUN_FILE).await? {
         ensure!(
             begun.of == of,
             "{place} has an unfinished backup of {}: name another place",
@@ -185,205 +218,8 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
 }
 
 async fn finish(storage: &Storage, backup: BackupId, tenants: Vec<Entry>) -> anyhow::Result<()> {
-    let index = serde_json::to_vec_pretty(&Index {
-        form: FORM,
-        backup,
-        version: crate::VERSION.to_owned(),
-        tenants,
-    })?;
+    let index = serde_json::to_vec(&Index::new(backup, tenants))?;
     let line = checksum_line(&index);
     storage.write(INDEX_FILE, index).await?;
     storage.write(CHECKSUM_FILE, line).await
-}
-
-impl Taking<'_> {
-    /// `None`: the node that was asked for does not have the tenant, or the tenant was deleted meanwhile.
-    async fn run(&self) -> anyhow::Result<Option<(StoredFile, Summary)>> {
-        if let Some(finished) = self.finished_before().await? {
-            return Ok(Some(finished));
-        }
-        let progress = read_own::<Progress>(self.storage, &self.name("progress.json")).await?;
-        let progress = progress.filter(|progress| progress.backup == self.backup);
-        let former_node = progress.as_ref().map(|progress| progress.node);
-        let choose = |nodes: &BackupNodes| self.choose(nodes, former_node);
-        let (Some(node), nodes) = self.calls.nodes(self.tenant, choose).await? else {
-            return Ok(None);
-        };
-        let data = self.copy_data(node, progress).await?;
-        let remove = BackupRequest::Remove {
-            file: data.file.checksum,
-        };
-        let written = match self.copy_config().await? {
-            Some(config) => Some(self.write_files(config, nodes.server_keys, data).await?),
-            None => None,
-        };
-        self.calls.carry_out((self.tenant, node), remove).await?;
-        Ok(written)
-    }
-
-    async fn write_files(
-        &self,
-        config: Config,
-        server_keys: Vec<Checksum>,
-        data: Progress,
-    ) -> anyhow::Result<(StoredFile, Summary)> {
-        let files = TenantFiles {
-            backup: self.backup,
-            tenant: config.tenant,
-            server_keys,
-            credentials: config.credentials,
-            credential_pages: config.pages,
-            data: data.file,
-            data_parts: data.parts,
-        };
-        let json = serde_json::to_vec_pretty(&files)?;
-        let file = StoredFile::write(self.storage, self.name("tenant.json"), json).await?;
-        Ok((file, files.summary()))
-    }
-
-    /// What an interrupted command has written of the tenant, if that is whole.
-    async fn finished_before(&self) -> anyhow::Result<Option<(StoredFile, Summary)>> {
-        let name = self.name("tenant.json");
-        let json = self.storage.read(&name).await?.unwrap_or_default();
-        let Ok(files) = serde_json::from_slice::<TenantFiles>(&json) else {
-            return Ok(None);
-        };
-        let is_whole = files.backup == self.backup && files.check(self.storage).await.is_ok();
-        Ok(is_whole.then(|| (StoredFile::of(name, &json), files.summary())))
-    }
-
-    /// The node to read from. Outer `None`: it has not answered. Inner `None`: it does not have the tenant.
-    fn choose(&self, nodes: &BackupNodes, former: Option<NodeId>) -> Option<Option<NodeId>> {
-        let Some(wanted) = self.node else {
-            return holder(nodes, former).map(Some);
-        };
-        let (_, node) = nodes.nodes.iter().find(|(id, _)| *id == wanted)?;
-        Some(node.has_tenant.then_some(wanted))
-    }
-
-    /// Continues with the file of an interrupted command if the node still has it. Otherwise the node makes a new one.
-    async fn copy_data(&self, node: NodeId, former: Option<Progress>) -> anyhow::Result<Progress> {
-        if let Some(mut progress) = former.filter(|progress| progress.node == node)
-            && let Ok(so_far) = checksum_of_parts(self.storage, &progress.parts).await
-            && self.download(&mut progress, so_far).await?
-        {
-            return Ok(progress);
-        }
-        let export = BackupRequest::Export {
-            backup: self.backup,
-        };
-        let BackupResponse::Exported(file) =
-            self.calls.forward((self.tenant, node), export).await?
-        else {
-            bail!(lost_file(node));
-        };
-        let mut progress = Progress {
-            backup: self.backup,
-            node,
-            file,
-            parts: Vec::new(),
-        };
-        let is_whole = self.download(&mut progress, Checksummer::default()).await?;
-        ensure!(is_whole, lost_file(node));
-        Ok(progress)
-    }
-
-    /// Copies the parts that are missing. `false`: the node does not have the file as it has written it.
-    async fn download(
-        &self,
-        progress: &mut Progress,
-        mut so_far: Checksummer,
-    ) -> anyhow::Result<bool> {
-        loop {
-            let offset: u64 = progress.parts.iter().map(|part| part.bytes).sum();
-            if offset >= progress.file.bytes {
-                return Ok(so_far.checksum() == progress.file.checksum);
-            }
-            let json = serde_json::to_vec(progress)?;
-            self.storage
-                .write(&self.name("progress.json"), json)
-                .await?;
-            let Some(part) = self.download_part(progress, offset).await? else {
-                return Ok(false);
-            };
-            so_far.add(&part);
-            let name = self.name(&format!("data-{:06}", progress.parts.len()));
-            progress
-                .parts
-                .push(StoredFile::write(self.storage, name, part).await?);
-        }
-    }
-
-    async fn download_part(
-        &self,
-        progress: &Progress,
-        from: u64,
-    ) -> anyhow::Result<Option<Vec<u8>>> {
-        let (mut part, file) = (Vec::new(), progress.file.checksum);
-        loop {
-            let offset = from + part.len() as u64;
-            if part.len() >= PART_BYTES || offset >= progress.file.bytes {
-                return Ok(Some(part));
-            }
-            let read = BackupRequest::Read { file, offset };
-            let answer = self
-                .calls
-                .forward((self.tenant, progress.node), read)
-                .await?;
-            let BackupResponse::Chunk { base64 } = answer else {
-                return Ok(None);
-            };
-            if base64.is_empty() {
-                return Ok(None);
-            }
-            BASE64.decode_vec(base64, &mut part)?;
-        }
-    }
-
-    /// `None`: the tenant was deleted.
-    async fn copy_config(&self) -> anyhow::Result<Option<Config>> {
-        for _ in 1..CONFIG_READS_MAX {
-            match self.copy_config_once().await {
-                Err(error) if error.is::<BadConfig>() => {}
-                outcome => return outcome,
-            }
-        }
-        self.copy_config_once().await
-    }
-
-    async fn copy_config_once(&self) -> anyhow::Result<Option<Config>> {
-        let (mut check, mut pages, mut credentials) = (ConfigCheck::default(), Vec::new(), 0);
-        let mut next = Some(CredentialsAfter::Live(None));
-        while let Some(after) = next {
-            let read = BackupCall::ReadCredentials(self.tenant, after);
-            let page: CredentialPage = self.calls.call(read).await?;
-            check.add(&page)?;
-            credentials += page.live().len();
-            next = page.next();
-            if page.count() > 0 {
-                let name = self.name(&format!("credentials-{:06}.json", pages.len()));
-                pages
-                    .push(StoredFile::write(self.storage, name, serde_json::to_vec(&page)?).await?);
-            }
-        }
-        let Some(tenant) = self.calls.call(BackupCall::ReadTenant(self.tenant)).await? else {
-            return Ok(None);
-        };
-        check.finish(&tenant)?;
-        Ok(Some(Config {
-            tenant,
-            credentials,
-            pages,
-        }))
-    }
-
-    fn name(&self, file: &str) -> String {
-        format!("{}/{file}", self.tenant)
-    }
-}
-
-/// A note that an earlier run has left. One that cannot be read counts as missing: its work is done again.
-async fn read_own<T: DeserializeOwned>(storage: &Storage, name: &str) -> anyhow::Result<Option<T>> {
-    let json = storage.read(name).await?;
-    Ok(json.and_then(|json| serde_json::from_slice(&json).ok()))
 }

@@ -17,6 +17,26 @@ use crate::random::random_bytes;
 use crate::routes::credentials::check_nodes_read;
 use crate::time_limits::WAIT_LIMIT;
 
+/// One `tessera restore`, and each that continues it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Command {
+    pub(super) backup: BackupId,
+    pub(super) scope: RestoreScope,
+}
+
+impl Command {
+    const fn of(wanted: &Restore) -> Self {
+        Self {
+            backup: wanted.backup,
+            scope: wanted.scope,
+        }
+    }
+
+    fn has_begun(self, row: &RestoreRow) -> bool {
+        (row.backup, row.scope) == (self.backup, self.scope)
+    }
+}
+
 /// Refuses what needs a whole tenant.
 pub(crate) async fn refuse_while_restoring(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
     let Some(RestoreRow { backup, .. }) = tx.unfinished_restore(tenant).await? else {
@@ -33,11 +53,13 @@ pub(super) async fn plan(app: &App, wanted: &Restore) -> Result<RestoreTarget, A
     };
     let begun = tx.restore(tenant).await?;
     tx.commit().await?;
-    Ok(match begun.filter(|row| is_of(row, wanted)) {
-        None => RestoreTarget::New(tenant),
-        Some(row) if row.stage == RestoreStage::Finished => RestoreTarget::Finished(tenant),
-        Some(row) => RestoreTarget::Begun(tenant, row.node),
-    })
+    Ok(
+        match begun.filter(|row| Command::of(wanted).has_begun(row)) {
+            None => RestoreTarget::New(tenant),
+            Some(row) if row.stage == RestoreStage::Finished => RestoreTarget::Finished(tenant),
+            Some(row) => RestoreTarget::Begun(tenant, row.node),
+        },
+    )
 }
 
 pub(super) async fn begin(
@@ -59,19 +81,38 @@ pub(super) async fn begin(
             create(&mut tx, id, &wanted.tenant).await?,
         ),
     };
-    tx.set_view(View::Tenant(id)).await?;
-    let former = tx.unfinished_restore(id).await?;
-    let row = next_attempt(former, wanted, node, status)?;
-    tx.set_restore(id, row).await?;
-    set_status(&mut tx, &tenant, TenantStatus::Suspended).await?;
-    if former.is_none_or(|former| !is_of(&former, wanted)) {
-        let auditor = auditor.for_operation("begin_restore");
-        auditor.record(&mut tx, audit_of(&tenant, &row)).await?;
-    }
+    let attempt = suspend(
+        &mut tx,
+        auditor,
+        (&tenant, status),
+        Command::of(wanted),
+        node,
+    )
+    .await?;
     commit(app, tx).await?;
-    tracing::info!(tenant = %id, backup = %row.backup, %node, "a restore begins or continues");
+    Ok(attempt)
+}
+
+/// Begins or continues the restore of a locked tenant. `status`: what the tenant has if no restore has suspended it.
+pub(super) async fn suspend(
+    tx: &mut Tx,
+    auditor: &Auditor,
+    (tenant, status): (&TenantRow, TenantStatus),
+    command: Command,
+    node: NodeId,
+) -> Result<Attempt, ApiError> {
+    tx.set_view(View::Tenant(tenant.id)).await?;
+    let former = tx.unfinished_restore(tenant.id).await?;
+    let row = next_attempt(former, command, node, status)?;
+    tx.set_restore(tenant.id, row).await?;
+    set_status(tx, tenant, TenantStatus::Suspended).await?;
+    if former.is_none_or(|former| !command.has_begun(&former)) {
+        let auditor = auditor.for_operation("begin_restore");
+        auditor.record(tx, audit_of(tenant, &row)).await?;
+    }
+    tracing::info!(tenant = %tenant.id, backup = %row.backup, %node, "a restore begins or continues");
     Ok(Attempt {
-        tenant: id,
+        tenant: tenant.id,
         id: row.attempt,
     })
 }
@@ -138,16 +179,27 @@ pub(super) async fn check_load(
 
 pub(super) async fn finish(app: &App, auditor: &Auditor, attempt: Attempt) -> Result<(), ApiError> {
     let (mut tx, tenant, row) = open(app, attempt).await?;
+    resume(&mut tx, auditor, &tenant, row).await?;
+    commit(app, tx).await
+}
+
+/// Finishes the restore of a locked tenant, unless it is finished.
+pub(super) async fn resume(
+    tx: &mut Tx,
+    auditor: &Auditor,
+    tenant: &TenantRow,
+    row: RestoreRow,
+) -> Result<(), ApiError> {
     if row.stage == RestoreStage::Loading {
         let stage = RestoreStage::Finished;
         tx.set_restore(tenant.id, RestoreRow { stage, ..row })
             .await?;
-        set_status(&mut tx, &tenant, row.status_after).await?;
+        set_status(tx, tenant, row.status_after).await?;
         let auditor = auditor.for_operation("finish_restore");
-        auditor.record(&mut tx, audit_of(&tenant, &row)).await?;
+        auditor.record(tx, audit_of(tenant, &row)).await?;
         tracing::info!(tenant = %tenant.id, backup = %row.backup, "a restore is finished");
     }
-    commit(app, tx).await
+    Ok(())
 }
 
 pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Result<(), ApiError> {
@@ -223,15 +275,14 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
     Ok(tx.create_tenant(&new).await?)
 }
 
-/// `status`: what the tenant has if no restore has suspended it.
 fn next_attempt(
     former: Option<RestoreRow>,
-    wanted: &Restore,
+    command: Command,
     node: NodeId,
     status: TenantStatus,
 ) -> Result<RestoreRow, ApiError> {
     let attempt = AttemptId::from_bytes(random_bytes()?);
-    Ok(match former.filter(|row| is_of(row, wanted)) {
+    Ok(match former.filter(|row| command.has_begun(row)) {
         Some(row) if row.node == node => row,
         Some(row) => RestoreRow {
             node,
@@ -239,11 +290,11 @@ fn next_attempt(
             ..row
         },
         None => RestoreRow {
-            backup: wanted.backup,
-            scope: wanted.scope,
+            backup: command.backup,
+            scope: command.scope,
             node,
             attempt,
-            stage: match wanted.scope {
+            stage: match command.scope {
                 RestoreScope::Tenant => RestoreStage::Clearing,
                 RestoreScope::TenantData | RestoreScope::Node => RestoreStage::Loading,
             },
@@ -255,10 +306,6 @@ fn next_attempt(
 fn audit_of(tenant: &TenantRow, restore: &RestoreRow) -> Audit {
     let audit = Audit::of("backups", restore.backup).in_tenant(tenant);
     audit.after(&json!({"scope": restore.scope}))
-}
-
-fn is_of(row: &RestoreRow, wanted: &Restore) -> bool {
-    (row.backup, row.scope) == (wanted.backup, wanted.scope)
 }
 
 /// Begins a step: locks the tenant, and refuses if another attempt has begun since.
@@ -280,7 +327,7 @@ async fn set_status(tx: &mut Tx, tenant: &TenantRow, status: TenantStatus) -> Re
     Ok(())
 }
 
-async fn commit(app: &App, tx: Tx) -> Result<(), ApiError> {
+pub(super) async fn commit(app: &App, tx: Tx) -> Result<(), ApiError> {
     let recorded = tx.recorded();
     tx.commit().await?;
     if let Some(change) = recorded {

@@ -272,6 +272,8 @@ async fn backups_and_restores(t: &mut Trial<'_>) {
     let export = BackupCall::Forward(tenant, NodeId(1), BackupRequest::Export { backup });
     t.check("back_up_data", call(export), &[&named('=')]).await;
     t.check("back_up_configuration", call(BackupCall::ReadCredentials(tenant, CredentialsAfter::Live(None))), &["TO =backups"]).await;
+    // It would read a tenant without an entry.
+    call(BackupCall::Forward(tenant, NodeId(1), BackupRequest::ExportSmall)).refused(422, "validation_failed").await;
     let saved = serde_json::from_value(call(BackupCall::ReadTenant(tenant)).expect(200).await.json()).unwrap();
     let begin = BackupCall::Begin(Box::new(Restore { backup, scope: RestoreScope::TenantData, tenant: saved }), NodeId(1));
     let attempt = t.check("begin_restore", call(begin.clone()), &[&named('+')]).await.json();
