@@ -27,6 +27,8 @@ const MQTT_PORT: u16 = 1883;
 const ADMIN_PORT: u16 = 7881;
 /// Where a node listens for the others.
 pub(crate) const CLUSTER_PORT: u16 = 7882;
+/// Node N is in the zone N modulo this, unless its version knows no zones.
+pub(crate) const ZONES: usize = 3;
 const SETTLE_MAX: Duration = Duration::from_secs(180);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
@@ -150,6 +152,9 @@ impl Machines {
                 address(node, self.advertised_port)
             ),
         ];
+        if self.version.program == Version::current()?.program {
+            arguments.push(format!("--zone=zone-{}", node % ZONES));
+        }
         if !self.data_folder(node).exists() {
             arguments.extend(self.first_options().await?);
         }

@@ -128,6 +128,10 @@ struct Flags {
     /// (`inbox`) or retained messages (`retain`). Default: all of it.
     #[arg(long, value_name = "ROLES", value_delimiter = ',', value_parser = role_named)]
     roles: Vec<Role>,
+    /// The zone of this member of a cluster, such as `eu-central-1a`. The three copies of each tenant's data are kept in
+    /// different zones, if there are enough. Default: a zone that has no other node.
+    #[arg(long, value_name = "ZONE")]
+    zone: Option<tessera_tenancy::Zone>,
     /// The highest level of the cluster at which this node works. At level 1, every node has all data. Default: the highest
     /// that this version knows.
     #[arg(long, value_name = "LEVEL")]
@@ -249,6 +253,7 @@ impl NodeArgs {
         if !flags.roles.is_empty() {
             held.roles = flags.roles;
         }
+        held.zone = flags.zone.or(held.zone);
         held.cluster_level_max = flags.cluster_level_max.or(held.cluster_level_max);
         held.data_dir = flags.data_dir.or(held.data_dir);
         held.tls_certificate_file = flags.tls_certificate_file.or(held.tls_certificate_file);
@@ -401,6 +406,7 @@ fn cluster_options(
         advertise,
         join,
         roles: roles.to_vec(),
+        zone: holding.zone.clone(),
         level_max,
         version,
     }))

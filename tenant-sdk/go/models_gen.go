@@ -298,6 +298,8 @@ type ClusterMember struct {
 	State MemberState `json:"state"`
 	// The version of its program.
 	Version string `json:"version"`
+	// Its zone, if it has one. From level 4 on, the voters of a range are in different zones, as far as there are enough.
+	Zone string `json:"zone,omitzero"`
 }
 
 // ClusterRange is a range of keys of one store. Each is a Raft group.

@@ -1,5 +1,7 @@
 //! The life of a cluster, with every command of `docs/cluster.md`.
 
+mod zones;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;

@@ -36,6 +36,9 @@ pub struct ClusterMember {
     pub level_max: u16,
     /// What it may do: `devices`, `dist`, `inbox`, `retain`.
     pub roles: Vec<String>,
+    /// Its zone, if it has one. From level 4 on, the voters of a range are in different zones, as far as there are enough.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub zone: Option<String>,
     /// `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead.
     pub disk: String,
     /// Devices that it serves.

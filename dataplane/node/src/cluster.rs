@@ -64,6 +64,8 @@ pub struct ClusterOptions {
     pub join: Option<JoinOptions>,
     /// What the node may do for tenants. At least one.
     pub roles: Vec<Role>,
+    /// Which nodes may fail together with this one. `None`: no other.
+    pub zone: Option<tessera_tenancy::Zone>,
     /// The highest level at which the node works. A new cluster begins with it.
     pub level_max: ClusterLevel,
     /// The version of the program, for operators.
@@ -396,6 +398,7 @@ fn first_member_info(
             .into_iter()
             .filter(|role| options.roles.contains(role))
             .collect(),
+        zone: options.zone.clone(),
         // It does not know yet which replicas it needs.
         in_use: Slots::ALL,
         ..MemberInfo::default()

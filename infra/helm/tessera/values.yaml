@@ -42,6 +42,9 @@ node:
   storage: 20Gi
   # No two nodes run where this label has the same value.
   topologyKey: kubernetes.io/hostname
+  # Spreads the nodes evenly over zones, and tells each its zone. Needs Kubernetes 1.35, which copies the label
+  # topology.kubernetes.io/zone from a machine to its pods. Without that label, a node does not start.
+  zones: false
   # How long a pod goes on serving after it was taken out of its Services, so that load balancers notice in time.
   drainSeconds: 10
   # Further keys of node.toml, for example device-domain.

@@ -33,6 +33,8 @@ impl ClusterLevel {
     pub const ACKNOWLEDGE_ALL: Self = Self(4);
     /// A node writes new entries of its log to a journal.
     pub const JOURNAL: Self = Self(4);
+    /// The replicas of a range are placed in different zones.
+    pub const ZONES: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

@@ -97,6 +97,10 @@ name_type! {
     /// may hold anything that can be seen. Quote one before it goes into a path or a command.
     DeviceUsername, check_username
 }
+name_type! {
+    /// The name of a zone, whose nodes may all fail at once: 1 to 63 of `A-Z a-z 0-9 . _ -`, which clouds and Kubernetes use.
+    Zone, check_zone
+}
 
 /// Longest DNS label (RFC 1035, 2.3.4).
 pub const LABEL_LEN_MAX: usize = 63;
@@ -170,6 +174,19 @@ fn check_label(text: &str) -> Result<(), NameError> {
     Ok(())
 }
 
+fn check_zone(text: &str) -> Result<(), NameError> {
+    check_length(text, LABEL_LEN_MAX)?;
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    match text.chars().enumerate().find(|(_, c)| !is_allowed(*c)) {
+        None => Ok(()),
+        Some((at, found)) => Err(NameError::Character {
+            found,
+            at,
+            allowed: "A-Z a-z 0-9 . _ -",
+        }),
+    }
+}
+
 fn check_username(text: &str) -> Result<(), NameError> {
     check_length(text, USERNAME_LEN_MAX)?;
     match text.chars().enumerate().find(|(_, c)| is_invisible(*c)) {
@@ -212,6 +229,16 @@ mod tests {
             &"a".repeat(64),
         ] {
             assert!(bad.parse::<TenantSlug>().is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_zone_has_a_name_as_clouds_give_it() {
+        for good in ["1", "eu-central-1a", "Rack_7.left", &"a".repeat(63)] {
+            assert!(good.parse::<Zone>().is_ok(), "{good}");
+        }
+        for bad in ["", "a b", "a\n", "zürich", &"a".repeat(64)] {
+            assert!(bad.parse::<Zone>().is_err(), "{bad}");
         }
     }
 

@@ -16,12 +16,14 @@ use super::network::{self, Proxies};
 use super::probes::Probes;
 use crate::compare::programs::Child;
 use crate::contract_rounds::Clients;
-use crate::machines::{Machines, Version};
+use crate::machines::{Machines, Version, ZONES};
 use crate::target::send_signal;
 
 pub(super) const NODES: usize = 3;
 /// The nodes of a cluster that has grown.
-pub(super) const NODES_MAX: usize = 5;
+const NODES_GROWN: usize = 5;
+/// The nodes of a cluster with three in each zone.
+pub(super) const NODES_MAX: usize = 3 * ZONES;
 /// How long a fault lasts: longer than every lease and time-out of the cluster.
 const LASTS: Duration = Duration::from_secs(10);
 /// The longest wait of a publisher while all nodes can serve, or one was stopped as planned.
@@ -68,6 +70,8 @@ pub(super) enum Fault {
     Replace,
     /// Two nodes join, get their tenants, and leave again
     Grow,
+    /// The cluster grows to three zones of three nodes. One zone loses its power and comes back. Then six nodes leave
+    Zone,
 }
 
 impl Fault {
@@ -119,7 +123,16 @@ impl Round<'_> {
                 sleep(LASTS).await;
             }
             Fault::Replace => self.replace().await?,
-            Fault::Grow => self.grow().await?,
+            Fault::Grow => {
+                self.machines.start_up_to(NODES_GROWN).await?;
+                self.shrink_from(NODES_GROWN).await?;
+            }
+            Fault::Zone => {
+                self.machines.start_up_to(NODES_MAX).await?;
+                self.power_off_zone().await?;
+                self.machines.start_up_to(NODES_MAX).await?;
+                self.shrink_from(NODES_MAX).await?;
+            }
         }
         self.machines.start_up_to(NODES).await.map(drop)
     }
@@ -242,10 +255,30 @@ impl Round<'_> {
             .await?)
     }
 
-    async fn grow(&mut self) -> anyhow::Result<()> {
-        self.machines.start_up_to(NODES_MAX).await?;
+    /// Returns when all publishers go on without the zone of the node.
+    async fn power_off_zone(&mut self) -> anyhow::Result<()> {
+        let (zone, others): (Vec<usize>, Vec<usize>) =
+            (0..NODES_MAX).partition(|node| node % ZONES == self.node);
+        let both_ways = |lost: &usize| {
+            let lost = *lost;
+            others
+                .iter()
+                .flat_map(move |other| [(lost, *other), (*other, lost)])
+        };
+        // The devices that other nodes forward to the zone notice its end only later.
+        self.clients.cut_off_for(LASTS);
+        network::cut(&zone.iter().flat_map(both_ways).collect::<Vec<_>>()).await?;
+        self.clients.node_ends(self.node);
+        for node in zone {
+            self.machines.kill(node).await?;
+        }
+        self.probes.until_all_go_on().await?;
+        network::heal().await
+    }
+
+    async fn shrink_from(&mut self, nodes: usize) -> anyhow::Result<()> {
         let mut leaving = Vec::new();
-        for node in NODES..NODES_MAX {
+        for node in NODES..nodes {
             let id = self.machines.id(node).await?;
             self.machines
                 .api

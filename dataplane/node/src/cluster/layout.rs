@@ -48,6 +48,8 @@ impl DownTimes {
             .iter()
             .filter(|member| placement_state(member) != PlacementState::Removed);
         let are_replaced = self.0.len() * 3 <= present.count();
+        // Below this level, some nodes may not know zones, and would compute another layout.
+        let has_zones = level_of(members) >= ClusterLevel::ZONES;
         let placements = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
@@ -55,6 +57,7 @@ impl DownTimes {
             let is_gone = state == PlacementState::Removed || (is_down_for_long && are_replaced);
             NodePlacement {
                 node: member.node,
+                zone: info.zone.filter(|_| has_zones),
                 state,
                 is_reachable: member.is_reachable,
                 roles: if is_gone { Vec::new() } else { info.roles },
@@ -107,6 +110,22 @@ mod tests {
             .iter()
             .filter(|placement| placement.roles.is_empty());
         placements.map(|placement| placement.node.0).collect()
+    }
+
+    #[test]
+    fn zones_count_only_when_every_member_knows_them() {
+        let mut members = members(&[true]);
+        for (level, has_zone) in [(ClusterLevel::RESTORE, false), (ClusterLevel::ZONES, true)] {
+            let (zone, info) = ("a".parse().ok(), MemberInfo::default());
+            members[0].member.record.info = MemberInfo {
+                level,
+                zone,
+                ..info
+            }
+            .encode();
+            let placements = DownTimes::default().placements(&members, Instant::now());
+            assert_eq!(placements[0].zone.is_some(), has_zone);
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
 use tessera_shard::{Replication, Role, Slots};
 pub use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::Zone;
 
 /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
 pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Option<ClusterLevel> {
@@ -43,6 +44,8 @@ pub(super) struct MemberInfo {
     /// The highest level at which it can work.
     pub(super) level_max: ClusterLevel,
     pub(super) roles: Vec<Role>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) zone: Option<Zone>,
     pub(super) disk: Disk,
     /// See [`NodePlacement::ready`](tessera_shard::NodePlacement::ready).
     pub(super) ready: Slots,
@@ -124,10 +127,25 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn the_longest_info_is_one_that_every_release_accepts() {
+        let info = MemberInfo {
+            version: "v".repeat(100),
+            level: ClusterLevel(u16::MAX),
+            level_max: ClusterLevel(u16::MAX),
+            roles: Role::ALL.to_vec(),
+            zone: Some("z".repeat(63).parse().unwrap()),
+            disk: Disk::NearlyFull,
+            ready: Slots::ALL,
+            in_use: Slots::ALL,
+        };
+        assert!(info.encode().len() <= 768);
+    }
+
+    #[test]
     fn info_of_a_later_version_is_read_as_far_as_it_is_known() {
         let mut member = members(&[true]).remove(0).member;
         member.record.info =
-            br#"{"level":2,"level_max":9,"roles":["inbox"],"disk":"slow","zone":"a"}"#.to_vec();
+            br#"{"level":2,"level_max":9,"roles":["inbox"],"disk":"slow","later":"a"}"#.to_vec();
         let expected = MemberInfo {
             level: ClusterLevel(2),
             level_max: ClusterLevel(9),

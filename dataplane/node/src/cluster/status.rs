@@ -12,7 +12,7 @@ use tessera_cluster::MemberStatus;
 use tessera_shard::{
     CAUGHT_UP_WITHIN, Layout, LogPosition, PlacementState, Role, ShardStatus, Slot,
 };
-use tessera_tenancy::{NodeId, encode_hex};
+use tessera_tenancy::{NodeId, Zone, encode_hex};
 use tokio::time::{Instant, sleep};
 
 use super::layout::{level_of, placement_state};
@@ -72,6 +72,8 @@ struct Member {
     version: String,
     level_max: ClusterLevel,
     roles: Vec<Role>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    zone: Option<Zone>,
     disk: Disk,
     connections: u64,
     connections_passed_on: u64,
@@ -264,6 +266,7 @@ impl Member {
             version: info.version,
             level_max: info.level_max,
             roles: info.roles,
+            zone: info.zone,
             disk: info.disk,
             connections: *connections,
             relayed: relayed.clone(),

@@ -12,6 +12,7 @@
 mod keep;
 mod layout;
 mod leave;
+mod ranking;
 #[cfg(test)]
 mod tests;
 
@@ -20,8 +21,9 @@ use std::collections::BTreeSet;
 use tessera_tenancy::NodeId;
 
 pub(crate) use self::keep::keep_placed;
-pub use self::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
+pub use self::layout::{Layout, NodePlacement, PlacementState, Replication, Role};
 pub(crate) use self::leave::hand_over_all;
+pub use self::ranking::NODES_PER_SLICE;
 use crate::range::StoreKind;
 use crate::slots::{Slot, Slots};
 use crate::status::ShardStatus;
@@ -197,17 +199,9 @@ impl<'a> Range<'a> {
 /// The nodes that should vote for a range. A node that does not answer gets no new vote.
 fn wanted_voters(shard: &ShardStatus, layout: &Layout) -> BTreeSet<NodeId> {
     let voters = shard.members.voters.as_slice();
-    let answers = |node| {
-        layout
-            .placement(node)
-            .is_some_and(|placement| placement.is_reachable)
-    };
-    let ranking = layout.ranking(shard.kind.into(), Slot::of_key(&shard.start));
-    let able = ranking
-        .iter()
-        .copied()
-        .filter(|node| voters.contains(node) || answers(*node));
-    let able: BTreeSet<_> = able.take(NODES_PER_SLICE).collect();
+    let is_able = |one: &NodePlacement| one.is_reachable || voters.contains(&one.node);
+    let able = layout.choose_among(shard.kind.into(), Slot::of_key(&shard.start), is_able);
+    let able = BTreeSet::from_iter(able);
     if able.len() == NODES_PER_SLICE {
         return able;
     }

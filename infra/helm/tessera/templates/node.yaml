@@ -29,6 +29,14 @@ spec:
             - topologyKey: {{ .Values.node.topologyKey }}
               labelSelector:
                 matchLabels: {{- $labels | nindent 18 }}
+      {{- if .Values.node.zones }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- $labels | nindent 14 }}
+      {{- end }}
       containers:
         - name: node
           {{- include "tessera.container" (list . .Values.node) | nindent 10 }}
@@ -36,10 +44,18 @@ spec:
             - node
             - --config=/etc/tessera/config/node.toml
             - --cluster-advertise=$(POD_NAME).{{ include "tessera.nodeDomain" . }}:7882
+            {{- if .Values.node.zones }}
+            - --zone=$(POD_ZONE)
+            {{- end }}
           env:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            {{- if .Values.node.zones }}
+            - name: POD_ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            {{- end }}
           ports:
             - { name: http, containerPort: 7881 }
             - { name: cluster, containerPort: 7882 }

@@ -6,10 +6,14 @@ variable "init_cluster" {
   default = false
 }
 
+locals {
+  addresses = { rack-a = "10.0.0.1", rack-b = "10.0.0.2", rack-c = "10.0.0.3" }
+}
+
 module "cluster" {
   source = "../../modules/ssh"
 
-  machines        = [for ip in ["10.0.0.1", "10.0.0.2", "10.0.0.3"] : { ssh = "root@${ip}", private_ip = ip }]
+  machines        = [for zone, ip in local.addresses : { ssh = "root@${ip}", private_ip = ip, zone = zone }]
   ssh_config_file = "${path.module}/ssh_config"
   package_file    = "${path.module}/tessera.deb"
   secrets_folder  = "${path.module}/secrets"

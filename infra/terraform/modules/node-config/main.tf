@@ -17,6 +17,7 @@ locals {
     tls-key-file         = local.has_tls ? "/etc/tessera/tls.key" : null
     admin-listen         = "${local.host}:7881"
     cluster-listen       = "${local.host}:7882"
+    zone                 = var.zone
   }, var.options)
 
   # JSON on one line is TOML, once each colon outside of a string is an equals sign. A token is a string or one character.

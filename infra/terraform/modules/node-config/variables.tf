@@ -13,6 +13,12 @@ variable "private_ip" {
   }
 }
 
+variable "zone" {
+  description = "The machine's zone, such as eu-central-1a. The copies of a tenant are kept in different zones."
+  type        = string
+  default     = null
+}
+
 variable "listeners" {
   description = "The ports for devices. Those with TLS use /etc/tessera/tls.pem and tls.key."
   type = list(object({

@@ -10,6 +10,7 @@ module "config" {
 
   private_ip  = var.machines[count.index].private_ip
   control_url = var.control_url
+  zone        = var.machines[count.index].zone
   listeners   = var.listeners
   options     = var.options
 }

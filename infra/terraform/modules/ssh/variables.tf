@@ -1,6 +1,6 @@
 variable "machines" {
-  description = "The machines, in the order in which they are changed. ssh is a destination for ssh: root, or a user with sudo."
-  type        = list(object({ ssh = string, private_ip = string }))
+  description = "The machines, in the order in which they are changed. ssh is a destination for ssh: root, or a user with sudo. The copies of a tenant are kept in different zones."
+  type        = list(object({ ssh = string, private_ip = string, zone = optional(string) }))
 }
 
 variable "ssh_config_file" {

@@ -497,6 +497,10 @@ class ClusterMember(TypedDict):
     """Whether it stays."""
     version: str
     """The version of its program."""
+    zone: NotRequired[str | None]
+    """Its zone, if it has one. From level 4 on, the voters of a range are in different zones, as far as there
+    are enough.
+    """
 
 
 class ClusterRange(TypedDict):

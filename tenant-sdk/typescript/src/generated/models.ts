@@ -375,6 +375,11 @@ export interface ClusterMember {
   state: MemberState;
   /** The version of its program. */
   version: string;
+  /**
+   * Its zone, if it has one. From level 4 on, the voters of a range are in different zones, as far as there are
+   * enough.
+   */
+  zone?: string | null | undefined;
 }
 
 /** A range of keys of one store. Each is a Raft group. */

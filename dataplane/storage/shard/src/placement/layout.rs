@@ -1,19 +1,15 @@
 //! Which nodes should have which tenants. Every node computes the same from the same list of members.
 //!
 //! The slots are divided into equal **slices**, about one for each node. For each slice, three nodes serve its devices,
-//! and three vote in each store. With equal roles these are the same three nodes.
-
-use std::cmp::Reverse;
+//! and three vote in each store. With equal roles these are the same three nodes. They are in different zones, as far as
+//! there are enough.
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, Zone};
 
-use crate::range::{StoreKind, mix};
+use super::ranking::{Candidate, NODES_PER_SLICE, rank, spread};
+use crate::range::StoreKind;
 use crate::slots::{SLOTS, Slot, Slots};
-
-/// How many nodes have each role for a slice. While fewer nodes can vote, only one does: two voters would both be needed
-/// for every command.
-pub const NODES_PER_SLICE: usize = 3;
 
 /// What a node may do for tenants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -59,6 +55,8 @@ impl From<StoreKind> for Role {
 pub struct NodePlacement {
     /// The node.
     pub node: NodeId,
+    /// `None`: it shares a zone with no other node.
+    pub zone: Option<Zone>,
     /// Whether it belongs to the cluster.
     pub state: PlacementState,
     /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no more of them.
@@ -78,6 +76,7 @@ impl NodePlacement {
     pub fn active(node: NodeId) -> Self {
         Self {
             node,
+            zone: None,
             state: PlacementState::Active,
             is_reachable: true,
             roles: Role::ALL.to_vec(),
@@ -90,6 +89,13 @@ impl NodePlacement {
     /// Whether it should get work of this role.
     pub fn takes(&self, role: Role) -> bool {
         self.state == PlacementState::Active && self.roles.contains(&role)
+    }
+
+    const fn candidate(&self) -> Candidate<'_> {
+        Candidate {
+            node: self.node,
+            zone: self.zone.as_ref(),
+        }
     }
 }
 
@@ -138,7 +144,7 @@ impl Layout {
         let rankings = Role::ALL.map(|role| {
             let nodes = placements.iter().filter(|placement| placement.takes(role));
             rank(
-                &nodes.map(|placement| placement.node).collect::<Vec<_>>(),
+                &nodes.map(NodePlacement::candidate).collect::<Vec<_>>(),
                 slices,
             )
         });
@@ -212,8 +218,21 @@ impl Layout {
         middle.filter(|_| self.replication == Replication::BySlice)
     }
 
+    /// Up to three of the nodes that take a role and are able: the most wanted for this slot, in different zones if possible.
+    pub(super) fn choose_among(
+        &self,
+        role: Role,
+        slot: Slot,
+        is_able: impl Fn(&NodePlacement) -> bool,
+    ) -> Vec<NodeId> {
+        let ranked = self.ranking(role, slot).iter();
+        let able =
+            ranked.filter_map(|node| self.placement(*node).filter(|placement| is_able(placement)));
+        spread(&able.map(NodePlacement::candidate).collect::<Vec<_>>())
+    }
+
     /// All nodes that take a role, the most wanted for this slot first.
-    pub(super) fn ranking(&self, role: Role, slot: Slot) -> &[NodeId] {
+    fn ranking(&self, role: Role, slot: Slot) -> &[NodeId] {
         &self.rankings[role as usize][usize::from(slot.0) / self.slots_per_slice]
     }
 
@@ -228,34 +247,6 @@ impl Default for Layout {
     fn default() -> Self {
         Self::new(Vec::new(), Replication::Everywhere)
     }
-}
-
-/// Orders the nodes for each slice, by rendezvous hashing: most slices keep their nodes when one comes or goes. With so
-/// few slices, chance alone would give some nodes twice the work of others. So a node that has its share waits until no
-/// other one can take a slice.
-fn rank(nodes: &[NodeId], slices: usize) -> Vec<Vec<NodeId>> {
-    let of_slice = |slice| (0..nodes.len()).map(move |at| (slice, at));
-    let mut pairs: Vec<(usize, usize)> = (0..slices).flat_map(of_slice).collect();
-    pairs.sort_by_cached_key(|(slice, at)| {
-        let first_slot = (slice * SLOTS / slices) as u64;
-        Reverse(mix(nodes[*at].0 ^ mix(first_slot)))
-    });
-    let (mut rankings, mut loads) = (vec![Vec::new(); slices], vec![0; nodes.len()]);
-    let share = slices * NODES_PER_SLICE / nodes.len().max(1);
-    for load_max in [share, share + 1, usize::MAX] {
-        pairs.retain(|&(slice, at)| {
-            let fits = rankings[slice].len() < NODES_PER_SLICE && loads[at] < load_max;
-            if fits {
-                rankings[slice].push(nodes[at]);
-                loads[at] += 1;
-            }
-            !fits
-        });
-    }
-    for (slice, at) in pairs {
-        rankings[slice].push(nodes[at]);
-    }
-    rankings
 }
 
 #[cfg(test)]

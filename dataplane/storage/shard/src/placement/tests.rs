@@ -113,6 +113,13 @@ impl Cluster {
         able.map(|placement| placement.node).collect()
     }
 
+    /// In how many zones these nodes are.
+    fn zones_of<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> usize {
+        let layout = self.layout();
+        let zone = |node: &NodeId| layout.placement(*node).unwrap().zone.clone().ok_or(*node);
+        nodes.map(zone).collect::<BTreeSet<_>>().len()
+    }
+
     fn leads(&self, node: NodeId, voters: &[NodeId]) -> usize {
         let led = self
             .ranges
@@ -146,6 +153,8 @@ impl Cluster {
                     .filter(|placement| is_able(placement));
                 let all_able: BTreeSet<_> = all_able.map(|placement| placement.node).collect();
                 assert!(voters.iter().all(|voter| all_able.contains(voter)));
+                let possible = self.zones_of(able.iter().chain(voters));
+                assert_eq!(self.zones_of(voters.iter()), possible.min(NODES_PER_SLICE));
             }
             let leader = range.leader.unwrap();
             for other in voters.iter().filter(|voter| able.contains(voter)) {
@@ -195,15 +204,19 @@ fn any_placement(node: u64) -> impl Strategy<Value = NodePlacement> {
         1 => Just(PlacementState::Removed),
     ];
     let (is_reachable, may_vote) = (prop::bool::weighted(0.8), prop::bool::weighted(0.8));
-    (state, is_reachable, may_vote).prop_map(move |(state, is_reachable, may_vote)| NodePlacement {
-        state,
-        is_reachable,
-        roles: if may_vote {
-            Role::ALL.to_vec()
-        } else {
-            Vec::new()
-        },
-        ..active(node)
+    let zone = prop::option::of("[a-d]".prop_map(|name| name.parse().unwrap()));
+    (state, is_reachable, may_vote, zone).prop_map(move |(state, is_reachable, may_vote, zone)| {
+        NodePlacement {
+            zone,
+            state,
+            is_reachable,
+            roles: if may_vote {
+                Role::ALL.to_vec()
+            } else {
+                Vec::new()
+            },
+            ..active(node)
+        }
     })
 }
 
@@ -313,6 +326,27 @@ fn a_voter_that_is_down_is_replaced_only_when_it_should_not_vote() {
     cluster.settle();
     assert!(!cluster.ranges[0].members.voters.contains(&down));
     assert_eq!(cluster.ranges[0].members.voters.len(), NODES_PER_SLICE);
+}
+
+#[test]
+fn a_voter_keeps_its_zone_in_the_range_while_its_successor_does_not_answer() {
+    let in_zone = |node: u64| NodePlacement {
+        zone: Some((node % 3).to_string().parse().unwrap()),
+        is_reachable: node != 6,
+        ..active(node)
+    };
+    let mut cluster = Cluster {
+        replication: Replication::BySlice,
+        ranges: (0..8)
+            .map(|start| range(start * 32, &[1, 2, 3], &[]))
+            .collect(),
+        placements: (1..=6).map(in_zone).collect(),
+    };
+    cluster.settle();
+    for range in &cluster.ranges {
+        assert_eq!(cluster.zones_of(range.members.voters.iter()), 3);
+        assert!(range.members.voters.contains(&NodeId(3)));
+    }
 }
 
 fn one_range(placements: Vec<NodePlacement>) -> Cluster {

@@ -1,5 +1,7 @@
 //! A cluster in words and tables.
 
+use std::collections::BTreeMap;
+
 use tessera_api_types::{Cluster, ClusterMember, ClusterRange, MemberState};
 
 use crate::output::Table;
@@ -7,7 +9,7 @@ use crate::output::Table;
 pub(super) fn members(cluster: &Cluster) -> Table {
     let mut table = Table::new(&[
         "node", "address", "state", "version", "roles", "devices", "ranges", "votes", "leads",
-        "behind", "bytes", "disk",
+        "behind", "bytes", "disk", "zone",
     ]);
     for member in &cluster.members {
         let node = &member.node;
@@ -32,6 +34,7 @@ pub(super) fn members(cluster: &Cluster) -> Table {
             member.entries_behind.to_string(),
             member.bytes.to_string(),
             member.disk.clone(),
+            member.zone.clone().unwrap_or_default(),
         ]);
     }
     table
@@ -103,6 +106,7 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
         let text = "Some nodes cannot reach each other directly. Repair the network between them before you stop a node.";
         advice.push(text.to_owned());
     }
+    advice.extend(zones_with_a_majority(cluster));
     let possible = present(cluster).map(|member| member.level_max).min();
     if let Some(level) = possible.filter(|level| *level > cluster.level) {
         advice.push(format!(
@@ -110,6 +114,30 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
         ));
     }
     advice
+}
+
+/// A sentence for each zone whose failure would stop some ranges.
+fn zones_with_a_majority(cluster: &Cluster) -> Vec<String> {
+    let members = cluster.members.iter();
+    let zones = members.filter_map(|member| Some((&member.node, member.zone.as_ref()?)));
+    let zones: BTreeMap<&String, &String> = zones.collect();
+    let mut ranges_by_zone: BTreeMap<&String, usize> = BTreeMap::new();
+    for ClusterRange { voters, .. } in cluster.ranges.iter().filter(|range| range.voters.len() > 1)
+    {
+        let of_voters = || voters.iter().filter_map(|voter| zones.get(voter).copied());
+        let has_majority =
+            |zone: &&String| of_voters().filter(|other| other == zone).count() * 2 >= voters.len();
+        if let Some(zone) = of_voters().find(has_majority) {
+            *ranges_by_zone.entry(zone).or_default() += 1;
+        }
+    }
+    let sentence = |(zone, ranges)| {
+        format!(
+            "If zone {zone} fails, {ranges} of {} ranges stop. To survive that, a cluster needs level 4, and each role in three zones.",
+            cluster.ranges.len()
+        )
+    };
+    ranges_by_zone.into_iter().map(sentence).collect()
 }
 
 fn relayed_pairs(member: &ClusterMember) -> impl Iterator<Item = String> {

@@ -67,6 +67,7 @@ function MemberFacts({ member }: { member: ClusterMember }): ReactNode {
         {visible(member.version)}, which knows levels up to {member.level_max}
       </Fact>
       <Fact name="Roles">{member.roles.map(titleOfStore).join(", ")}</Fact>
+      {member.zone ? <Fact name="Zone">{visible(member.zone)}</Fact> : null}
       <Fact name="Connections">
         {formatNumber(member.connections)} served, {formatNumber(member.connections_passed_on)} forwarded to other nodes
       </Fact>
