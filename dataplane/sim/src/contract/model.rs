@@ -295,12 +295,7 @@ impl Model {
             self.publish_will(key.0, &will);
         }
         for queued in session.queue {
-            let Some(by) = &queued.by else {
-                continue;
-            };
-            if let Some(member) = self.member(key.0, by) {
-                self.enqueue(member, queued);
-            }
+            self.give_to_group(key.0, queued);
         }
     }
 

@@ -127,6 +127,42 @@ proptest! {
     }
 }
 
+#[test]
+fn a_member_gets_the_messages_of_one_that_left_at_its_own_qos() {
+    let (leaving, staying) = ((1, 1), (1, 2));
+    let connect = |key, persistent: bool| Op::Connect {
+        key,
+        clean: !persistent,
+        persistent,
+        will: false,
+    };
+    let join = |key, qos| Op::Subscribe {
+        key,
+        filter: "$share/g/s/#",
+        qos,
+    };
+    let ops = [
+        connect(leaving, true),
+        join(leaving, Qos::AtLeastOnce),
+        Op::Crash,
+        connect(staying, false),
+        Op::Publish {
+            key: staying,
+            topic: "s/a",
+            qos: Qos::AtLeastOnce,
+            retain: false,
+            is_empty: false,
+            expires: false,
+            times: 1,
+        },
+        join(staying, Qos::AtMostOnce),
+        connect(leaving, false),
+    ];
+    let report = judge(None, &ops);
+    assert_eq!(report.judged(Clause::DeliveryHasACause), 1, "{report}");
+    assert_eq!(report.offences().count(), 0, "{report}");
+}
+
 /// The clauses that a mutant may break.
 const MUTANTS: [(Mutant, &[Clause]); 13] = [
     (

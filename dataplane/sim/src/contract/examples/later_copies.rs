@@ -67,8 +67,6 @@ fn c3_the_next_connection_gets_unacknowledged_messages_again_with_dup_and_in_ord
     breaks(Clause::InOrder, getting_again(&[1], false));
 }
 
-/// The client subscribes to `a/#` between messages 1 and 2, and gets 2 before the second PUBLISH of 1. That is allowed only
-/// if its earlier subscription did not owe it the first copy of 1.
 #[test]
 fn c3_a_message_that_was_routed_between_two_subscriptions_may_come_later_if_it_was_sent_again() {
     let build = |unsubscribes: bool, is_sent_again: bool| {
@@ -97,6 +95,8 @@ fn c3_a_message_that_was_routed_between_two_subscriptions_may_come_later_if_it_w
     breaks(Clause::InOrder, build(true, false));
 }
 
+/// The client subscribes to `a/#` between messages 1 and 2, and gets 2 before the second PUBLISH of 1. That is allowed only
+/// if its earlier subscription did not owe it the first copy of 1.
 #[test]
 fn c3_an_own_message_that_no_local_kept_back_may_come_later_if_it_was_sent_again() {
     let build = |no_local: bool, is_own: bool, is_sent_again: bool| {

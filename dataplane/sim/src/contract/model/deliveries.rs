@@ -111,15 +111,24 @@ impl Model {
             }
         }
         for filter in groups {
-            if let Some(member) = self.member(tenant, &filter) {
-                let granted = self
-                    .sessions
-                    .get(&member)
-                    .and_then(|it| it.subs.get(&filter));
-                let granted = granted.copied().unwrap_or_default();
-                self.enqueue(member, queued(qos.min(granted), Some(filter)));
-            }
+            self.give_to_group(tenant, queued(qos, Some(filter)));
         }
+    }
+
+    /// Queues a message of a shared subscription for the next member, at no higher QoS than that member was granted.
+    pub(super) fn give_to_group(&mut self, tenant: Tenant, mut queued: Queued) {
+        let Some(filter) = &queued.by else {
+            return;
+        };
+        let Some(member) = self.member(tenant, filter) else {
+            return;
+        };
+        let granted = self
+            .sessions
+            .get(&member)
+            .and_then(|it| it.subs.get(filter));
+        queued.qos = queued.qos.min(granted.copied().unwrap_or_default());
+        self.enqueue(member, queued);
     }
 
     /// Sends the retained messages for a new subscription.
@@ -141,7 +150,7 @@ impl Model {
     }
 
     /// The next member of a group, in turn. Members with a connection are preferred.
-    pub(super) fn member(&mut self, tenant: Tenant, filter: &Arc<str>) -> Option<Key> {
+    fn member(&mut self, tenant: Tenant, filter: &Arc<str>) -> Option<Key> {
         let members = self.sessions.iter();
         let members: Vec<(Key, bool)> = members
             .filter(|(key, session)| key.0 == tenant && session.subs.contains_key(filter))
@@ -156,7 +165,7 @@ impl Model {
         keys.get(self.turns.checked_rem(keys.len())?).copied()
     }
 
-    pub(super) fn enqueue(&mut self, key: Key, queued: Queued) {
+    fn enqueue(&mut self, key: Key, queued: Queued) {
         let is_double = queued.qos == Qos::ExactlyOnce && self.does_wrong(Mutant::DuplicatesQos2);
         let Some(session) = self.sessions.get_mut(&key) else {
             return;
