@@ -52,7 +52,7 @@ pub(super) async fn restore(
     };
     let restored = restoring
         .progress
-        .show_during(restoring.restore_all(tenants))
+        .show_during(Box::pin(restoring.restore_all(tenants)))
         .await?;
     ensure!(
         !restored.is_empty(),
