@@ -269,7 +269,9 @@ mod tests {
 
     #[test]
     fn every_route_with_a_name_of_a_device_has_an_alias_with_its_methods() {
-        let (_, document) = crate::document::parts();
+        // The test `document` holds this file equal to the routes. Calling them would compile all handlers once more.
+        let document = include_str!("../../../openapi/tessera.v1.json");
+        let document: Value = serde_json::from_str(document).unwrap();
         let names = [CLIENT, FILTER, USER].map(|name| format!("{{{}}}", name.in_path));
         for (path, operations) in document["paths"].as_object().unwrap() {
             if names.iter().any(|name| path.contains(name)) {
