@@ -16,6 +16,7 @@ use axum::routing::{MethodFilter, on};
 use serde_json::Value;
 use tessera_api_types::ErrorCode;
 
+use crate::action_routes::address_of_resource;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::error::ApiError;
@@ -108,10 +109,11 @@ static ALIASES: [Alias; 8] = [
 #[derive(Debug, Clone)]
 pub(crate) struct OriginalUri(pub(crate) Uri);
 
-/// Puts the aliases in front of a complete router.
+/// Puts the aliases, and the resources that are named like actions, in front of a complete router.
 pub(crate) fn in_front_of(router: Router) -> Router {
     let rewrite = |mut request: Request| {
-        if let Some(target) = rewritten(request.uri()) {
+        let (method, uri) = (request.method(), request.uri());
+        if let Some(target) = rewritten(uri).or_else(|| address_of_resource(method, uri)) {
             let original = std::mem::replace(request.uri_mut(), target);
             request.extensions_mut().insert(OriginalUri(original));
         }
