@@ -25,7 +25,7 @@ async fn every_operation_is_refused_without_a_key() {
     let victim = rig.tenant("victim").await;
     let belongings = belongings(&rig, &victim).await;
     let (rest, last) = rig.admin.split_at(rig.admin.len() - 1);
-    // The key is random, so it may end with any one letter.
+    // The key is random, so it may already end with `x`.
     let typo = format!("{rest}{}", if last == "x" { 'y' } else { 'x' });
     let unknown =
         tessera_tenancy::GeneratedSecret::from_random(tessera_tenancy::SecretKind::ApiKey, [9; 38]);
