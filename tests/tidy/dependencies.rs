@@ -8,7 +8,15 @@ use crate::repository::{assert_none, folder_of, packages};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 10] = [
-    &["tenancy", "pem", "ports", "outage", "no-schema", "console"],
+    &[
+        "tenancy",
+        "pem",
+        "ports",
+        "outage",
+        "no-schema",
+        "base2histogram",
+        "console",
+    ],
     &["egress", "http-server", "login-methods", "mqtt", "shard"],
     &[
         "session",

@@ -7,76 +7,19 @@
     reason = "a test that fails says where"
 )]
 
-use std::path::Path;
-use std::sync::Arc;
+mod common;
+
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use tempfile::TempDir;
-use tessera_shard::{
-    ApplyContext, Engine, EngineOptions, LocalNetwork, RowError, RowsMut, Scope, StateMachine,
-    Store, StoreKind,
-};
-use tessera_tenancy::{ClusterId, Incarnation, NodeId};
+use common::Cluster;
+use tessera_shard::Scope;
 use tokio::runtime::Runtime;
 
 /// How long the threads may take to end. Each one commits once more.
 const ENDING_MAX: Duration = Duration::from_secs(20);
 
-struct Nothing;
-
-impl StateMachine for Nothing {
-    fn apply(
-        &self,
-        _cx: &ApplyContext,
-        _rows: &mut dyn RowsMut,
-        _scope: Scope,
-        _command: &[u8],
-    ) -> Result<Bytes, RowError> {
-        Ok(Bytes::new())
-    }
-}
-
-/// Engines of one cluster, and their stores.
-struct Cluster {
-    engines: Vec<Engine>,
-    stores: Vec<Store<Nothing>>,
-    network: LocalNetwork,
-    folder: TempDir,
-}
-
 impl Cluster {
-    async fn open(nodes: u64) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let network = LocalNetwork::new(Arc::new(|| 0));
-        let ids: Vec<_> = (1..=nodes).map(NodeId).collect();
-        let (mut engines, mut stores) = (Vec::new(), Vec::new());
-        for id in &ids {
-            let mut options = options(&folder.path().join(id.0.to_string()), *id);
-            options.transport = Some(network.transport_of(*id));
-            let engine = Engine::open(options).unwrap();
-            network.connect(*id, engine.downgrade());
-            if *id == NodeId(1) {
-                engine.init_store(StoreKind::Inbox, 4, &ids).await.unwrap();
-            }
-            let joined = engine.join_store(StoreKind::Inbox, |_| Nothing).await;
-            stores.push(joined.unwrap());
-            engines.push(engine);
-        }
-        Self {
-            engines,
-            stores,
-            network,
-            folder,
-        }
-    }
-
-    async fn write(&self) {
-        for shard in self.stores[0].shards() {
-            shard.propose(Scope::Group, Bytes::new()).await.unwrap();
-        }
-    }
-
     /// Sends proposals and does not wait for their answers.
     fn leave_some_in_flight(&self) {
         for shard in self.stores[0].shards() {
@@ -85,11 +28,6 @@ impl Cluster {
             }
         }
     }
-}
-
-fn options(folder: &Path, node: NodeId) -> EngineOptions {
-    let cluster = ClusterId::from_bytes([9; 16]);
-    EngineOptions::new(folder, node, cluster, Incarnation(1), Arc::new(|| 0))
 }
 
 /// Counts the engine's threads in this process, by their names.
