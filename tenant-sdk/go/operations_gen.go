@@ -1519,8 +1519,9 @@ func (c *Client) CreateCredential(ctx context.Context, tenant string, body Crede
 
 // DeleteCredential deletes a credential: devices that use it are disconnected.
 //
-// Messages that they published stay: retained ones, and those in the queues of others. `purge=messages` removes them
-// too.
+// Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages` they are
+// no longer delivered. That frees no storage at once: a retained message is listed until it is replaced, deleted or
+// expires.
 //
 // It calls DELETE /v1/tenants/{tenant}/credentials/{credential}. The result is nil if the response has no body.
 // Options: [DeleteCredentialParams], [WaitApplied], [IfMatch].
@@ -1538,8 +1539,8 @@ func (c *Client) DeleteCredential(ctx context.Context, tenant string, credential
 
 // DeleteCredentialParams is the [Option] with the optional parameters of [Client.DeleteCredential].
 type DeleteCredentialParams struct {
-	// `messages` also removes what its devices published: retained messages, and messages in the queues of others.
-	// Otherwise these stay.
+	// With `messages`, what its devices published is no longer delivered: retained messages, and messages in the queues of
+	// others.
 	Purge string
 }
 
@@ -1570,8 +1571,8 @@ func (c *Client) DeleteCredentialByQuery(ctx context.Context, tenant string, use
 
 // DeleteCredentialByQueryParams is the [Option] with the optional parameters of [Client.DeleteCredentialByQuery].
 type DeleteCredentialByQueryParams struct {
-	// `messages` also removes what its devices published: retained messages, and messages in the queues of others.
-	// Otherwise these stay.
+	// With `messages`, what its devices published is no longer delivered: retained messages, and messages in the queues of
+	// others.
 	Purge string
 }
 

@@ -21,6 +21,7 @@
 //! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file. `sse`: sends a stream.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
 //!   such a file hands over.
+//! - `action_routes`: resources whose name is also that of an action.
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
 //! - `sharing`: what several control planes learn from each other through the database.
@@ -54,6 +55,7 @@ pub mod document;
 pub mod options;
 pub mod time_limits;
 
+mod action_routes;
 mod app;
 mod audit;
 mod caller;

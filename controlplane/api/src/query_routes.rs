@@ -16,6 +16,7 @@ use axum::routing::{MethodFilter, on};
 use serde_json::Value;
 use tessera_api_types::ErrorCode;
 
+use crate::action_routes::address_of_resource;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::error::ApiError;
@@ -108,10 +109,11 @@ static ALIASES: [Alias; 8] = [
 #[derive(Debug, Clone)]
 pub(crate) struct OriginalUri(pub(crate) Uri);
 
-/// Puts the aliases in front of a complete router.
+/// Puts the aliases, and the resources that are named like actions, in front of a complete router.
 pub(crate) fn in_front_of(router: Router) -> Router {
     let rewrite = |mut request: Request| {
-        if let Some(target) = rewritten(request.uri()) {
+        let (method, uri) = (request.method(), request.uri());
+        if let Some(target) = rewritten(uri).or_else(|| address_of_resource(method, uri)) {
             let original = std::mem::replace(request.uri_mut(), target);
             request.extensions_mut().insert(OriginalUri(original));
         }
@@ -269,7 +271,9 @@ mod tests {
 
     #[test]
     fn every_route_with_a_name_of_a_device_has_an_alias_with_its_methods() {
-        let (_, document) = crate::document::parts();
+        // The test `document` holds this file equal to the routes. Calling them would compile all handlers once more.
+        let document = include_str!("../../../openapi/tessera.v1.json");
+        let document: Value = serde_json::from_str(document).unwrap();
         let names = [CLIENT, FILTER, USER].map(|name| format!("{{{}}}", name.in_path));
         for (path, operations) in document["paths"].as_object().unwrap() {
             if names.iter().any(|name| path.contains(name)) {

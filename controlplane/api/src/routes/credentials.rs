@@ -343,8 +343,8 @@ struct DeleteParams {
     /// has not.
     #[param(value_type = Option<String>, inline)]
     wait: Option<Wait>,
-    /// `messages` also removes what its devices published: retained messages, and messages in the
-    /// queues of others. Otherwise these stay.
+    /// With `messages`, what its devices published is no longer delivered: retained messages, and
+    /// messages in the queues of others.
     #[param(value_type = Option<String>, inline)]
     purge: Option<Purge>,
 }
@@ -380,7 +380,8 @@ impl FromRequestParts<Arc<App>> for Deletion {
 /// Deletes a credential: devices that use it are disconnected.
 ///
 /// Messages that they published stay: retained ones, and those in the queues of others.
-/// `purge=messages` removes them too.
+/// With `purge=messages` they are no longer delivered. That frees no storage at once: a retained
+/// message is listed until it is replaced, deleted or expires.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/credentials/{credential}", tag = "credentials",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("credential" = String, Path, description = "Its id or user name"), DeleteParams,

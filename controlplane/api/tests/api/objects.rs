@@ -281,6 +281,35 @@ fn authority_until(code: &str, year: i32) -> (String, String) {
 }
 
 #[tokio::test]
+async fn a_resource_may_have_the_name_of_an_action() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let policy = format!("{TENANT}/policies/test");
+    rig.put(&policy, &rules("up/#")).expect(201).await;
+    let question =
+        json!({"policy_name": "test", "username": "a", "action": "publish", "topic": "up/1"});
+    let decision = rig.post(&policy, &question).expect(200).await;
+    assert_eq!(decision.json()["allowed"], true);
+
+    let credentials = format!("{TENANT}/credentials");
+    let credential = json!({"username": "import"});
+    rig.post(&credentials, &credential).expect(201).await;
+
+    let authority = format!("{TENANT}/certificate-authorities/verification-code");
+    let code = rig.post(&authority, &json!({})).expect(200).await;
+    let (own, issued) = self::authority(&code.field("/code"));
+    let body = json!({"certificate": own, "verification": issued});
+    rig.put(&authority, &body).expect(201).await;
+
+    for path in [policy, format!("{credentials}/import"), authority] {
+        rig.get(&path).expect(200).await;
+        let deleting = rig.delete(&format!("{path}?wait=applied"));
+        deleting.expect(204).await;
+        rig.get(&path).refused(404, "not_found").await;
+    }
+}
+
+#[tokio::test]
 async fn an_authority_is_taken_from_its_owner_only() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;

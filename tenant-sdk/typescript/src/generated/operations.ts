@@ -3050,8 +3050,9 @@ export class Operations {
   /**
    * Deletes a credential: devices that use it are disconnected.
    *
-   * Messages that they published stay: retained ones, and those in the queues of others. `purge=messages` removes
-   * them too.
+   * Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages` they
+   * are no longer delivered. That frees no storage at once: a retained message is listed until it is replaced,
+   * deleted or expires.
    *
    * `DELETE /v1/tenants/{tenant}/credentials/{credential}`
    *
@@ -5259,8 +5260,8 @@ export interface DeleteCredentialByQueryParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
   /**
-   * `messages` also removes what its devices published: retained messages, and messages in the queues of others.
-   * Otherwise these stay.
+   * With `messages`, what its devices published is no longer delivered: retained messages, and messages in the
+   * queues of others.
    */
   purge?: "messages" | undefined;
   /** The `ETag` that was read. */
@@ -5324,8 +5325,8 @@ export interface DeleteCredentialParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
   /**
-   * `messages` also removes what its devices published: retained messages, and messages in the queues of others.
-   * Otherwise these stay.
+   * With `messages`, what its devices published is no longer delivered: retained messages, and messages in the
+   * queues of others.
    */
   purge?: "messages" | undefined;
   /** The `ETag` that was read. */

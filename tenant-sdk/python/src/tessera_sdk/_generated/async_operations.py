@@ -3161,8 +3161,8 @@ class AsyncOperations:
             tenant: Its id or slug.
             username: Its id or user name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
-            purge: `messages` also removes what its devices published: retained messages, and messages in the queues of
-                others. Otherwise these stay.
+            purge: With `messages`, what its devices published is no longer delivered: retained messages, and messages
+                in the queues of others.
             if_match: The `ETag` that was read.
         """
         call = Call(
@@ -3376,8 +3376,9 @@ class AsyncOperations:
     ) -> Response[models.WriteAccepted | None]:
         """Deletes a credential: devices that use it are disconnected.
 
-        Messages that they published stay: retained ones, and those in the queues of others. `purge=messages`
-        removes them too.
+        Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages`
+        they are no longer delivered. That frees no storage at once: a retained message is listed until it is
+        replaced, deleted or expires.
 
         `DELETE /v1/tenants/{tenant}/credentials/{credential}`
 
@@ -3385,8 +3386,8 @@ class AsyncOperations:
             tenant: Its id or slug.
             credential: Its id or user name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
-            purge: `messages` also removes what its devices published: retained messages, and messages in the queues of
-                others. Otherwise these stay.
+            purge: With `messages`, what its devices published is no longer delivered: retained messages, and messages
+                in the queues of others.
             if_match: The `ETag` that was read.
         """
         call = Call(

@@ -155,8 +155,9 @@ impl Api<'_> {
 
     /// Deletes a credential: devices that use it are disconnected.
     ///
-    /// Messages that they published stay: retained ones, and those in the queues of others. `purge=messages` removes them
-    /// too.
+    /// Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages` they are
+    /// no longer delivered. That frees no storage at once: a retained message is listed until it is replaced, deleted or
+    /// expires.
     ///
     /// `DELETE /v1/tenants/{tenant}/credentials/{credential}`
     ///
@@ -239,8 +240,8 @@ impl TakesWait for DeleteCredentialByQuery {}
 impl TakesIfMatch for DeleteCredentialByQuery {}
 
 impl Call<Option<types::WriteAccepted>, DeleteCredentialByQuery> {
-    /// `messages` also removes what its devices published: retained messages, and messages in the queues of others.
-    /// Otherwise these stay.
+    /// With `messages`, what its devices published is no longer delivered: retained messages, and messages in the queues of
+    /// others.
     pub fn purge(self, purge: &str) -> Self {
         self.with("purge", purge)
     }
@@ -320,8 +321,8 @@ impl TakesWait for DeleteCredential {}
 impl TakesIfMatch for DeleteCredential {}
 
 impl Call<Option<types::WriteAccepted>, DeleteCredential> {
-    /// `messages` also removes what its devices published: retained messages, and messages in the queues of others.
-    /// Otherwise these stay.
+    /// With `messages`, what its devices published is no longer delivered: retained messages, and messages in the queues of
+    /// others.
     pub fn purge(self, purge: &str) -> Self {
         self.with("purge", purge)
     }
