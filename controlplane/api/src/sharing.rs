@@ -57,6 +57,8 @@ pub(crate) async fn expect_nodes(app: &App) -> Result<(), StoreError> {
 /// `unwritten`: for how long nobody recorded which nodes are live.
 fn remember(app: &App, nodes: Vec<NodeRow>, unwritten: Duration) {
     let now = Instant::now();
+    let stored = nodes.iter().map(|row| row.node).collect();
+    app.hub.keep_stored(&stored);
     for row in nodes {
         let silent_for = row.silent_for.saturating_sub(unwritten);
         let heard_at = now.checked_sub(silent_for).unwrap_or(now);

@@ -10,6 +10,9 @@ use tessera_tenancy::{AcceptedCluster, CheckIn, ClusterId, NodeId, TimelineId};
 pub const REPLACED_AFTER: Duration = Duration::from_secs(10);
 /// After a longer gap between two check-ins of a node, the control plane may have been unreachable for all nodes.
 pub const CHECK_IN_GAP_MAX: Duration = Duration::from_secs(5);
+/// A removed node that its cluster no longer names is forgotten when it has been silent for this time. Only ephemeral nodes
+/// are dropped from a cluster's list, and each start of one has a new id.
+pub const FORGOTTEN_AFTER: Duration = Duration::from_hours(24);
 
 /// The accepted cluster, and what its nodes have said of its members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,6 +82,17 @@ impl Roster {
         gone.chain(self.removed.iter().copied()).collect()
     }
 
+    /// Drops the removed nodes that are due, after a member's `check_in`, and returns them.
+    pub fn forget_removed(&mut self, check_in: &CheckIn, sightings: &[Sighting]) -> Vec<NodeId> {
+        let is_named = |node| check_in.members.contains(node) || check_in.removed.contains(node);
+        sightings
+            .iter()
+            .filter(|seen| seen.silent_for >= FORGOTTEN_AFTER && !is_named(&seen.node))
+            .map(|seen| seen.node)
+            .filter(|node| self.removed.remove(node))
+            .collect()
+    }
+
     const fn new(accepted: AcceptedCluster) -> Self {
         Self {
             accepted,
@@ -91,7 +105,7 @@ impl Roster {
         cluster == self.accepted.cluster && !self.removed.contains(&node)
     }
 
-    /// A member may not know the latest news, so both sets only grow. A removal is for ever.
+    /// A member may not know the latest news, so no check-in takes a removal back.
     fn with_members_of(mut self, check_in: &CheckIn) -> Self {
         self.removed.extend(&check_in.removed);
         self.members.extend(&check_in.members);

@@ -182,6 +182,11 @@ impl Hub {
         self.state.nodes.lock().set_gone(gone, read_at);
     }
 
+    /// Drops the nodes that the database has forgotten. It has those in `stored`.
+    pub fn keep_stored(&self, stored: &BTreeSet<NodeId>) {
+        self.state.nodes.lock().keep_stored(stored, Instant::now());
+    }
+
     /// Every node that is not gone, by id.
     pub fn nodes(&self) -> Vec<NodeView> {
         let known = self.state.nodes.lock();

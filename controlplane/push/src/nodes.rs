@@ -9,6 +9,9 @@ use tessera_tenancy::{ConfigReport, HistoryPoint, Incarnation, NodeId};
 pub const LIVE_FOR: Duration = Duration::from_secs(10);
 /// Nodes that are kept. If there are more, the one with the oldest sign of life is dropped.
 pub const NODES_MAX: usize = 10_000;
+/// A node that the database does not have is kept for this long after its last sign of life. It may not be saved yet, or
+/// the database was restored.
+const UNSTORED_KEPT_FOR: Duration = Duration::from_hours(1);
 
 /// What is known of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -87,6 +90,14 @@ impl KnownNodes {
         if self.gone_read_at <= Some(read_at) {
             (self.gone, self.gone_read_at) = (gone, Some(read_at));
         }
+    }
+
+    /// Drops the nodes that the database has forgotten. It has those in `stored`.
+    pub fn keep_stored(&mut self, stored: &BTreeSet<NodeId>, now: Instant) {
+        self.nodes.retain(|node, view| {
+            stored.contains(node)
+                || now.saturating_duration_since(view.last_seen_at) < UNSTORED_KEPT_FOR
+        });
     }
 
     /// Whether a node was removed, or belongs to another cluster.
@@ -215,6 +226,17 @@ mod tests {
         applied.sort_by_key(|at| at.revision);
         assert_eq!(applied, [HistoryPoint::START, point(7)]);
         assert_eq!(nodes.applied(now + LIVE_FOR), [], "nobody lives any more");
+    }
+
+    #[test]
+    fn a_node_that_the_database_lacks_is_dropped_after_a_long_silence() {
+        let (mut nodes, start) = (KnownNodes::default(), Instant::now());
+        let now = start + UNSTORED_KEPT_FOR;
+        for (node, last_seen_at) in [(1, start), (2, start), (3, start + LIVE_FOR)] {
+            nodes.note_alive(NodeId(node), Incarnation(1), last_seen_at);
+        }
+        nodes.keep_stored(&[NodeId(1)].into(), now);
+        assert!(nodes.nodes().iter().map(|view| view.node.0).eq([1, 3]));
     }
 
     #[test]

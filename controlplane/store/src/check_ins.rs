@@ -138,7 +138,11 @@ impl Tx {
             timeline: self.config_head().await?.timeline,
             sightings: &self.sightings().await?,
         };
-        let decision = applicant.decide(stored.clone());
+        let mut decision = applicant.decide(stored.clone());
+        if let (Some(roster), None) = (&mut decision.roster, &decision.refusal) {
+            let forgotten = roster.forget_removed(check_in, applicant.sightings);
+            self.delete_nodes(&forgotten).await?;
+        }
         if decision.roster != stored {
             let roster = decision.roster.as_ref().map(to_json).transpose()?;
             self.run(sqlx::query!(
@@ -148,6 +152,18 @@ impl Tx {
             .await?;
         }
         Ok((stored, decision))
+    }
+
+    async fn delete_nodes(&mut self, nodes: &[NodeId]) -> Result<(), StoreError> {
+        let ids: Vec<_> = nodes.iter().map(NodeId::to_string).collect();
+        self.run(sqlx::query!(
+            r#"with check_ins as (delete from node_check_ins where node_id = any($1)),
+                reports as (delete from node_reports where node_id = any($1))
+            delete from nodes where node_id = any($1)"#,
+            &ids
+        ))
+        .await?;
+        Ok(())
     }
 
     async fn roster(&mut self) -> Result<Option<Roster>, StoreError> {

@@ -49,9 +49,12 @@ async fn get_operation(read: Read, At(name): At<String>) -> Result<Response, Api
     }
     let mut deletion = tx.deletion(id).await?.ok_or_else(no_such)?;
     let gone = tx.gone_nodes().await?;
+    // A node that has been forgotten is no longer among those that are gone.
+    let known = read.app.hub.all_nodes();
+    let is_awaited = |node| !gone.contains(&node) && known.iter().any(|view| view.node == node);
     deletion
         .nodes
-        .retain(|row| row.finished_at.is_some() || !gone.contains(&row.node));
+        .retain(|row| row.finished_at.is_some() || is_awaited(row.node));
     tx.commit().await?;
     let mut operation = shape(deletion);
     if is_customer {

@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::AssertSqlSafe;
-use tessera_store::StoreError;
+use tessera_store::{StoreError, View};
 use tessera_tenancy::{
     CheckIn, CheckInResponse, ClusterId, Incarnation, NodeId, NodeProfile, ServerKey,
 };
@@ -138,6 +138,29 @@ async fn of_clusters_that_check_in_at_once_one_is_accepted() {
         }
     }));
     assert_eq!(accepted.await.iter().filter(|is_so| **is_so).count(), 1);
+}
+
+#[tokio::test]
+async fn a_removed_node_is_forgotten_a_day_after_its_cluster_has_stopped_naming_it() {
+    let rig = Rig::start().await;
+    let mut member = check_in(1, &[1]);
+    member.removed = [2, 3, 4].map(NodeId).into();
+    for node in [2, 3, 4] {
+        send(&rig, &check_in(1, &[node, 1])).await;
+    }
+    send(&rig, &member).await;
+    for (node, hours) in [(2, 25), (3, 25), (4, 23)] {
+        set_ages(&rig, node, hours * 60, hours * 60).await;
+    }
+
+    member.removed = [NodeId(2)].into();
+    member.members.insert(NodeId(5));
+    send(&rig, &member).await;
+    let mut tx = store(&rig).await.begin(View::Platform).await.unwrap();
+    assert_eq!(tx.gone_nodes().await.unwrap(), [2, 4].map(NodeId).into());
+    let rows = tx.check_ins().await.unwrap().into_iter();
+    let nodes: BTreeSet<_> = rows.map(|row| row.node.0).collect();
+    assert_eq!(nodes, [1, 2, 4].into());
 }
 
 #[tokio::test]
