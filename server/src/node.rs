@@ -128,6 +128,10 @@ struct Flags {
     /// (`inbox`) or retained messages (`retain`). Default: all of it.
     #[arg(long, value_name = "ROLES", value_delimiter = ',', value_parser = role_named)]
     roles: Vec<Role>,
+    /// Makes this an ephemeral node, which can be added and taken away in seconds. It serves the devices of all tenants, and
+    /// keeps no sessions or messages. It joins as a new member at each start, so it needs --join and --join-token-file.
+    #[arg(long)]
+    ephemeral: bool,
     /// The zone of this member of a cluster, such as `eu-central-1a`. The three copies of each tenant's data are kept in
     /// different zones, if there are enough. Default: a zone that has no other node.
     #[arg(long, value_name = "ZONE")]
@@ -253,6 +257,7 @@ impl NodeArgs {
         if !flags.roles.is_empty() {
             held.roles = flags.roles;
         }
+        held.ephemeral = flags.ephemeral.then_some(true).or(held.ephemeral);
         held.zone = flags.zone.or(held.zone);
         held.cluster_level_max = flags.cluster_level_max.or(held.cluster_level_max);
         held.data_dir = flags.data_dir.or(held.data_dir);
@@ -359,6 +364,10 @@ fn cluster_options(
     holding: &NodeFile,
     version: &'static str,
 ) -> anyhow::Result<Option<ClusterOptions>> {
+    let is_ephemeral = holding.ephemeral == Some(true);
+    if is_ephemeral {
+        check_ephemeral(holding)?;
+    }
     let Some(Text(listen)) = holding.cluster_listen else {
         ensure!(
             holding.join.is_empty(),
@@ -396,20 +405,33 @@ fn cluster_options(
         level_max.0,
         ClusterLevel::LATEST.0
     );
-    let roles = if holding.roles.is_empty() {
-        &Role::ALL
-    } else {
-        &holding.roles[..]
+    let roles = match &holding.roles[..] {
+        [] if is_ephemeral => &[Role::Devices][..],
+        [] => &Role::ALL,
+        roles => roles,
     };
     Ok(Some(ClusterOptions {
         listen,
         advertise,
         join,
         roles: roles.to_vec(),
+        is_ephemeral,
         zone: holding.zone.clone(),
         level_max,
         version,
     }))
+}
+
+fn check_ephemeral(holding: &NodeFile) -> anyhow::Result<()> {
+    ensure!(
+        !holding.join.is_empty() && holding.join_token_file.is_some(),
+        "an ephemeral node joins at each start, so it needs --join and --join-token-file"
+    );
+    ensure!(
+        holding.roles.iter().all(|role| *role == Role::Devices),
+        "an ephemeral node can have only the role devices"
+    );
+    Ok(())
 }
 
 fn role_named(name: &str) -> Result<Role, String> {

@@ -1,5 +1,6 @@
 //! The life of a cluster, with every command of `docs/cluster.md`.
 
+mod ephemeral;
 mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,8 +35,8 @@ struct Operator {
     published: Vec<String>,
 }
 
-fn commands() -> impl Iterator<Item = &'static str> {
-    PAGE.lines().filter(|line| line.starts_with("tessera "))
+fn commands(page: &'static str) -> impl Iterator<Item = &'static str> {
+    page.lines().filter(|line| line.starts_with("tessera "))
 }
 
 impl Operator {
@@ -47,14 +48,15 @@ impl Operator {
             cluster_port: free_port(),
             running: BTreeMap::new(),
             settings: "",
-            not_run: commands().collect(),
+            not_run: commands(PAGE).collect(),
             published: Vec::new(),
         }
     }
 
     /// The first command of the page that has `part` in it, for a machine. `values` replace its words in capitals.
     fn command(&mut self, machine: u8, part: &str, values: &[&str]) -> Command {
-        let line = commands()
+        let line = commands(PAGE)
+            .chain(commands(ephemeral::PAGE))
             .find(|line| line.contains(part))
             .unwrap_or_else(|| panic!("the page has no {part}"));
         self.not_run.remove(line);

@@ -217,7 +217,10 @@ impl Inner {
                 () = self.link_outdated() => return self.end(),
                 () = self.detector_timeout() => self.detect(Detector::handle_timeout),
                 () = self.woken.notified() => self.store().await,
-                _at = compare.tick() => self.compare_with_one(),
+                _at = compare.tick() => {
+                    self.forget_removed();
+                    self.compare_with_one();
+                }
             }
         }
     }
@@ -304,6 +307,21 @@ impl Inner {
                 Standing::Removed => self.link.remove(node),
             }
         }
+        self.announce_list();
+    }
+
+    fn forget_removed(&self) {
+        let has_changed = self
+            .state
+            .lock()
+            .list
+            .forget_removed(self.started.elapsed());
+        if has_changed {
+            self.announce_list();
+        }
+    }
+
+    fn announce_list(&self) {
         let mut state = self.state.lock();
         state.must_store = true;
         self.link.admit_newcomers(list::encode(&state.list.all()));

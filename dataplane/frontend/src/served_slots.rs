@@ -96,6 +96,9 @@ fn servers_per_slot(layout: &Layout) -> NonZeroU32 {
             .count()
     };
     let nodes = Slot::all().map(answering).max().unwrap_or(0);
+    let ephemeral = layout.placements().iter();
+    let ephemeral = ephemeral.filter(|one| one.is_active_ephemeral() && one.is_reachable);
+    let nodes = nodes + ephemeral.count();
     let nodes = u32::try_from(nodes).ok().and_then(NonZeroU32::new);
     nodes.unwrap_or(NonZeroU32::MIN)
 }

@@ -84,7 +84,7 @@ impl FrontendState {
         limits: Arc<TenantLimits>,
     ) -> Result<Arc<Tenant>, LoadError> {
         self.tenants
-            .ensure(id, limits, &self.dist, &self.counts)
+            .ensure(id, limits, (&self.dist, &self.inbox), &self.counts)
             .await
     }
 
@@ -92,6 +92,11 @@ impl FrontendState {
     pub(crate) fn has_replicas(&self, tenant: TenantId) -> bool {
         self.peers.is_none()
             || (self.dist.has(tenant) && self.inbox.has(tenant) && self.retain.has(tenant))
+    }
+
+    /// Whether this node can use all stores for the tenant's connections.
+    pub(crate) fn can_use_stores(&self, tenant: TenantId) -> bool {
+        self.has_replicas(tenant) || (self.inbox.is_remote() && self.dist.has(tenant))
     }
 
     /// Subscriptions of the tenant for which `dist` has no route, because this node is alone.

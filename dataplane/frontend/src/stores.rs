@@ -12,7 +12,8 @@ use std::time::Duration;
 use tessera_dist::{Dist, DistOpenError};
 use tessera_inbox::Inbox;
 use tessera_retain::Retain;
-use tessera_shard::{Engine, KnownLevel, OpenError, ShardStatus, Slots, Transport};
+use tessera_shard::{Engine, KnownLevel, Layout, OpenError, ShardStatus, Slots, Transport};
+use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::peers::cluster_nodes;
@@ -43,6 +44,9 @@ pub enum StoresError {
     /// Another store.
     #[error(transparent)]
     Store(#[from] OpenError),
+    /// [`Stores::open_ephemeral`] was called for an engine without a transport.
+    #[error("an ephemeral node needs other nodes")]
+    Alone,
 }
 
 impl Stores {
@@ -55,22 +59,9 @@ impl Stores {
         let transport = engine.transport().cloned();
         let dist = Dist::open(engine, ranges).await?;
         let retain = Retain::open(engine, ranges).await?;
-        let nodes = transport
-            .clone()
-            .map(|way| cluster_nodes(dist.clone(), retain.fences().clone(), way));
+        let nodes = transport.map(|way| cluster_nodes(dist.clone(), retain.fences().clone(), way));
         let inbox = Inbox::open(engine, ranges, nodes).await?;
-        if transport.is_some() {
-            for fences in [dist.fences(), inbox.fences(), retain.fences()] {
-                fences.stamp_with(dist.stamps());
-            }
-        }
-        let stores = Self {
-            inbox,
-            retain,
-            dist,
-            transport,
-            level: engine.level().clone(),
-        };
+        let stores = Self::new(engine, dist, inbox, retain);
         while stores.dist.shards().is_empty()
             || stores.inbox.shards().is_empty()
             || stores.retain.shards().is_empty()
@@ -80,17 +71,48 @@ impl Stores {
         Ok(stores)
     }
 
-    /// The slots whose tenants this node can serve now: it has their data in all stores, has caught up since its start,
-    /// and has its lease.
+    /// Opens the stores of an [ephemeral](tessera_shard::NodePlacement::is_ephemeral) node, and waits until it has a
+    /// replica of dist. It uses the other two on the nodes of the `layout`.
+    pub async fn open_ephemeral(
+        engine: &Engine,
+        layout: watch::Receiver<Arc<Layout>>,
+    ) -> Result<Self, StoresError> {
+        let transport = engine.transport().cloned().ok_or(StoresError::Alone)?;
+        let dist = Dist::open(engine, 1).await?;
+        let retain = Retain::open_remote(engine, layout.clone()).await?;
+        let nodes = cluster_nodes(dist.clone(), retain.fences().clone(), transport);
+        let inbox = Inbox::open_remote(engine, layout, nodes).await?;
+        while dist.shards().is_empty() {
+            sleep(FIRST_REPLICA_PAUSE).await;
+        }
+        Ok(Self::new(engine, dist, inbox, retain))
+    }
+
+    fn new(engine: &Engine, dist: Dist, inbox: Inbox, retain: Retain) -> Self {
+        let transport = engine.transport().cloned();
+        if transport.is_some() {
+            for fences in [dist.fences(), inbox.fences(), retain.fences()] {
+                fences.stamp_with(dist.stamps());
+            }
+        }
+        Self {
+            inbox,
+            retain,
+            dist,
+            transport,
+            level: engine.level().clone(),
+        }
+    }
+
+    /// Whether they belong to an ephemeral node.
+    pub fn is_ephemeral(&self) -> bool {
+        self.inbox.is_remote()
+    }
+
+    /// The slots whose tenants this node can serve now: it can use all stores for them, and has its lease.
     pub fn ready_slots(&self) -> Slots {
-        let covered = |shards: Vec<ShardStatus>| {
-            let joined = shards
-                .iter()
-                .filter(|shard| shard.has_joined && !shard.lag.is_starting());
-            Slots::covered_by(joined.map(|shard| (&shard.start[..], shard.end.as_deref())))
-        };
-        covered(self.dist.leased_shards())
-            & covered(self.inbox.shards())
-            & covered(self.retain.shards())
+        ShardStatus::ready_slots(&self.dist.leased_shards())
+            & self.inbox.ready_slots()
+            & self.retain.ready_slots()
     }
 }

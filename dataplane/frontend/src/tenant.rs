@@ -26,7 +26,7 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tessera_dist::{Dist, LoadError, NodeSession, TenantRoutes};
-use tessera_inbox::InsertRequest;
+use tessera_inbox::{FollowedTenant, Inbox, InsertRequest};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::Walks;
@@ -55,6 +55,7 @@ pub(crate) struct Tenant {
     /// yet.
     pub(crate) connecting: Mutex<BTreeMap<PrincipalId, usize>>,
     pub(crate) routes: Arc<TenantRoutes>,
+    _followed: FollowedTenant,
     /// The transient sessions on this node.
     pub(crate) local: LocalMembers,
     /// What the other nodes know of them.
@@ -178,13 +179,14 @@ impl Tenants {
         &self,
         id: TenantId,
         limits: Arc<TenantLimits>,
-        dist: &Dist,
+        (dist, inbox): (&Dist, &Inbox),
         counts: &AllCounts,
     ) -> Result<Arc<Tenant>, LoadError> {
         if let Some(tenant) = self.live(id, &limits) {
             return Ok(tenant);
         }
         let routes = dist.tenant(id).await?;
+        let followed = inbox.follow(id).await?;
         let mut known = self.known.lock();
         // Another connection may have created it meanwhile. All connections of a tenant must use the same one.
         if let Some(tenant) = live_in(&known, id, &limits) {
@@ -195,6 +197,7 @@ impl Tenants {
             counts: counts.ensure(&limits),
             limits,
             routes,
+            _followed: followed,
             connection_limits: ConnectionLimits::default(),
             connecting: Mutex::default(),
             local: LocalMembers::default(),

@@ -2,7 +2,7 @@
 //!
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
-//! - `catch_up`: the node is not ready while its replicas are far behind.
+//! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
 //! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status`: what operators see.
 
 mod catch_up;
@@ -16,6 +16,7 @@ mod operator;
 mod requests;
 mod rules;
 mod serving;
+mod silent;
 mod status;
 mod view;
 
@@ -32,7 +33,7 @@ use tessera_cluster::{
     MembersError, Membership, Service, TlsError,
 };
 use tessera_config::Config;
-use tessera_frontend::{Frontend, Stores};
+use tessera_frontend::{Frontend, Stores, StoresError};
 use tessera_shard::{Engine, NodeIdentity, OpenError, Role, Slots, StoreKind};
 use tessera_tenancy::{ClusterId, NodeId};
 use tokio::net::TcpListener;
@@ -64,6 +65,9 @@ pub struct ClusterOptions {
     pub join: Option<JoinOptions>,
     /// What the node may do for tenants. At least one.
     pub roles: Vec<Role>,
+    /// Whether it joins as a new member at each start, keeps no sessions or messages, and leaves when it is stopped. Its only
+    /// role must be [`Role::Devices`].
+    pub is_ephemeral: bool,
     /// Which nodes may fail together with this one. `None`: no other.
     pub zone: Option<tessera_tenancy::Zone>,
     /// The highest level at which the node works. A new cluster begins with it.
@@ -132,6 +136,9 @@ pub enum ClusterError {
     /// It was started without the port for other nodes. Alone it could never answer a device.
     #[error("this node belongs to a cluster of several nodes: start it with --cluster-listen")]
     NotAlone,
+    /// Members of the cluster may not know ephemeral nodes.
+    #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::EPHEMERAL_NODES.0)]
+    LevelTooLowForEphemeral(ClusterLevel),
     /// The cluster does things that this node does not know.
     #[error("the cluster has level {}, and this node works at level {} at most: start a newer version, or raise --cluster-level-max", level.0, level_max.0)]
     LevelTooHigh {
@@ -287,6 +294,8 @@ impl ClusterMember {
         let (view, info) = (self.view.clone(), self.info.clone());
         let forwarder =
             ConnectionForwarder::start(view.clone(), self.link.clone(), frontend.clone());
+        let removing =
+            silent::remove_silent(view.clone(), stores.dist.clone(), self.membership.clone());
         let serving = Serving {
             withdrawn: CancellationToken::new(),
             view,
@@ -324,16 +333,30 @@ impl ClusterMember {
             .serve(Service::Operators, Handle::current(), handler);
         (
             member,
-            futures_util::future::join(serving.run(), forwarder).map(drop),
+            futures_util::future::join3(serving.run(), forwarder, removing).map(drop),
         )
     }
 
-    /// A function that returns the members that were not removed.
-    pub(crate) fn present_members(&self) -> impl Fn() -> Vec<NodeId> + Send + Sync + use<> {
+    /// Opens the stores, once the engine [answers other nodes](Self::open).
+    pub(crate) async fn open_stores(
+        &self,
+        engine: &Engine,
+        ranges: usize,
+    ) -> Result<Stores, StoresError> {
+        match self.options.is_ephemeral {
+            true => Stores::open_ephemeral(engine, self.view.layouts.clone()).await,
+            false => Stores::open(engine, ranges).await,
+        }
+    }
+
+    /// A function that returns the members whose clocks count. Ephemeral ones do not, because there may be many with the same
+    /// wrong clock.
+    pub(crate) fn timekeeping_members(&self) -> impl Fn() -> Vec<NodeId> + Send + Sync + use<> {
         let members = self.membership.members();
         move || {
             rules::present(&members.borrow())
-                .map(|member| member.node)
+                .filter(|status| !status.member.is_ephemeral())
+                .map(|status| status.node)
                 .collect()
         }
     }
@@ -364,6 +387,16 @@ impl ServingMember {
         self.requests.serving.withdraw().await;
     }
 
+    /// Begins to leave the cluster, if this node has devices. [`until_over`](Self::until_over) returns when they are gone.
+    pub(crate) fn leave_if_busy(&self) -> bool {
+        let serving = &self.requests.serving;
+        leave::has_work(serving)
+            && self
+                .requests
+                .membership
+                .change(serving.view.node, MemberChange::Leave)
+    }
+
     /// Returns when the node has left its cluster, as an operator has requested, or must not go on. Cancels `ports` when it
     /// takes no more devices.
     pub(crate) async fn until_over(&self, ports: &CancellationToken) -> Result<(), ClusterError> {
@@ -390,7 +423,11 @@ fn first_member_info(
     if level > level_max {
         return Err(ClusterError::LevelTooHigh { level, level_max });
     }
+    if options.is_ephemeral && level < ClusterLevel::EPHEMERAL_NODES {
+        return Err(ClusterError::LevelTooLowForEphemeral(level));
+    }
     Ok(MemberInfo {
+        is_ephemeral: options.is_ephemeral,
         version: options.version.to_owned(),
         level,
         level_max,

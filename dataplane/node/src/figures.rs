@@ -56,6 +56,8 @@ impl TenantFigures {
             return Err(FiguresError::Unknown);
         }
         let routes = self.stores.dist.tenant(tenant).await.map_err(unanswered)?;
+        self.stores.inbox.refresh_figures(tenant).await;
+        self.stores.retain.refresh_figures(tenant).await;
         let inbox = self.stores.inbox.figures(tenant).map_err(unanswered)?;
         let retain = self.stores.retain.figures(tenant).map_err(unanswered)?;
         let dropped = live.map(|live| live.dropped).into_iter().flatten();

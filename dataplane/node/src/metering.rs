@@ -27,6 +27,8 @@ use self::backlog::Backlog;
 pub(crate) use self::backlog::BacklogFigures;
 use crate::control_plane::{MeterReportSender, ReportError};
 
+/// The name of the backlog in the data folder.
+pub(crate) const FOLDER: &str = "usage";
 /// The longest time between two readings. It leaves time to write one, so that a kill loses less than ten seconds.
 const READ_EVERY_MS_MAX: u64 = 7_500;
 /// How long a node that stops tries to report its last usage. It may never start again.
@@ -52,7 +54,7 @@ impl Metering {
     ) -> io::Result<Self> {
         let mut source = [0; 16];
         getrandom::fill(&mut source).map_err(|error| io::Error::other(error.to_string()))?;
-        let backlog = Backlog::open(data_dir.join("usage"), MeterSourceId::from_bytes(source))?;
+        let backlog = Backlog::open(data_dir.join(FOLDER), MeterSourceId::from_bytes(source))?;
         Ok(Self {
             reader: Arc::new(Mutex::new(reader)),
             figures: backlog.figures(),

@@ -12,11 +12,12 @@ use tessera_events::Webhooks;
 use tessera_frontend::{DropReason, Metrics};
 use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
-use tessera_shard::{ClusterClock, DiskState, Engine, PlacementState, StoreKind};
+use tessera_shard::{ClusterClock, DiskState, Engine, StoreKind};
 use tessera_tenancy::LIMITS;
 
 use crate::cluster::ClusterView;
 use crate::histogram::histogram;
+use crate::load::DevicesLoad;
 use crate::metering::BacklogFigures;
 
 /// The sources of the figures on `/metrics`.
@@ -33,6 +34,7 @@ pub(crate) struct NodeMetrics {
     pub(crate) tenant_settings: Option<TenantSettings>,
     pub(crate) tls_failures: Arc<TlsFailures>,
     pub(crate) usage_backlog: Arc<BacklogFigures>,
+    pub(crate) load: DevicesLoad,
 }
 
 impl NodeMetrics {
@@ -51,6 +53,12 @@ impl NodeMetrics {
             counter.inc_by(value);
             add(&page, counter)?;
         }
+        let load = prometheus::Gauge::new(
+            "tessera_devices_load",
+            "from 0 to 1: the largest share that is in use of threads, open files and memory",
+        )?;
+        load.set(self.load.get());
+        add(&page, load)?;
         add(&page, self.connect_attempts()?)?;
         add(&page, self.apply_lag()?)?;
         add(&page, self.dropped()?)?;
@@ -136,9 +144,7 @@ impl NodeMetrics {
             .as_ref()
             .map(ClusterView::layout)
             .unwrap_or_default();
-        let down = layout.placements().iter().filter(|placement| {
-            placement.state != PlacementState::Removed && !placement.is_reachable
-        });
+        let down = layout.permanent_members().filter(|one| !one.is_reachable);
         let relayed = self.cluster.iter().flat_map(|view| view.relay.relayed());
         let shards = self.engine.shards();
         let led = shards.iter().filter(|shard| shard.is_leader);
@@ -147,7 +153,7 @@ impl NodeMetrics {
         [
             (
                 "tessera_cluster_members_down",
-                "members of the cluster that do not answer",
+                "members of the cluster that do not answer, without ephemeral ones",
                 number(down.count()),
             ),
             (

@@ -48,4 +48,10 @@ impl NodeOptions {
     /// The default of [`initial_ranges`](Self::initial_ranges): a few busy Raft groups cost less than many quiet
     /// ones.
     pub const INITIAL_RANGES_DEFAULT: usize = 2;
+
+    pub(crate) fn is_ephemeral(&self) -> bool {
+        self.cluster
+            .as_ref()
+            .is_some_and(|cluster| cluster.is_ephemeral)
+    }
 }

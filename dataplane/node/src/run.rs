@@ -32,11 +32,13 @@ use crate::control_plane::{
 use crate::credential_uses;
 use crate::disk::ConfigDisk;
 use crate::dispatch::Dispatcher;
+use crate::ephemeral::EphemeralFolder;
 use crate::eraser::Eraser;
 use crate::error::NodeError;
 use crate::events::Collectors;
 use crate::figures::TenantFigures;
 use crate::identity;
+use crate::load::DevicesLoad;
 use crate::metering::{BacklogFigures, Metering};
 use crate::metrics::NodeMetrics;
 use crate::options::NodeOptions;
@@ -108,10 +110,11 @@ pub fn run(
 }
 
 async fn run_until(
-    options: NodeOptions,
+    mut options: NodeOptions,
     on_ready: fn(),
     mut shutdown: BoxFuture<'static, ()>,
 ) -> Result<(), NodeError> {
+    let _folder = use_ephemeral_folder(&mut options)?;
     let node = tokio::select! {
         node = Node::open(&options) => node?,
         // Nothing is closed properly, as in a crash. A crash loses nothing.
@@ -122,11 +125,27 @@ async fn run_until(
     if let Some(member) = &node.member {
         match served {
             Ok(Ending::Left) => member.leave().await,
+            Ok(Ending::Stopped) if options.is_ephemeral() => member.leave().await,
             Ok(Ending::Stopped) | Err(_) => member.link.shutdown().await,
         }
     }
     info!("stopped");
     served.map(drop)
+}
+
+/// Gives an ephemeral node an empty data folder.
+fn use_ephemeral_folder(options: &mut NodeOptions) -> Result<Option<EphemeralFolder>, NodeError> {
+    if !options.is_ephemeral() {
+        return Ok(None);
+    }
+    let folder = EphemeralFolder::empty_in(&options.data_dir).map_err(|error| {
+        let data_dir = options.data_dir.display();
+        NodeError::Setup(format!(
+            "the data folder {data_dir} cannot be used: {error}"
+        ))
+    })?;
+    options.data_dir.clone_from(&folder.path);
+    Ok(Some(folder))
 }
 
 /// Why a node ends without an error.
@@ -162,13 +181,15 @@ impl Node {
         let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
         let link = member.as_ref().map(|member| &member.link);
         let engine = open_engine(shards, identity, &clock, link)?;
-        if let Some(member) = &member {
+        let stores = if let Some(member) = &member {
             member.open(&engine, options.initial_ranges).await?;
-        }
-        let stores = Stores::open(&engine, options.initial_ranges).await;
+            member.open_stores(&engine, options.initial_ranges).await
+        } else {
+            Stores::open(&engine, options.initial_ranges).await
+        };
         let stores = stores.map_err(not_opened)?;
         match &member {
-            Some(member) => engine.keep_time(member.present_members()),
+            Some(member) => engine.keep_time(member.timekeeping_members()),
             None => engine.keep_time(Vec::new),
         }
         let disk = engine.open_local_store(&options.data_dir.join("config.redb"));
@@ -212,7 +233,9 @@ impl Node {
             tenant_settings: tenant_settings.clone(),
             tls_failures: Arc::clone(&tls_failures),
             usage_backlog: self.start_metering(options, &frontend, &control_plane, &tasks)?,
+            load: DevicesLoad::default(),
         };
+        tasks.spawn_until_stop(metrics.load.clone().measure(Arc::clone(frontend.metrics())));
         let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
         let listener = admin_listener(options.admin_listen).await?;
         tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
@@ -250,7 +273,7 @@ impl Node {
         );
         let mut fenced = self.engine.fenced();
         let outcome = tokio::select! {
-            () = shutdown => Ok(Ending::Stopped),
+            () = until_stopped(shutdown, options, member.as_ref()) => Ok(Ending::Stopped),
             ending = until_over(member.as_ref(), &tasks) => ending,
             Err(error) = serving => Err(error.into()),
             () = config_failed.cancelled() => Err(NodeError::ConfigDisk),
@@ -451,7 +474,9 @@ impl Node {
             reporter: reporter.clone(),
         };
         tasks.spawn(eraser.run(tasks.stop.clone()));
-        tasks.spawn(unused_data.run(tasks.stop.clone()));
+        if !self.stores.is_ephemeral() {
+            tasks.spawn(unused_data.run(tasks.stop.clone()));
+        }
     }
 }
 
@@ -514,6 +539,18 @@ fn open_ports(options: &NodeOptions) -> Result<Vec<Listener>, OpenError> {
         .is_none_or(|cluster| cluster.roles.contains(&Role::Devices));
     let listeners = options.listeners.iter().filter(|_| takes_devices);
     listeners.cloned().map(Listener::open).collect()
+}
+
+/// Returns when the node is to stop at once. An ephemeral one with devices leaves instead, so that they go a few at a time.
+async fn until_stopped(
+    shutdown: impl Future<Output = ()> + Send,
+    options: &NodeOptions,
+    member: Option<&ServingMember>,
+) {
+    shutdown.await;
+    if options.is_ephemeral() && member.is_some_and(ServingMember::leave_if_busy) {
+        std::future::pending::<()>().await;
+    }
 }
 
 /// Returns when this node does not belong to its cluster any more.

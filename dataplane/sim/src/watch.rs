@@ -58,6 +58,7 @@ async fn read_log(world: &World, node: &Node, shard: &Shard<Registers>, status: 
         Err(
             ReadError::Installing
             | ReadError::NotLeader { .. }
+            | ReadError::NoReplica
             | ReadError::Fenced
             | ReadError::Closed,
         ) => {}

@@ -1,6 +1,7 @@
 //! The list of members. Every node has one, on its disk. Does no I/O.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -9,7 +10,9 @@ use tessera_tenancy::NodeId;
 use super::member::{Member, MemberChange, Record, Standing};
 use crate::life::Life;
 
-/// Members in a list, with those that were removed.
+/// For how long an ephemeral member stays in the list after its removal, so that all others hear of it.
+const FORGOTTEN_AFTER: Duration = Duration::from_mins(15);
+/// Members in a list, with those that were removed and are not forgotten.
 const MEMBERS_MAX: usize = 1_000;
 /// Longest address: a host name and a port.
 const ADDRESS_BYTES_MAX: usize = 262;
@@ -31,6 +34,8 @@ pub(crate) type Versions = Vec<(NodeId, (Life, u64), Standing)>;
 pub(crate) struct MemberList {
     own: NodeId,
     members: BTreeMap<NodeId, Member>,
+    /// Since when this node knows of the removal of each ephemeral member.
+    removed_at: BTreeMap<NodeId, Duration>,
 }
 
 /// What a merge has changed.
@@ -46,7 +51,11 @@ impl MemberList {
     pub(crate) fn new(own: NodeId, record: Record) -> Self {
         let standing = Standing::ACTIVE;
         let members = BTreeMap::from([(own, Member { record, standing })]);
-        Self { own, members }
+        Self {
+            own,
+            members,
+            removed_at: BTreeMap::new(),
+        }
     }
 
     pub(crate) const fn members(&self) -> &BTreeMap<NodeId, Member> {
@@ -81,6 +90,9 @@ impl MemberList {
         if let Some(known) = self.members.get_mut(&node) {
             return known.merge(member);
         }
+        if member.is_removed_ephemeral() {
+            return false;
+        }
         let fits = self.members.len() < MEMBERS_MAX;
         if fits {
             self.members.insert(node, member);
@@ -88,6 +100,24 @@ impl MemberList {
             tracing::error!(%node, "the list of members is full");
         }
         fits
+    }
+
+    /// Drops the ephemeral members that were removed long ago. Returns whether there were any.
+    ///
+    /// Nobody tells of them any more. A node that has missed the removal may bring one back as a member, which does not
+    /// answer and is removed again.
+    pub(crate) fn forget_removed(&mut self, now: Duration) -> bool {
+        let (before, former) = (self.members.len(), std::mem::take(&mut self.removed_at));
+        self.members.retain(|node, member| {
+            if *node == self.own || !member.is_removed_ephemeral() {
+                return true;
+            }
+            let since = former.get(node).copied().unwrap_or(now);
+            let is_kept = now.saturating_sub(since) < FORGOTTEN_AFTER;
+            self.removed_at.extend(is_kept.then_some((*node, since)));
+            is_kept
+        });
+        self.members.len() < before
     }
 
     /// Changes a member's standing. `None`: there is no such member.
@@ -130,9 +160,10 @@ impl MemberList {
             .map(|(node, version, standing)| (node, (version, standing)));
         let theirs: BTreeMap<_, _> = theirs.collect();
         let news = self.members.iter().filter(|(node, member)| {
-            theirs.get(node).is_none_or(|(version, standing)| {
-                member.record.version() > **version || member.standing > **standing
-            })
+            let Some((version, standing)) = theirs.get(node) else {
+                return !member.is_removed_ephemeral();
+            };
+            member.record.version() > **version || member.standing > **standing
         });
         let news = news.take(NEWS_MAX);
         news.map(|(node, m)| (*node, m.clone())).collect()
@@ -228,6 +259,33 @@ mod tests {
             list.merge((*part).clone());
         }
         list
+    }
+
+    #[test]
+    fn ephemeral_members_that_come_and_go_never_fill_the_list() {
+        let with_info = |info: &str| Member {
+            record: Record {
+                info: info.into(),
+                ..list().members[&OWN].record.clone()
+            },
+            standing: Standing::ACTIVE,
+        };
+        let (mut own, permanent) = (list(), NodeId(1));
+        own.merge(vec![(permanent, with_info(r#"{"ephemeral":false}"#))]);
+        own.change(permanent, MemberChange::Remove);
+        for minute in 0..2 * MEMBERS_MAX as u64 {
+            let node = NodeId(100 + minute);
+            own.merge(vec![(node, with_info(r#"{"ephemeral":true}"#))]);
+            assert!(own.change(node, MemberChange::Remove).is_some());
+            own.forget_removed(Duration::from_mins(minute));
+        }
+        assert_eq!(own.members.len(), 2 + 15);
+        assert!(own.members.contains_key(&permanent));
+        // Otherwise two members would give them back to each other for ever.
+        let mut other = list();
+        assert_eq!(own.news_for(&other.versions()).len(), 1);
+        other.merge(own.all());
+        assert!(other.members.keys().eq([&permanent, &OWN]));
     }
 
     proptest! {

@@ -87,6 +87,20 @@ impl Standing {
 }
 
 impl Member {
+    /// Whether it will be forgotten.
+    pub(crate) fn is_removed_ephemeral(&self) -> bool {
+        self.standing == Standing::Removed && self.is_ephemeral()
+    }
+
+    /// Whether it has a new id after each start. It says so with `"ephemeral": true` in its info, if that is a JSON object.
+    pub fn is_ephemeral(&self) -> bool {
+        #[derive(Deserialize)]
+        struct Info {
+            ephemeral: bool,
+        }
+        serde_json::from_slice(&self.record.info).is_ok_and(|info: Info| info.ephemeral)
+    }
+
     /// Takes over what is newer in `other`. Returns whether anything was.
     pub(crate) fn merge(&mut self, other: Self) -> bool {
         let is_newer = other.record > self.record || other.standing > self.standing;

@@ -43,7 +43,7 @@ impl FrontendState {
                 if self.try_flush(tenant).await {
                     return FlushOutcome::Flushed;
                 }
-                if self.has_replicas(tenant.id) {
+                if self.can_use_stores(tenant.id) {
                     had_replicas_at = Instant::now();
                 } else if had_replicas_at.elapsed() >= WITHOUT_REPLICAS_MAX {
                     return FlushOutcome::Flushed;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
-use tessera_inbox::SessionError;
+use tessera_inbox::{Fetched, SessionError};
 use tessera_limits::Refusal;
 use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
@@ -43,7 +43,9 @@ pub(crate) enum Completion {
     /// A QoS 0 message is stored, or has failed. `needs_flush`: it may be stored later.
     StoredQos0 { needs_flush: bool },
     /// Messages of a shared subscription were moved to the session's queue, or could not be.
-    TookShared,
+    TookShared { may_have_more: bool },
+    /// Another node has read the session's queue.
+    Fetched(Box<RemoteFetch>),
     /// The large payload of the next message in the session's queue is in memory. `None`: it could not be read.
     Loaded(Option<Bytes>),
     /// Retained messages for a new subscription.
@@ -52,6 +54,14 @@ pub(crate) enum Completion {
     RetainedQueued(Option<Box<TopicReplay>>),
     /// The inbox was told which messages the client has acknowledged.
     Acknowledged { outcome: Result<(), SessionError> },
+}
+
+/// A fetch on a node without a replica.
+#[derive(Debug)]
+pub(crate) struct RemoteFetch {
+    /// When it began. The time that its messages have left counts from then.
+    pub(super) read_at: Duration,
+    pub(super) outcome: Result<Fetched, SessionError>,
 }
 
 /// Why a PUBLISH can be neither accepted nor refused. The client has to connect again and send it again.

@@ -222,7 +222,7 @@ impl Connection {
             .tenant(identity.tenant)
             .ok_or_else(not_authorized)?;
         if !self.state.dist.holds_lease(identity.tenant)
-            || !self.state.has_replicas(identity.tenant)
+            || !self.state.can_use_stores(identity.tenant)
         {
             return Err(unavailable(&Transient::NoLease));
         }

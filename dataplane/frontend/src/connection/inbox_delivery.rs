@@ -6,8 +6,9 @@ use std::time::Duration;
 use tessera_inbox::{Fetched, Inbox, Queued, SessionError};
 use tessera_mqtt::{PacketId, Qos, ReasonCode};
 use tessera_session::{AckOutcome, Delivery, Grant, Sequence};
+use tessera_shard::ReadError;
 
-use super::completions::{Completion, PublishOutcome};
+use super::completions::{Completion, PublishOutcome, RemoteFetch};
 use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
@@ -42,12 +43,12 @@ impl Session {
             send_current_values(state, &self.tenant, &self.outbox, &new);
         }
         let mut moved = self.send_retained_messages(state);
-        while self.inbox.available && self.inbox.has_queue() {
+        while self.inbox.may_have_more() && self.inbox.has_queue() {
             let room = self
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
             if room == 0 || self.inbox.is_loading {
-                self.inbox.is_caught_up = false;
+                self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote();
                 return moved;
             }
             match self.fetch(state, room) {
@@ -61,7 +62,7 @@ impl Session {
                 Ok(fetched) if fetched.next == self.inbox.next_fetch => self.note_caught_up(state),
                 Ok(fetched) => {
                     let first = self.inbox.next_fetch;
-                    let has_room = self.deliver_fetched(state, &fetched);
+                    let has_room = self.deliver_fetched(state, &fetched, state.clock.now());
                     // Under a limit, the outbox can stay full after it was taken from.
                     moved |= !fetched.messages.is_empty() && self.inbox.next_fetch != first;
                     if !has_room {
@@ -71,14 +72,8 @@ impl Session {
                         self.note_caught_up(state);
                     }
                 }
-                Err(error) => {
-                    tracing::debug!(tenant = %self.tenant.id, %error, "messages not fetched from the inbox");
-                    self.inbox.available = false;
-                    if error == SessionError::Stale {
-                        // Another connection has the session. If its attach was given up, nobody else ends this one.
-                        self.outbox.end(EndReason::TakenOver);
-                    }
-                }
+                Err(SessionError::Read(ReadError::NoReplica)) => self.fetch_remote(state, room),
+                Err(error) => self.note_not_fetched(&error),
             }
         }
         self.take_shared_messages(state);
@@ -95,22 +90,80 @@ impl Session {
         (self.inbox.available, self.inbox.is_caught_up) = (false, true);
     }
 
-    fn fetch(&self, state: &FrontendState, room: usize) -> Result<Fetched, SessionError> {
+    fn note_not_fetched(&mut self, error: &SessionError) {
+        tracing::debug!(tenant = %self.tenant.id, %error, "messages not fetched from the inbox");
+        self.inbox.available = false;
+        if *error == SessionError::Stale {
+            // Another connection has the session. If its attach was given up, nobody else ends this one.
+            self.outbox.end(EndReason::TakenOver);
+        }
+    }
+
+    /// How many messages and bytes the next fetch may return.
+    fn fetch_bounds(&self, room: usize) -> (usize, usize) {
         let bytes_max = match self.tenant.limits.is_memory_full() {
             true => MEMORY_STEP_BYTES,
             false => FETCH_BYTES_MAX,
         };
+        (room.min(FETCH_MESSAGES_MAX), bytes_max)
+    }
+
+    fn fetch(&self, state: &FrontendState, room: usize) -> Result<Fetched, SessionError> {
+        let (messages_max, bytes_max) = self.fetch_bounds(room);
         state.inbox.fetch(
             &self.inbox.session,
             self.inbox.next_fetch,
-            room.min(FETCH_MESSAGES_MAX),
+            messages_max,
             bytes_max,
             state.environment.now_ms(),
         )
     }
 
-    /// `false`: the outbox has no room for all of them. The rest is fetched again later.
-    fn deliver_fetched(&mut self, state: &Arc<FrontendState>, fetched: &Fetched) -> bool {
+    /// Has another node read the next messages. If the queue grows meanwhile, `available` is set again.
+    fn fetch_remote(&mut self, state: &FrontendState, room: usize) {
+        let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
+        let (from, bounds) = (self.inbox.next_fetch, self.fetch_bounds(room));
+        let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
+        (self.inbox.available, self.inbox.is_loading) = (false, true);
+        self.completions.push(async move {
+            let outcome = inbox.fetch_remote(&session, from, bounds, now_ms).await;
+            let is_repeated_at_once = match &outcome {
+                Ok(fetched) => fetched.next == from && !fetched.is_last,
+                Err(error) => *error != SessionError::Stale,
+            };
+            if is_repeated_at_once {
+                tokio::time::sleep(RETRY_PAUSE).await;
+            }
+            Completion::Fetched(Box::new(RemoteFetch { read_at, outcome }))
+        });
+    }
+
+    /// Takes the messages that another node has read.
+    pub(super) fn note_fetched(&mut self, state: &Arc<FrontendState>, fetch: &RemoteFetch) {
+        self.inbox.is_loading = false;
+        match &fetch.outcome {
+            Ok(fetched) => {
+                let is_taken = fetched.next == self.inbox.next_fetch
+                    || self.deliver_fetched(state, fetched, fetch.read_at);
+                self.inbox.available |= !(is_taken && fetched.is_last);
+                if !self.inbox.available {
+                    self.note_caught_up(state);
+                }
+            }
+            Err(error) => {
+                self.note_not_fetched(error);
+                self.inbox.available = *error != SessionError::Stale;
+            }
+        }
+    }
+
+    /// `read_at`: when the fetch began. `false`: the outbox has no room for all of them. The rest is fetched again later.
+    fn deliver_fetched(
+        &mut self,
+        state: &Arc<FrontendState>,
+        fetched: &Fetched,
+        read_at: Duration,
+    ) -> bool {
         let now = state.clock.now();
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
@@ -130,7 +183,7 @@ impl Session {
                 if is_among(&denied) || is_among(&superseded) {
                     continue;
                 }
-                let grant = grant_of(queued, resumed_below, now);
+                let grant = grant_of(queued, resumed_below, read_at);
                 let message = &queued.message;
                 let delivery = if is_transient {
                     outbound.deliver_kept(queued.sequence, message, &unnumbered(grant), now, out)
@@ -404,14 +457,14 @@ impl Connection {
     }
 }
 
-fn grant_of(queued: &Queued, resumed_below: u64, now: Duration) -> Grant<'_> {
+fn grant_of(queued: &Queued, resumed_below: u64, read_at: Duration) -> Grant<'_> {
     Grant {
         qos: queued.qos,
         retain: queued.retain,
         dup: queued.sequence < resumed_below,
         sequence: Some(Sequence(queued.sequence)),
         subscription_ids: &queued.subscription_ids,
-        expires_at: queued.left.map(|left| now + left),
+        expires_at: queued.left.map(|left| read_at + left),
     }
 }
 

@@ -35,7 +35,7 @@ pub(crate) struct InboxSession {
     pub(super) resumed_below: u64,
     /// The queue may have more messages.
     pub(super) available: bool,
-    /// The next message waits until its large payload is in memory.
+    /// The next messages are on their way from another node, or wait until a large payload is in memory.
     pub(super) is_loading: bool,
     /// The client has got all messages of the queue, and has room for more. Only then the time of a delivery is measured.
     pub(super) is_caught_up: bool,
@@ -90,7 +90,12 @@ impl InboxSession {
 
     /// Whether the client has acknowledged everything that was in the queue.
     pub(crate) const fn is_drained(&self) -> bool {
-        !self.available && self.acknowledged_below >= self.next_fetch
+        !self.may_have_more() && self.acknowledged_below >= self.next_fetch
+    }
+
+    /// Whether the queue may have messages that are not in the outbox yet.
+    pub(crate) const fn may_have_more(&self) -> bool {
+        self.available || self.is_loading
     }
 
     /// The queue got messages.

@@ -91,9 +91,17 @@ impl Session {
     pub(super) fn report_session_ended(&self, state: &FrontendState, end: Option<SessionEnd>) {
         if let Some(end) = end
             && self.tenant.counts.events.are_wanted()
-            && !state.inbox.has_open_log(self.tenant.id)
+            && !self.has_open_log(state)
         {
             self.report(state, || ClientEvent::SessionEnded(end));
+        }
+    }
+
+    /// A node without a replica knows only whether this connection was logged.
+    fn has_open_log(&self, state: &FrontendState) -> bool {
+        match state.inbox.is_remote() {
+            true => self.inbox.logged.is_some(),
+            false => state.inbox.has_open_log(self.tenant.id),
         }
     }
 

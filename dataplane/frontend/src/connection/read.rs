@@ -224,9 +224,15 @@ impl Connection {
                 }
                 Ok(())
             }
-            Completion::TookShared => {
+            Completion::TookShared { may_have_more } => {
                 if let Some(session) = &mut self.session {
-                    session.shared_memberships.note_taken();
+                    session.shared_memberships.note_taken(may_have_more);
+                }
+                Ok(())
+            }
+            Completion::Fetched(fetch) => {
+                if let Some(session) = &mut self.session {
+                    session.note_fetched(&self.state, &fetch);
                 }
                 Ok(())
             }

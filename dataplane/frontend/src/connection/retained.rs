@@ -108,7 +108,11 @@ impl Session {
     }
 
     fn forget_lost_retained(&mut self, now: Duration) {
-        if let Some(replays) = self.replay.open_mut().filter(|_| !self.inbox.available) {
+        if let Some(replays) = self
+            .replay
+            .open_mut()
+            .filter(|_| !self.inbox.may_have_more())
+        {
             let is_lost = |one: &QueuedRetained| one.submitted_at + FETCH_WAIT_MAX <= now;
             let lost = replays.awaiting_fetch.partition_point(is_lost);
             replays.awaiting_fetch.drain(..lost);

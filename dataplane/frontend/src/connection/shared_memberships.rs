@@ -35,11 +35,11 @@ impl SharedMemberships {
         }
     }
 
-    /// Messages were taken. There may be more.
-    pub(crate) fn note_taken(&mut self) {
+    /// The connection has stopped taking messages.
+    pub(crate) fn note_taken(&mut self, may_have_more: bool) {
         let memberships = self.get_mut();
         memberships.is_taking = false;
-        memberships.may_have_messages = true;
+        memberships.may_have_messages |= may_have_more;
     }
 
     pub(crate) fn join(&mut self, filter: FilterSpec, membership: SharedMembership) {

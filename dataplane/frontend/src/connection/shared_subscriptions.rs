@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use tessera_inbox::{NewSubscription, Owner};
+use tessera_inbox::{Inbox, NewSubscription, Owner, SessionError, SessionRef};
 use tessera_mqtt::{FilterSpec, Qos};
+use tessera_shard::ReadError;
 
 use super::completions::Completion;
 use super::inbox_session::RETRY_PAUSE;
@@ -42,31 +43,26 @@ impl Session {
         }
         self.shared_memberships.begin_look();
         let tenant = self.tenant.id;
-        let waiting = |filter: &FilterSpec| match state.inbox.shared_queue_len(tenant, filter) {
-            Ok(waiting) => waiting.unwrap_or_default(),
-            Err(error) => {
-                tracing::debug!(%tenant, %error, "the queue of a shared subscription was not read");
-                0
-            }
+        // Without a replica, only a query tells.
+        let may_wait = |filter: &&FilterSpec| match state.inbox.shared_queue_len(tenant, filter) {
+            Ok(waiting) => waiting.unwrap_or_default() > 0,
+            Err(error) => error == ReadError::NoReplica,
         };
-        let with_messages = |filter: &FilterSpec| match waiting(filter) {
-            0 => None,
-            waiting => Some((filter.clone(), waiting)),
-        };
-        let found = self.shared_memberships.filters().find_map(with_messages);
-        let Some((filter, waiting)) = found else {
+        let filters = self.shared_memberships.filters().filter(may_wait);
+        let filters: Vec<_> = filters.cloned().collect();
+        if filters.is_empty() {
             return;
-        };
-        let half = usize::try_from(waiting.div_ceil(2)).unwrap_or(usize::MAX);
-        let messages_max = u16::try_from(half.min(room)).unwrap_or(u16::MAX);
+        }
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.shared_memberships.begin_take();
         self.completions.push(async move {
-            if let Err(error) = inbox.take_shared(&session, &filter, messages_max).await {
+            let taken = take_half(&inbox, &session, &filters, room).await;
+            if let Err(error) = &taken {
                 tracing::debug!(%tenant, %error, "no messages of a shared subscription taken");
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
-            Completion::TookShared
+            let may_have_more = taken != Ok(false);
+            Completion::TookShared { may_have_more }
         });
     }
 
@@ -79,8 +75,8 @@ impl Session {
         let own: Vec<FilterSpec> = own.filter(FilterSpec::is_shared).collect();
         let mut stored = Vec::new();
         for filter in own {
-            let waiting = state.inbox.shared_queue_len(self.tenant.id, &filter);
-            if waiting.map_err(UnknownOutcome::from)?.is_none() {
+            let waiting = state.inbox.query_shared_queue_len(self.tenant.id, &filter);
+            if waiting.await.map_err(UnknownOutcome::from)?.is_none() {
                 continue;
             }
             if let Some(member) = self.tenant.local.member(&filter, self.outbox.id()) {
@@ -95,6 +91,25 @@ impl Session {
             .await
             .map(drop)
     }
+}
+
+/// Takes messages of the first of these subscriptions that has any. `false`: none has.
+async fn take_half(
+    inbox: &Inbox,
+    session: &SessionRef,
+    filters: &[FilterSpec],
+    room: usize,
+) -> Result<bool, SessionError> {
+    for filter in filters {
+        let waiting = inbox.query_shared_queue_len(session.tenant, filter).await?;
+        if let Some(waiting @ 1..) = waiting {
+            let half = usize::try_from(waiting.div_ceil(2)).unwrap_or(usize::MAX);
+            let messages_max = u16::try_from(half.min(room)).unwrap_or(u16::MAX);
+            inbox.take_shared(session, filter, messages_max).await?;
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 impl Connection {

@@ -20,7 +20,7 @@ use super::subscription_state::SubscriptionLocation;
 use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
-use crate::publish::system_topics::is_unknown_system_filter;
+use crate::publish::system_topics::{is_system_filter, is_unknown_system_filter, refresh_figures};
 use crate::state::FrontendState;
 
 /// The outcome of each filter of one SUBSCRIBE, and what the SUBACK says about refusals.
@@ -192,6 +192,10 @@ impl Session {
             }
         }
         state.show_everywhere(self.tenant.id).await?;
+        let mut filters = request.entries.iter().flat_map(|entry| &entry.target);
+        if filters.any(|filter| is_system_filter(&filter.filter)) {
+            refresh_figures(state, &self.tenant).await;
+        }
         Ok(results)
     }
 

@@ -34,9 +34,17 @@ impl Frontend {
         after: Option<ClientId>,
         max: usize,
     ) -> Result<ClientPage, ReadError> {
-        let stored = self.state.inbox.clients(tenant, after.as_ref(), max);
-        let stored = stored.await?;
+        let inbox = &self.state.inbox;
+        let mut stored = match inbox.is_remote() {
+            true => Vec::new(),
+            false => inbox.clients(tenant, after.as_ref(), max).await?,
+        };
         let connected = self.connected_after(tenant, after.map(ListedClient::from), max);
+        if inbox.is_remote() {
+            // The nodes with replicas list all other sessions.
+            let own = connected.iter().map(|outbox| outbox.client().clone());
+            stored = inbox.query_clients(tenant, &Vec::from_iter(own)).await?;
+        }
         let mut known: BTreeMap<ListedClient, KnownClient> = BTreeMap::new();
         for stored in stored {
             let client = ListedClient::from(stored.client.clone());
@@ -64,11 +72,19 @@ impl Frontend {
         tenant: TenantId,
         client: ClientId,
     ) -> Result<ClientPage, ReadError> {
-        let stored = self.state.inbox.client(tenant, &client)?;
         let outbox = self
             .state
             .connections
-            .client(tenant, &ListedClient::from(client));
+            .client(tenant, &ListedClient::from(client.clone()));
+        if outbox.is_none() && self.state.inbox.is_remote() {
+            return Ok(ClientPage::default());
+        }
+        let stored = self
+            .state
+            .inbox
+            .query_clients(tenant, &[client])
+            .await?
+            .pop();
         let connected = outbox.map(|outbox| connected_state(&outbox));
         if stored.is_none() && connected.is_none() {
             return Ok(ClientPage::default());

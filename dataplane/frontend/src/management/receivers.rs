@@ -80,6 +80,9 @@ impl Frontend {
         };
         let walks = self.state.dist.walks();
         let mut count = walks.run(tenant, search).await.ok_or(ReadError::Closed)?;
+        if self.state.inbox.is_remote() {
+            count.keep_own_transient().await?;
+        }
         let counted = walks.run(tenant, move |budget: &mut StepBudget| count.step(budget));
         Ok(counted.await.ok_or(ReadError::Closed)??)
     }
@@ -164,6 +167,23 @@ impl Count {
         }
     }
 
+    /// A node without replicas names only its own transient sessions. The others name all persistent ones.
+    async fn keep_own_transient(&mut self) -> Result<(), ReadError> {
+        let (state, tenant) = (&self.state, self.tenant);
+        let mut clients: Vec<_> = self.clients.by_ref().collect();
+        clients.retain(|(client, _)| {
+            let client = ListedClient::from(client.clone());
+            state.connections.client(tenant, &client).is_some()
+        });
+        let own: Vec<_> = clients.iter().map(|(client, _)| client.clone()).collect();
+        let stored = state.inbox.query_clients(tenant, &own).await?.into_iter();
+        let persistent = stored.filter(|stored| stored.expiry_seconds > 0);
+        let persistent: BTreeSet<_> = persistent.map(|stored| stored.client).collect();
+        clients.retain(|(client, _)| !persistent.contains(client));
+        self.clients = clients.into_iter();
+        Ok(())
+    }
+
     fn step(&mut self, budget: &mut StepBudget) -> ControlFlow<Result<NodeReceivers, ReadError>> {
         while budget.take_row() {
             let Some((client, subscriptions)) = self.clients.next() else {
@@ -181,15 +201,13 @@ impl Count {
         client: ClientId,
         mut subscriptions: Vec<Subscription>,
     ) -> Result<(), ReadError> {
-        let stored = match subscriptions.iter().any(|one| one.incarnation.is_some()) {
-            true => self
-                .state
-                .inbox
-                .client_with_incarnation(self.tenant, &client)?,
-            false => None,
-        };
-        let (stored, current) = stored.unzip();
-        subscriptions.retain(|one| one.incarnation.is_none() || one.incarnation == current);
+        let inbox = &self.state.inbox;
+        let mut stored = None;
+        if !inbox.is_remote() && subscriptions.iter().any(|one| one.incarnation.is_some()) {
+            let current;
+            (stored, current) = inbox.client_with_incarnation(self.tenant, &client)?.unzip();
+            subscriptions.retain(|one| one.incarnation.is_none() || one.incarnation == current);
+        }
         let Some(qos) = subscriptions.iter().map(|one| one.qos).max() else {
             return Ok(());
         };

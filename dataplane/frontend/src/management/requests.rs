@@ -1,6 +1,7 @@
 //! Handles the requests of the control plane about a tenant's clients.
 
 use tessera_mqtt::ClientId;
+use tessera_tenancy::stored::StoredRequest;
 use tessera_tenancy::{
     ClientPage, ClientRequest, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
 };
@@ -17,8 +18,7 @@ impl Frontend {
         let Some(tenant) = request.tenant else {
             return Ok(NodeResponse::Unavailable);
         };
-        let needs_data = !matches!(request.kind, NodeRequestKind::Diagnosis { .. });
-        if needs_data && !self.state.has_replicas(tenant) {
+        if !self.can_respond(tenant, &request.kind) {
             return Ok(without_data(&request.kind));
         }
         match request.kind {
@@ -57,6 +57,23 @@ impl Frontend {
             | NodeRequestKind::Publish(_)
             | NodeRequestKind::Unknown => Ok(NodeResponse::Unavailable),
         }
+    }
+
+    /// A node without replicas knows only its own connections.
+    fn can_respond(&self, tenant: TenantId, kind: &NodeRequestKind) -> bool {
+        let is_about_connections = matches!(
+            kind,
+            NodeRequestKind::Clients { .. }
+                | NodeRequestKind::FindClients { .. }
+                | NodeRequestKind::ConnectedCredentials { .. }
+                | NodeRequestKind::Client { .. }
+                | NodeRequestKind::Stored {
+                    request: StoredRequest::DropQueued { .. } | StoredRequest::Receivers { .. }
+                }
+        );
+        matches!(kind, NodeRequestKind::Diagnosis { .. })
+            || self.state.has_replicas(tenant)
+            || (is_about_connections && self.state.can_use_stores(tenant))
     }
 
     /// Whether this node would take a new connection of a tenant whose replicas it has.

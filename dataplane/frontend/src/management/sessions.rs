@@ -52,7 +52,11 @@ impl Frontend {
         client: &ClientId,
     ) -> Result<(), RequestError> {
         self.disconnect(tenant, client).await;
-        match self.state.inbox.client(tenant, client)? {
+        let stored = self
+            .state
+            .inbox
+            .query_clients(tenant, std::slice::from_ref(client));
+        match stored.await?.pop() {
             Some(stored) => self.end_stored(tenant, stored).await,
             None => Ok(()),
         }
@@ -63,6 +67,8 @@ impl Frontend {
         if !self.state.dist.holds_lease(tenant) {
             return Err(RequestError::NoLease);
         }
+        let limits = self.state.limits.tenant(tenant);
+        let is_logged = limits.is_some_and(|limits| self.state.log_bounds(&limits).is_some());
         let request = AttachRequest {
             tenant,
             client: Arc::new(stored.client.clone()),
@@ -72,9 +78,9 @@ impl Frontend {
             kind: SessionKind::Transient,
             owner: Arc::new(NoConnection),
             will: None,
-            log: match self.state.require_log(tenant) {
-                Ok(_) => AttachLog::Deletion,
-                Err(_) => AttachLog::Nothing,
+            log: match is_logged {
+                true => AttachLog::Deletion,
+                false => AttachLog::Nothing,
             },
         };
         let attached = self.state.inbox.attach(request).await?;
@@ -96,7 +102,11 @@ impl Frontend {
             Ok(_) | Err(SessionError::Stale) => {}
             Err(error) => return Err(error.into()),
         }
-        if attached.ended.is_some() && !self.state.inbox.has_open_log(tenant) {
+        let has_open_log = match self.state.inbox.is_remote() {
+            true => is_logged,
+            false => self.state.inbox.has_open_log(tenant),
+        };
+        if attached.ended.is_some() && !has_open_log {
             let date_ms = self.state.environment.date_ms();
             let event = deleted_session(stored.client.as_bytes());
             self.state.events.report(tenant, date_ms, event);

@@ -78,7 +78,7 @@ impl ClusterNodes {
     /// store proves that this is done, for all tenants that it covers.
     async fn fence_all(&self, tenant: TenantId, ended: NodeSession, inbox: &Fences) -> bool {
         let Some(up_to) = self.dist.ended_stamp(tenant, ended) else {
-            return false;
+            return self.dist.is_forgotten(tenant, ended);
         };
         let mut unfenced = vec![self.dist.fences(), inbox, &self.retain];
         unfenced.retain(|store| !store.is_fenced(tenant, up_to));

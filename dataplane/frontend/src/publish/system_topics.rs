@@ -122,7 +122,7 @@ pub(crate) fn is_unknown_system_filter(filter: &TopicFilter) -> bool {
         && !event_topics::matches_any(filter)
 }
 
-fn is_system_filter(filter: &TopicFilter) -> bool {
+pub(crate) fn is_system_filter(filter: &TopicFilter) -> bool {
     filter.as_bytes().split(|byte| *byte == b'/').next() == Some(FIRST_LEVEL)
 }
 
@@ -190,11 +190,23 @@ pub(crate) async fn publish(state: Arc<FrontendState>) {
             () = tokio::time::sleep(INTERVAL) => {}
         }
         for tenant in state.tenants.all() {
+            let mut topics = TOPICS.iter();
+            if state.inbox.is_remote()
+                && topics.any(|(topic, _)| !Targets::resolve(&tenant, topic, origin).is_empty())
+            {
+                refresh_figures(&state, &tenant).await;
+            }
             publish_to(&state, &tenant, origin);
             state.tenants.release(tenant);
             tokio::task::yield_now().await;
         }
     }
+}
+
+/// Lets the next values show the present state of the stores, also on a node without replicas.
+pub(crate) async fn refresh_figures(state: &FrontendState, tenant: &Tenant) {
+    state.inbox.refresh_figures(tenant.id).await;
+    state.retain.refresh_figures(tenant.id).await;
 }
 
 fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {

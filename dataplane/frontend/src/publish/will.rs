@@ -120,7 +120,7 @@ pub(crate) async fn publish_earlier(
     state: &Arc<FrontendState>,
     session: &SessionRef,
 ) -> Result<(), WillError> {
-    for will in state.inbox.earlier_wills(session)? {
+    for will in state.inbox.earlier_wills(session).await? {
         publish(state, will).await?;
     }
     Ok(())

@@ -80,16 +80,17 @@ impl MeterReader {
         }
     }
 
-    /// What the tenant has now on all nodes. Nothing if this node cannot read its stores.
+    /// What the tenant has now on all nodes. Only its own connections if this node cannot read its stores.
     fn peaks(&self, limits: &TenantLimits) -> Meters {
-        let totals = self.state.has_replicas(limits.tenant());
+        let totals = self.state.can_use_stores(limits.tenant());
         let totals = totals.then(|| self.state.totals(limits).ok()).flatten();
         let sum_of = |codes: &[LimitCode]| -> u64 {
             let wanted = totals.iter().flatten().filter(|(of, _)| codes.contains(of));
             wanted.map(|(_, total)| total).sum()
         };
         Meters {
-            connections_peak: sum_of(&[LimitCode::Connections]),
+            // A node without replicas has no totals at its first reading.
+            connections_peak: sum_of(&[LimitCode::Connections]).max(limits.connections()),
             stored_bytes_peak: sum_of(&[LimitCode::SessionBytes, LimitCode::RetainedBytes]),
             ..Meters::default()
         }

@@ -28,7 +28,7 @@ pub(super) const fn placement_state(member: &MemberStatus) -> PlacementState {
     }
 }
 
-/// Since when members are down.
+/// Since when permanent members are down.
 #[derive(Debug, Default)]
 struct DownTimes(HashMap<NodeId, Instant>);
 
@@ -36,7 +36,9 @@ impl DownTimes {
     /// Where replicas may be.
     fn placements(&mut self, members: &[MemberStatus], now: Instant) -> Vec<NodePlacement> {
         let is_down = |member: &&MemberStatus| {
-            member.member.standing != Standing::Removed && !member.is_reachable
+            member.member.standing != Standing::Removed
+                && !member.is_reachable
+                && !member.member.is_ephemeral()
         };
         let down = members.iter().filter(is_down);
         let former = std::mem::take(&mut self.0);
@@ -46,7 +48,8 @@ impl DownTimes {
         // If so many are down, it is more likely that the network is.
         let present = members
             .iter()
-            .filter(|member| placement_state(member) != PlacementState::Removed);
+            .filter(|member| placement_state(member) != PlacementState::Removed)
+            .filter(|member| !member.member.is_ephemeral());
         let are_replaced = self.0.len() * 3 <= present.count();
         // Below this level, some nodes may not know zones, and would compute another layout.
         let has_zones = level_of(members) >= ClusterLevel::ZONES;
@@ -58,6 +61,7 @@ impl DownTimes {
             NodePlacement {
                 node: member.node,
                 zone: info.zone.filter(|_| has_zones),
+                is_ephemeral: info.is_ephemeral,
                 state,
                 is_reachable: member.is_reachable,
                 roles: if is_gone { Vec::new() } else { info.roles },

@@ -46,7 +46,7 @@ pub(super) async fn until_left(
     info!("this node has handed over everything");
 }
 
-fn has_work(serving: &Serving) -> bool {
+pub(super) fn has_work(serving: &Serving) -> bool {
     let metrics = serving.frontend.metrics();
     let connections = metrics.connections.get() + metrics.connections_forwarded.get();
     connections > 0 || serving.engine.voting_slots() != Slots::NONE

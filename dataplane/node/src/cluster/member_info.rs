@@ -46,6 +46,9 @@ pub(super) struct MemberInfo {
     pub(super) roles: Vec<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) zone: Option<Zone>,
+    /// See [`Member::is_ephemeral`].
+    #[serde(rename = "ephemeral", skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_ephemeral: bool,
     pub(super) disk: Disk,
     /// See [`NodePlacement::ready`](tessera_shard::NodePlacement::ready).
     pub(super) ready: Slots,
@@ -134,6 +137,7 @@ pub(super) mod tests {
             level_max: ClusterLevel(u16::MAX),
             roles: Role::ALL.to_vec(),
             zone: Some("z".repeat(63).parse().unwrap()),
+            is_ephemeral: true,
             disk: Disk::NearlyFull,
             ready: Slots::ALL,
             in_use: Slots::ALL,

@@ -55,12 +55,13 @@ impl Members {
         self.0.lock().contains_key(&node)
     }
 
-    /// The members that were not removed, as far as a node has heard.
+    /// The permanent members that were not removed, as far as a node has heard.
     pub(crate) fn present(&self, node: NodeId) -> Vec<NodeId> {
         let lists = self.0.lock();
         let records = lists.get(&node).into_iter().flat_map(|list| &list.records);
-        let present =
-            records.filter(|(_, record)| record.placement.state != PlacementState::Removed);
+        let present = records.filter(|(_, Record { placement, .. })| {
+            placement.state != PlacementState::Removed && !placement.is_ephemeral
+        });
         present.map(|(member, _)| *member).collect()
     }
 
@@ -189,6 +190,7 @@ impl Record {
             changes: 0,
             placement: NodePlacement {
                 roles: node.roles.clone(),
+                is_ephemeral: node.is_ephemeral,
                 ready: Slots::NONE,
                 in_use: Slots::ALL,
                 ..NodePlacement::active(node.id)

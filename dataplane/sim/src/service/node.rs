@@ -286,7 +286,7 @@ impl Node {
         let stores = tokio::select! {
             biased;
             cause = fenced(&engine) => return Err(Refused(cause)),
-            stores = self.open_stores(env, &engine, &link) => stores?,
+            stores = self.open_stores(env, &engine, &link, view.as_ref()) => stores?,
         };
         let (shared, id) = (Arc::clone(env), self.id);
         engine.keep_time(move || shared.members.present(id));
@@ -330,12 +330,18 @@ impl Node {
         env: &Environment,
         engine: &Engine,
         link: &Link,
+        view: Option<&View>,
     ) -> Result<Stores, Refused> {
         if env.plan.is_cluster() {
             self.found(env, engine).await?;
             link.serve(Service::Engine, engine.downgrade());
         }
-        Ok(Stores::open(engine, env.plan.ranges).await?)
+        Ok(
+            match view.filter(|_| env.plan.topology.is_ephemeral(self.id)) {
+                Some(view) => Stores::open_ephemeral(engine, view.layouts()).await?,
+                None => Stores::open(engine, env.plan.ranges).await?,
+            },
+        )
     }
 
     /// The first node makes the key ranges of all stores, once.

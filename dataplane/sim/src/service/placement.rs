@@ -54,6 +54,10 @@ impl View {
         (view, gossip)
     }
 
+    pub(crate) fn layouts(&self) -> watch::Receiver<Arc<Layout>> {
+        self.layouts.clone()
+    }
+
     pub(crate) fn layout(&self) -> Arc<Layout> {
         Arc::clone(&self.layouts.borrow())
     }

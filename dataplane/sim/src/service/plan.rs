@@ -59,6 +59,9 @@ impl Fault {
     ];
 }
 
+/// How many of a thousand clusters have ephemeral nodes, if their level allows it.
+const EPHEMERAL_PER_MILLE: u64 = 400;
+
 /// Two nodes that cannot reach each other, while both reach all others.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PairCut {
@@ -138,6 +141,10 @@ impl Plan {
         }
         // Connections from before the level is raised would not be logged.
         plan.has_event_log = plan.raises_level_after.is_none() && rng.chance(500);
+        if plan.is_cluster() && plan.raises_level_after.is_none() && rng.chance(EPHEMERAL_PER_MILLE)
+        {
+            plan.topology.add_ephemeral(rng);
+        }
         plan
     }
 
@@ -251,6 +258,7 @@ impl Plan {
         };
         self.topology
             .initial()
+            .filter(|node| !node.is_ephemeral)
             .take(most)
             .map(|node| node.id)
             .collect()

@@ -339,6 +339,20 @@ mod tests {
     use crate::service::topology::Size;
 
     #[test]
+    fn ephemeral_nodes_keep_the_contract_through_a_power_failure() {
+        let mut plan = Plan {
+            clients: 4,
+            pause: Duration::from_millis(100),
+            has_event_log: true,
+            ..Plan::of_size(0, Size::new(3, 0, 0))
+        };
+        plan.topology.add_ephemeral(&mut Rng::of_part(0, 0));
+        let ran = run(plan.briefly().without_faults(), false).unwrap();
+        assert_eq!(ran.record.violation, None);
+        assert!(ran.counts.answers_timed > 100, "{:?}", ran.counts);
+    }
+
+    #[test]
     fn a_node_is_replaced_under_load_without_a_loss_or_a_refusal() {
         let plan = Plan {
             clients: 4,

@@ -41,6 +41,9 @@ pub(crate) struct Topology(pub(crate) Vec<NodePlan>);
 pub(crate) struct NodePlan {
     pub(crate) id: NodeId,
     pub(crate) roles: Vec<Role>,
+    /// It has no replicas of inbox and retain. Unlike a real one it keeps its id, so its restarts are also those of a node
+    /// that has lost its lease and goes on.
+    pub(crate) is_ephemeral: bool,
     /// `None`: it is a member from the start.
     pub(crate) joins_after: Option<Duration>,
     /// `None`: it stays.
@@ -69,6 +72,7 @@ impl Topology {
         let node = |id| NodePlan {
             id: NodeId(id),
             roles: Role::ALL.to_vec(),
+            is_ephemeral: false,
             joins_after: None,
             leaves_after: None,
         };
@@ -108,6 +112,27 @@ impl Topology {
                 self.0[at].roles.retain(|kept| *kept != role);
             }
         }
+    }
+
+    /// Adds one or two ephemeral nodes. The first is there from the start, and may leave. The second may join later.
+    pub(crate) fn add_ephemeral(&mut self, rng: &mut Rng) {
+        for is_second in [false, true] {
+            if is_second && rng.chance(400) {
+                return;
+            }
+            let changes_after = rng.chance(250).then(|| rng.millis(1, CHANGES_WITHIN_MS));
+            self.0.push(NodePlan {
+                id: NodeId(self.0.len() as u64 + 1),
+                roles: vec![Role::Devices],
+                is_ephemeral: true,
+                joins_after: changes_after.filter(|_| is_second),
+                leaves_after: changes_after.filter(|_| !is_second),
+            });
+        }
+    }
+
+    pub(crate) fn is_ephemeral(&self, id: NodeId) -> bool {
+        self.0.iter().any(|node| node.id == id && node.is_ephemeral)
     }
 
     /// The members at the start.

@@ -3,7 +3,7 @@
 
 use tessera_sim::{Course, ServiceTally, run_service_seed};
 
-/// One node and three.
+/// One node, three, and three with two ephemeral ones.
 const SEEDS: std::ops::Range<u64> = 7..11;
 /// Fewer: each runs twice, and keeps a line for each event.
 const SEEDS_TWICE: std::ops::Range<u64> = 7..9;
@@ -17,7 +17,7 @@ fn fixed_seeds_keep_the_contract_before_and_after_a_power_failure() {
         tally.add(&outcome);
     }
     assert!(tally.counts.acknowledged > 100, "{tally:?}");
-    assert!(tally.seeds_by_nodes.keys().eq(&[1, 3]), "{tally:?}");
+    assert!(tally.seeds_by_nodes.keys().eq(&[1, 3, 5]), "{tally:?}");
     assert!(tally.counts.answers_timed > 100, "{tally:?}");
     assert!(tally.counts.takeovers > 0, "{tally:?}");
     assert!(tally.counts.logged_events > 0, "{tally:?}");

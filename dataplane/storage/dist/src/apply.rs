@@ -14,11 +14,11 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{
-    DecodeError, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, node_session_key,
+    DecodeError, FORGOTTEN_KEY, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, node_session_key,
     node_session_value, parse_node_session_value, parse_route_value, parse_session_route_key,
     route_key, route_value, session_route_key, session_routes_start,
 };
-use crate::nodes::NodeSessions;
+use crate::nodes::{NodeSessions, forgotten_up_to};
 use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Change, Memory, Tries};
@@ -101,6 +101,23 @@ impl StateMachine for Routes {
     fn committed(&self) {
         self.tries.publish();
         self.nodes.publish();
+    }
+
+    fn forget_node(&self, rows: &mut dyn RowsMut, node: NodeId) -> Result<bool, RowError> {
+        if let Some(NodeSessionRow {
+            number, has_ended, ..
+        }) = node_session(rows, node)?
+        {
+            let (_, has_routes) = ended_routes(rows, node, 0)?;
+            if !has_ended || has_routes {
+                return Ok(false);
+            }
+            let up_to = forgotten_up_to(rows)?.max(number);
+            rows.put_local(&FORGOTTEN_KEY, &up_to.to_be_bytes())?;
+            rows.delete_local(&node_session_key(node))?;
+            self.nodes.note_forgotten(NodeSession { node, number });
+        }
+        fences::forget_node(rows, node).map(|()| true)
     }
 
     fn opened(&self, rows: &dyn Rows) -> Result<(), RowError> {
@@ -205,7 +222,10 @@ impl Routes {
         if last.is_some_and(|row| incarnation < row.incarnation) {
             return Ok(Reply::Refused(Refusal::Superseded));
         }
-        let number = last.map_or(0, |row| row.number);
+        let number = match last {
+            Some(row) => row.number,
+            None => forgotten_up_to(rows)?,
+        };
         let is_open = last.is_some_and(|row| row.incarnation == incarnation && !row.has_ended);
         if is_open && number >= number_min.max(1) {
             return Ok(Reply::Opened { number });

@@ -5,6 +5,7 @@
 //! | route | tenant (16) · `01` · *identity* | `01` · *options*, or `02` · *owner* · *options* |
 //! | node session (local) | `01` · node (8) | `01` · incarnation (8) · number (8), then `01` if it has ended |
 //! | route of a node session (local) | `02` · node (8) · number (8) · tenant (16) · *identity* | `01` |
+//! | largest number of a forgotten node session (local) | `03` | number (8) |
 //!
 //! - *identity* = *levels* · *share* · *receiver*: identifies a route of its tenant.
 //! - *levels* = the filter's levels, then `00`. A level of up to 252 bytes is its length + 1 in one
@@ -34,6 +35,10 @@ const KIND_ROUTE: u8 = 1;
 /// Kinds of local rows: their first byte. A stored number is never used for another kind.
 const LOCAL_NODE_SESSION: u8 = 1;
 const LOCAL_SESSION_ROUTE: u8 = 2;
+const LOCAL_FORGOTTEN: u8 = 3;
+
+/// The key of the largest number that the session of a forgotten node had.
+pub(crate) const FORGOTTEN_KEY: [u8; 1] = [LOCAL_FORGOTTEN];
 
 /// The version of values.
 const VALUE_VERSION: u8 = 1;

@@ -15,17 +15,49 @@ use tessera_store_base::fences::SessionStamp;
 use tessera_tenancy::NodeId;
 
 use crate::keys::{
-    DecodeError, NodeSessionRow, node_sessions, parse_node_session_key, parse_node_session_value,
+    DecodeError, FORGOTTEN_KEY, NodeSessionRow, node_sessions, parse_node_session_key,
+    parse_node_session_value,
 };
 
 /// The node sessions of one shard.
 #[derive(Debug, Default)]
 pub(crate) struct NodeSessions {
     /// Applied, but not visible to readers yet.
-    applied: Mutex<Vec<(NodeId, NodeSessionRow)>>,
-    rows: ArcSwap<BTreeMap<NodeId, NodeSessionRow>>,
+    applied: Mutex<Vec<Change>>,
+    rows: ArcSwap<Sessions>,
     /// Grows with each visible change. All shards of the store share it.
     generation: Arc<AtomicU64>,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Sessions {
+    /// The last session of each node.
+    last: BTreeMap<NodeId, NodeSessionRow>,
+    /// See [`forgotten_up_to`].
+    forgotten_up_to: u64,
+}
+
+#[derive(Debug)]
+enum Change {
+    Set(NodeId, NodeSessionRow),
+    Forget(NodeSession),
+}
+
+/// The largest number that a session of a forgotten node had. The first session of a new node gets a larger one. So the
+/// number of an unknown session says whether it is forgotten, or not applied here yet.
+pub(crate) fn forgotten_up_to(rows: &dyn Rows) -> Result<u64, RowError> {
+    let Some(value) = rows.get_local(&FORGOTTEN_KEY)? else {
+        return Ok(0);
+    };
+    let number = value[..].try_into().map(u64::from_be_bytes);
+    number.map_err(|_length| RowError::undecodable("forgotten node sessions"))
+}
+
+impl Sessions {
+    fn is_forgotten(&self, session: NodeSession) -> bool {
+        (1..=self.forgotten_up_to).contains(&session.number)
+            && !self.last.contains_key(&session.node)
+    }
 }
 
 impl NodeSessions {
@@ -39,7 +71,7 @@ impl NodeSessions {
     /// The sessions that have not ended.
     pub(crate) fn live(&self) -> Vec<NodeSession> {
         let rows = self.rows.load();
-        let live = rows.iter().filter(|(_, row)| !row.has_ended);
+        let live = rows.last.iter().filter(|(_, row)| !row.has_ended);
         live.map(|(node, row)| NodeSession {
             node: *node,
             number: row.number,
@@ -47,32 +79,39 @@ impl NodeSessions {
         .collect()
     }
 
-    /// Every node that ever had a session.
+    /// Every node that has had a session, and is not forgotten.
     pub(crate) fn known(&self) -> Vec<NodeId> {
-        self.rows.load().keys().copied().collect()
+        self.rows.load().last.keys().copied().collect()
     }
 
     /// Whether a session has not ended.
     pub(crate) fn is_live(&self, session: NodeSession) -> bool {
         let rows = self.rows.load();
-        let row = rows.get(&session.node);
+        let row = rows.last.get(&session.node);
         row.is_some_and(|row| row.number == session.number && !row.has_ended)
     }
 
-    /// Whether a session has ended. An unknown session has not: another node may know it already.
+    /// Whether a session has ended. One that is not known yet has not: another node may know it already.
     pub(crate) fn has_ended(&self, session: NodeSession) -> bool {
         let rows = self.rows.load();
-        let row = rows.get(&session.node);
-        row.is_some_and(|row| match row.number.cmp(&session.number) {
+        let Some(row) = rows.last.get(&session.node) else {
+            return rows.is_forgotten(session);
+        };
+        match row.number.cmp(&session.number) {
             Ordering::Less => false,
             Ordering::Equal => row.has_ended,
             Ordering::Greater => true,
-        })
+        }
+    }
+
+    /// Whether the session belongs to a node that has left the cluster long ago.
+    pub(crate) fn is_forgotten(&self, session: NodeSession) -> bool {
+        self.rows.load().is_forgotten(session)
     }
 
     /// The stamp of the node's last session that has ended, with all before it.
     pub(crate) fn last_ended(&self, node: NodeId) -> Option<SessionStamp> {
-        let row = *self.rows.load().get(&node)?;
+        let row = *self.rows.load().last.get(&node)?;
         let number = row.number.saturating_sub(u64::from(!row.has_ended));
         Some(SessionStamp {
             incarnation: row.incarnation,
@@ -82,15 +121,28 @@ impl NodeSessions {
 
     /// Remembers a change until its row is visible.
     pub(crate) fn note(&self, node: NodeId, row: NodeSessionRow) {
-        self.applied.lock().push((node, row));
+        self.applied.lock().push(Change::Set(node, row));
+    }
+
+    /// The same for the last session of a node that is forgotten.
+    pub(crate) fn note_forgotten(&self, last: NodeSession) {
+        self.applied.lock().push(Change::Forget(last));
     }
 
     /// Shows the remembered changes to readers.
     pub(crate) fn publish(&self) {
         let changes = mem::take(&mut *self.applied.lock());
         if !changes.is_empty() {
-            let mut rows = BTreeMap::clone(&self.rows.load());
-            rows.extend(changes);
+            let mut rows = Sessions::clone(&self.rows.load());
+            for change in changes {
+                match change {
+                    Change::Set(node, row) => rows.last.extend([(node, row)]),
+                    Change::Forget(last) => {
+                        rows.last.remove(&last.node);
+                        rows.forgotten_up_to = rows.forgotten_up_to.max(last.number);
+                    }
+                }
+            }
             self.show(rows);
         }
     }
@@ -117,11 +169,14 @@ impl NodeSessions {
         )?;
         end?;
         self.applied.lock().clear();
-        self.show(read);
+        self.show(Sessions {
+            last: read,
+            forgotten_up_to: forgotten_up_to(rows)?,
+        });
         Ok(())
     }
 
-    fn show(&self, rows: BTreeMap<NodeId, NodeSessionRow>) {
+    fn show(&self, rows: Sessions) {
         self.rows.store(Arc::new(rows));
         self.generation.fetch_add(1, atomic::Ordering::AcqRel);
     }

@@ -26,16 +26,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tessera_shard::{ApplyContext, RowError, Rows, RowsMut, Scope, StateMachine};
+use tessera_shard::{ApplyContext, NewNotices, RowError, Rows, RowsMut, Scope, StateMachine};
 use tessera_store_base::{DueTenants, fences};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::command::Command;
-use crate::handoff::QueueChange;
-use crate::keys::is_shared_queue_name;
-use crate::owners::{Owners, Registered, SessionKey};
+use crate::handoff::{QueueChange, QueueName};
+use crate::lookup::Lookup;
+use crate::notice::leave_notices;
+use crate::owners::Owners;
 use crate::reply::Reply;
 use crate::shared_members::SharedMembers;
+use crate::wake::{wake_all, wake_readers};
 
 use change::Change;
 
@@ -60,6 +62,8 @@ pub(crate) struct Machine {
 struct Pending {
     /// How each command has changed queues, in the order of the commands.
     queue_changes: Vec<(TenantId, Vec<QueueChange>)>,
+    /// Clients whose registration has changed.
+    registered: Vec<(TenantId, QueueName)>,
     /// Tenants with sessions that expire, and when the first one does.
     due: BTreeMap<TenantId, u64>,
     /// Tenants with wills that wait, and when the first one is due.
@@ -77,6 +81,8 @@ struct Pending {
 pub(crate) struct Effects {
     /// Queues that grew, or dropped messages.
     pub(crate) queue_changes: Vec<QueueChange>,
+    /// Clients whose registration has changed.
+    pub(crate) registered: Vec<QueueName>,
     /// When the first session ends of those that were set offline, or a large payload can be removed.
     pub(crate) due_ms: Option<u64>,
     /// When the first will is due of those that now wait.
@@ -129,32 +135,8 @@ impl Machine {
             let changes = (tenant, effects.queue_changes);
             self.pending.lock().queue_changes.push(changes);
         }
-    }
-
-    /// Wakes each owner once, in the order in which the queues grew, and then members of shared subscriptions.
-    ///
-    /// Owners are looked up only after the commit. One that registers between a command and its commit does not see
-    /// the new messages in its first fetch, so it must be woken too.
-    fn wake_readers(&self, queue_changes: Vec<(TenantId, Vec<QueueChange>)>) {
-        if queue_changes.is_empty() || self.owners.is_empty() {
-            return;
-        }
-        let commit = self.owners.next_commit();
-        let (mut to_wake, mut shared_queues) = (Vec::new(), BTreeSet::new());
-        for (tenant, changes) in queue_changes {
-            for QueueChange { name, appended } in changes {
-                if is_shared_queue_name(&name) {
-                    shared_queues.insert(SessionKey::of_bytes(tenant, &name));
-                } else {
-                    let note = |registered: &Registered| registered.note_change(commit, appended);
-                    to_wake.extend(self.owners.with(tenant, &name, note).flatten());
-                }
-            }
-        }
-        // Only now, so that each owner writes all of its messages at once.
-        to_wake.iter().for_each(|owner| owner.available());
-        for share in &shared_queues {
-            self.shared_members.notify(share);
+        for client in effects.registered {
+            self.pending.lock().registered.push((tenant, client));
         }
     }
 }
@@ -195,19 +177,35 @@ impl StateMachine for Machine {
         if pending.is_loaded {
             self.full_scan_due.store(true, Ordering::Release);
         }
-        self.wake_readers(pending.queue_changes);
+        if !pending.queue_changes.is_empty() {
+            let changes = pending
+                .queue_changes
+                .into_iter()
+                .flat_map(|(tenant, changes)| {
+                    changes.into_iter().map(move |change| (tenant, change))
+                });
+            wake_readers(&self.owners, &self.shared_members, changes);
+        }
+    }
+
+    fn leave_notices(&self, rows: &dyn Rows, notices: &mut NewNotices) -> Result<(), RowError> {
+        let pending = self.pending.lock();
+        leave_notices(rows, &pending.queue_changes, &pending.registered, notices)
+    }
+
+    fn query(&self, rows: &dyn Rows, tenant: TenantId, query: &[u8]) -> Result<(), RowError> {
+        let lookup = Lookup::decode(query).ok_or(RowError::undecodable("query"))?;
+        lookup.read(rows, tenant)
+    }
+
+    fn forget_node(&self, rows: &mut dyn RowsMut, node: NodeId) -> Result<bool, RowError> {
+        fences::forget_node(rows, node).map(|()| true)
     }
 
     /// Called after a start or a snapshot: many rows changed, and no command told what.
     fn opened(&self, _rows: &dyn Rows) -> Result<(), RowError> {
         self.full_scan_due.store(true, Ordering::Release);
-        for registered in self.owners.all() {
-            if let Some(progress) = registered.progress {
-                progress.close_handoff();
-            }
-            registered.owner.available();
-        }
-        self.shared_members.notify_all();
+        wake_all(&self.owners, &self.shared_members, |_| true);
         Ok(())
     }
 }

@@ -27,7 +27,8 @@
 //! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
 //!   limits.
 //! - `query`, `scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
-//!   in memory.
+//!   in memory. `wake`: tells connections of changed queues.
+//! - `lookup`, `notice`, `directory`, `service/remote.rs`: how a node without a replica reads rows and learns of commits.
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
@@ -103,12 +104,15 @@ mod bounds;
 mod client_lock;
 mod clients;
 mod command;
+mod directory;
 mod error;
 mod event_log;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod handoff;
 mod keys;
+mod lookup;
+mod notice;
 mod owners;
 mod progress;
 mod query;
@@ -122,6 +126,7 @@ mod session;
 mod session_end;
 mod shared_members;
 mod tenant_bounds;
+mod wake;
 mod will;
 
 pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
@@ -139,7 +144,8 @@ pub use queue::{
 };
 pub use registration::{Nodes, Registration};
 pub use service::{
-    Dropped, Inbox, LiveOutcome, PendingDisconnect, QueuePage, RoutesCursor, SessionRoutes,
+    Dropped, FollowedTenant, Inbox, LiveOutcome, PendingDisconnect, QueuePage, RoutesCursor,
+    SessionRoutes,
 };
 pub use session::{
     AttachRequest, Attached, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,

@@ -207,12 +207,13 @@ impl Owners {
         Some(read(&found.registered))
     }
 
-    /// All owners, in the order of their clients.
-    pub(crate) fn all(&self) -> Vec<Registered> {
+    /// All owners of some tenants, in the order of their clients.
+    pub(crate) fn all_of(&self, is_meant: impl Fn(TenantId) -> bool) -> Vec<Registered> {
         let mut all = Vec::new();
         for part in &self.parts {
             let part = part.read();
-            all.extend(part.iter().map(|entry| {
+            let meant = part.iter().filter(|entry| is_meant(entry.tenant));
+            all.extend(meant.map(|entry| {
                 let client = (entry.tenant, Arc::clone(&entry.client));
                 (client, entry.registered.clone())
             }));

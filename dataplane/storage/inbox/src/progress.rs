@@ -8,6 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 use crate::handoff::{Appended, Handoff};
+use crate::rows::ReceivedRow;
 
 /// The progress of one owner.
 #[derive(Debug, Default)]
@@ -22,6 +23,8 @@ pub(crate) struct OwnerProgress {
     commit: AtomicU64,
     acks: Mutex<Acks>,
     commit_ended: Notify,
+    /// The QoS 2 publishes that earlier connections have begun, on a node without a replica. Few sessions have any.
+    earlier_publishes: Option<Box<Mutex<ReceivedRow>>>,
 }
 
 /// ```text
@@ -78,6 +81,18 @@ pub(crate) struct AckCommit<'a> {
 }
 
 impl OwnerProgress {
+    /// For a node without a replica, which cannot look these publishes up when it needs them.
+    pub(crate) fn with_earlier_publishes(publishes: ReceivedRow) -> Self {
+        Self {
+            earlier_publishes: (!publishes.0.is_empty()).then(|| Box::new(Mutex::new(publishes))),
+            ..Self::default()
+        }
+    }
+
+    pub(crate) fn earlier_publishes(&self) -> Option<MutexGuard<'_, ReceivedRow>> {
+        self.earlier_publishes.as_deref().map(Mutex::lock)
+    }
+
     /// The client may have all messages with smaller sequence numbers.
     pub(crate) fn note_sent(&self, below: u64) {
         self.sent_below.fetch_max(below, Ordering::AcqRel);

@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tessera_mqtt::{PacketId, Qos, RetainHandling, SubscriptionId, SubscriptionOptions};
+use tessera_mqtt::{Qos, RetainHandling, SubscriptionId, SubscriptionOptions};
 use tessera_shard::{RowError, Rows};
 use tessera_tenancy::TenantId;
 
@@ -17,12 +17,14 @@ use crate::keys::{
 use crate::queue::{Fetched, QueueUse, Queued};
 use crate::registration::RegistrationRow;
 use crate::rows::{
-    Mark, PublishState, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
+    Mark, ReceivedRow, SessionRow, Stage, SubscriptionRow, TenantRow, body_in_block,
 };
 use crate::session::{StoredSubscription, SubscriptionState, TenantFigures};
 
 /// Messages that one fetch reads, whether it returns them or not.
 const FETCH_READS_MAX: u64 = 4_096;
+/// Bytes of the blocks that one fetch reads. They also have expired messages, and those of other queues.
+const FETCH_BLOCK_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// The stored session of a client.
 pub(crate) fn session(
@@ -109,22 +111,6 @@ pub(crate) fn subscriptions(
     })
 }
 
-/// Packet identifiers of QoS 2 messages from the client that every receiver has.
-pub(crate) fn received_qos2(
-    rows: &dyn Rows,
-    tenant: TenantId,
-    of: SessionPrefix<'_>,
-) -> Result<Vec<PacketId>, RowError> {
-    let row = received(rows, tenant, of)?;
-    let done = row
-        .0
-        .iter()
-        .filter(|received| received.state == PublishState::Delivered);
-    Ok(done
-        .filter_map(|received| PacketId::new(received.id))
-        .collect())
-}
-
 /// The QoS 2 messages from the client that have a number, and wait for their PUBREL.
 pub(crate) fn received(
     rows: &dyn Rows,
@@ -159,7 +145,7 @@ pub(crate) fn marks(
 }
 
 /// How much one fetch returns.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FetchBounds {
     pub(crate) messages_max: usize,
     /// Bytes of message bodies. The first message is returned whatever its size.
@@ -190,6 +176,7 @@ pub(crate) fn fetch(
         sent_below: session.sent_below,
         bytes: 0,
         blocks: BTreeMap::new(),
+        block_bytes: 0,
         fetched: Fetched {
             next: from.max(start.min(session.next)),
             queue_use: QueueUse {
@@ -261,6 +248,7 @@ struct Fetch<'a> {
     sent_below: u64,
     bytes: usize,
     blocks: BTreeMap<BlockId, Bytes>,
+    block_bytes: usize,
     fetched: Fetched,
 }
 
@@ -305,6 +293,7 @@ impl Fetch<'_> {
     fn has_room(&self, reference: &Reference) -> bool {
         let len = usize::try_from(reference.len).unwrap_or(usize::MAX);
         self.fetched.to_load.is_none()
+            && self.block_bytes < FETCH_BLOCK_BYTES_MAX
             && self.fetched.messages.len() < self.bounds.messages_max
             && (self.fetched.messages.is_empty()
                 || self.bytes.saturating_add(len) <= self.bounds.bytes_max)
@@ -354,6 +343,7 @@ impl Fetch<'_> {
             return Ok(bytes.clone());
         }
         let bytes = decoded(self.rows.get(&Row::Block(block).key(self.tenant))?, "block")?;
+        self.block_bytes += bytes.len();
         self.blocks.insert(block, bytes.clone());
         Ok(bytes)
     }

@@ -1,5 +1,6 @@
 //! Values of rows. Each starts with [`FORM`]. Newer forms are refused.
 
+use tessera_mqtt::PacketId;
 use tessera_store_base::{Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
@@ -376,6 +377,14 @@ impl PublishState {
 pub(crate) struct ReceivedRow(pub(crate) Vec<ReceivedId>);
 
 impl ReceivedRow {
+    /// The packet identifiers of the messages that every receiver has.
+    pub(crate) fn delivered(&self) -> Vec<PacketId> {
+        let all = self.0.iter();
+        let done = all.filter(|received| received.state == PublishState::Delivered);
+        done.filter_map(|received| PacketId::new(received.id))
+            .collect()
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut row = Writer::with_capacity(8 + 6 * self.0.len());
         row.u8(FORM).count(self.0.len());

@@ -14,6 +14,7 @@ mod handover;
 mod insert;
 mod owner;
 mod qos2_publishes;
+mod remote;
 mod share;
 mod subscriptions;
 mod takeover;
@@ -23,26 +24,29 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
 use tessera_shard::{
-    ChangeError, DiskState, Engine, OpenError, Proposal, ProposeError, ReadError, RowError, Rows,
-    Shard, ShardId, ShardStatus, Store, StoreKind,
+    ChangeError, DiskState, Engine, Freshness, OpenError, Proposal, ProposeError, Query, ReadError,
+    RowError, Rows, Shard, ShardId, ShardStatus, Slots, Store, StoreKind,
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
-use tessera_store_base::{DueTenants, NodeSession, SessionIncarnation};
+use tessera_store_base::{DueTenants, NodeSession, RecentRows, SessionIncarnation};
 use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 
 use crate::apply::Machine;
 use crate::client_lock::ClientLocks;
 use crate::command::{Command, PUT_PART_PREFIX};
+use crate::keys::Row;
 use crate::owners::{Owners, SessionKey};
 use crate::query;
 use crate::registration::{Nodes, Registration};
 use crate::reply::Reply;
+use crate::rows::SessionRow;
 use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
 use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
@@ -53,6 +57,11 @@ pub use backup::{RoutesCursor, SessionRoutes};
 pub use browse::{Dropped, QueuePage};
 pub use event_log::PendingDisconnect;
 use expire::Round;
+pub use remote::FollowedTenant;
+use remote::FollowedTenants;
+
+/// How old the figures of a tenant may be on a node without a replica.
+const FIGURES_AGE_MAX: Duration = Duration::from_secs(1);
 
 /// What happened to a message that is not queued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,6 +83,8 @@ pub struct Inbox {
 struct Inner {
     store: Store<Machine>,
     fences: Fences,
+    recent: RecentRows<Machine>,
+    followed: Arc<FollowedTenants>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
     owners: Arc<Owners>,
@@ -138,6 +149,8 @@ impl Inbox {
         let inner = Inner {
             payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
             fences: Fences::new(store.clone()),
+            recent: RecentRows::new(store.clone()),
+            followed: memory.followed,
             store,
             bounds_of: OnceLock::new(),
             owners: memory.owners,
@@ -165,6 +178,11 @@ impl Inbox {
     /// Whether this node has a replica of the tenant's sessions.
     pub fn has(&self, tenant: TenantId) -> bool {
         self.inner.store.has(tenant)
+    }
+
+    /// See [`Store::ready_slots`].
+    pub fn ready_slots(&self) -> Slots {
+        self.inner.store.ready_slots()
     }
 
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
@@ -203,8 +221,8 @@ impl Inbox {
         shard.split(tenant.as_bytes()).await
     }
 
-    /// The node that has the connection of a client, as far as this node has applied the log.
-    /// `None`: the client is not connected, or there is only one node.
+    /// The node that has the connection of a client, as far as this node knows. The tenant must be
+    /// [followed](Self::follow). `None`: the client is not connected, or there is only one node.
     pub fn owner_node(
         &self,
         tenant: TenantId,
@@ -214,6 +232,9 @@ impl Inbox {
             return Ok(None);
         }
         let client = client.as_bytes();
+        if self.is_remote() {
+            return Ok(self.inner.followed.owner_node(tenant, client));
+        }
         let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
         Ok(row.map(|row| row.owner))
     }
@@ -223,14 +244,22 @@ impl Inbox {
         self.inner.nodes.is_none() || shard.status().is_leader
     }
 
-    /// How full the disk of this node is.
+    /// See [`Store::disk_state`].
     pub fn disk_state(&self) -> watch::Receiver<DiskState> {
         self.inner.store.disk_state()
     }
 
-    /// What the tenant has in this store, as far as this node has applied the log.
+    /// What the tenant has in this store, as far as this node knows. Without a replica, they are [recent](RecentRows).
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
-        self.read(tenant, |rows| query::figures(rows, tenant))
+        let row = (|| Row::Tenant.key(tenant), FIGURES_AGE_MAX);
+        let read = |rows: &dyn Rows| query::figures(rows, tenant);
+        self.inner.recent.read(tenant, row, read)
+    }
+
+    /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
+    pub async fn refresh_figures(&self, tenant: TenantId) {
+        let key = Row::Tenant.key(tenant);
+        self.inner.recent.refresh(tenant, key).await;
     }
 
     /// Delivers a QoS 0 message to a connected client with a persistent session. It does no I/O.
@@ -284,7 +313,41 @@ impl Inbox {
         self.inner.store.submit(tenant, Vec::new(), command.into())
     }
 
-    /// Reads rows of a tenant's shard.
+    /// Reads rows of a tenant, on any node. They show at least what this node has seen. See [`Store::query`].
+    fn query<'a, R: 'a>(
+        &'a self,
+        tenant: TenantId,
+        query: impl FnOnce() -> Query + 'a,
+        read: impl FnOnce(&dyn Rows) -> Result<R, RowError> + 'a,
+    ) -> impl Future<Output = Result<R, ReadError>> + 'a {
+        self.inner.store.query(tenant, Freshness::Seen, query, read)
+    }
+
+    /// The row of a session or a shared queue, on any node.
+    async fn session_row(
+        &self,
+        tenant: TenantId,
+        client: &[u8],
+        freshness: Freshness,
+    ) -> Result<Option<SessionRow>, ReadError> {
+        let query = || Query::key(Row::Session { client }.key(tenant));
+        let read = |rows: &dyn Rows| query::session(rows, tenant, client);
+        self.inner.store.query(tenant, freshness, query, read).await
+    }
+
+    /// The same for a caller that cannot wait. See [`RecentRows::read`].
+    fn recent_session_row(
+        &self,
+        tenant: TenantId,
+        client: &[u8],
+        age_max: Duration,
+    ) -> Result<Option<SessionRow>, ReadError> {
+        let row = (|| Row::Session { client }.key(tenant), age_max);
+        let read = |rows: &dyn Rows| query::session(rows, tenant, client);
+        self.inner.recent.read(tenant, row, read)
+    }
+
+    /// Reads rows of a tenant from this node's replica.
     fn read<R>(
         &self,
         tenant: TenantId,
@@ -312,10 +375,11 @@ struct Memory {
     ended: Arc<DueTenants>,
     logs_due: Arc<DueTenants>,
     full_scan_due: Arc<AtomicBool>,
+    followed: Arc<FollowedTenants>,
 }
 
 impl Memory {
-    fn maker(&self) -> impl Fn(ShardId) -> Machine + Send + Sync + 'static {
+    fn maker(&self) -> impl Fn(ShardId) -> Machine + Send + Sync + use<> {
         let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
         let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);

@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tessera_shard::{ApplyContext, RowError, RowsMut, Scope, StateMachine};
+use tessera_shard::{ApplyContext, RowError, Rows, RowsMut, Scope, StateMachine};
 use tessera_store_base::fences;
 use tessera_store_base::payloads::{PayloadRef, PayloadRows};
 use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span, transit_ms};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
 use crate::command::{Command, Reply};
@@ -19,6 +19,7 @@ use crate::keys::{Row, due_until, everything_but_figures};
 use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
 use crate::path::is_path;
 use crate::publisher::{Origin, PublisherRow};
+use crate::search::PageQuery;
 
 /// Rows that one expire command handles. Each touches three rows, so the command stays below 1,000.
 const EXPIRED_MAX: usize = 300;
@@ -65,6 +66,15 @@ impl StateMachine for Machine {
             *first = due_ms.min(*first);
         }
         Ok(reply.encode())
+    }
+
+    fn query(&self, rows: &dyn Rows, tenant: TenantId, query: &[u8]) -> Result<(), RowError> {
+        let query = PageQuery::decode(query).ok_or(RowError::undecodable("query"))?;
+        query.run(rows, tenant).map(drop)
+    }
+
+    fn forget_node(&self, rows: &mut dyn RowsMut, node: NodeId) -> Result<bool, RowError> {
+        fences::forget_node(rows, node).map(|()| true)
     }
 
     fn committed(&self) {

@@ -10,11 +10,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
+use tessera_shard::RowError;
 use tessera_store_base::payloads::PayloadRef;
 use tessera_store_base::{Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
 use crate::message::RetainedMessage;
+
+/// The error for a stored message that cannot be decoded.
+pub(crate) const DAMAGED: RowError = RowError::undecodable("retained message");
 
 const FORM: u8 = 1;
 

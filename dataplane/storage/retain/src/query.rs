@@ -66,5 +66,3 @@ pub(crate) fn full_scan(rows: &dyn Rows, from: [u8; 16]) -> Result<Scanned, RowE
 }
 
 const BREAK: ControlFlow<()> = ControlFlow::Break(());
-
-pub(crate) const DAMAGED: RowError = RowError::undecodable("retained message");

@@ -5,13 +5,13 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use tessera_mqtt::TopicFilter;
 use tessera_shard::{RowError, Rows, StepBudget};
+use tessera_store_base::{Reader, Writer};
 use tessera_tenancy::TenantId;
 
-use crate::body::{decode_value, large_payload_in};
+use crate::body::{DAMAGED, decode_value, large_payload_in};
 use crate::keys::{MESSAGE_PREFIX_LEN, Row, messages_end};
 use crate::message::{MatchCursor, Matches};
 use crate::path::topic_of;
-use crate::query::DAMAGED;
 use crate::seek::{Step, Walk};
 
 /// After so many rows, a page with any message is returned: few messages match, and the client
@@ -23,6 +23,63 @@ const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Rows that a scan skips before it seeks instead. A seek costs about as much.
 const SKIPS_MAX: usize = 8;
+
+/// Bytes of the rows that one [`PageQuery`] reads, whether they match or not. The first row is read whatever its size.
+const QUERY_BYTES_MAX: usize = 1024 * 1024;
+
+/// The search for one page in a single step, which reads the same rows on every node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PageQuery {
+    pub(crate) filter: TopicFilter,
+    pub(crate) after: Option<MatchCursor>,
+    pub(crate) limit: usize,
+    pub(crate) now_ms: u64,
+}
+
+impl PageQuery {
+    const KIND: u8 = 1;
+
+    /// `kind | limit | now | filter | 1 and the cursor, or 0`
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut out = Writer::with_capacity(32);
+        out.u8(Self::KIND)
+            .varint(self.limit as u64)
+            .u64(self.now_ms);
+        out.blob(self.filter.as_bytes()).flag(self.after.is_some());
+        if let Some(MatchCursor(path)) = &self.after {
+            out.blob(path);
+        }
+        out.finish().into()
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes.strip_prefix(&[Self::KIND])?);
+        let query = Self {
+            limit: reader.varint()?.try_into().ok()?,
+            now_ms: reader.u64()?,
+            filter: TopicFilter::try_from(str::from_utf8(reader.blob()?).ok()?).ok()?,
+            after: match reader.flag()? {
+                true => Some(MatchCursor(reader.blob()?.to_vec())),
+                false => None,
+            },
+        };
+        reader.end(query)
+    }
+
+    /// The page may be empty and yet not the last.
+    pub(crate) fn run(&self, rows: &dyn Rows, tenant: TenantId) -> Result<Matches, RowError> {
+        let after = self.after.clone();
+        let mut search = Search::new(tenant, &self.filter, after, self.limit, self.now_ms);
+        search.page.bytes_to_read = QUERY_BYTES_MAX;
+        Ok(match search.step(rows, &mut StepBudget::untimed())? {
+            ControlFlow::Break(page) => page,
+            ControlFlow::Continue(()) => Matches {
+                next: Some(MatchCursor(search.from)),
+                ..search.page.found
+            },
+        })
+    }
+}
 
 /// The search for one page.
 pub(crate) struct Search {
@@ -38,6 +95,8 @@ struct Page {
     now_ms: u64,
     bytes: usize,
     looks: usize,
+    /// The step ends when rows with so many bytes were read.
+    bytes_to_read: usize,
     /// Whether the page also ends after [`PAGE_ROWS_MAX`] rows if it has no message.
     may_be_empty: bool,
     found: Matches,
@@ -74,6 +133,7 @@ impl Search {
                 now_ms,
                 bytes: 0,
                 looks: 0,
+                bytes_to_read: usize::MAX,
                 may_be_empty: false,
                 found: Matches::default(),
             },
@@ -119,7 +179,7 @@ impl Search {
             let path = &key[MESSAGE_PREFIX_LEN..];
             let is_behind = path < &from[..];
             page.found.rows_read += 1;
-            let end = if !budget.take_row() {
+            let end = if page.bytes_to_read == 0 || !budget.take_row() {
                 Some(Scan::Pauses)
             } else if is_behind {
                 skipped += 1;
@@ -128,6 +188,7 @@ impl Search {
                 skipped = 0;
                 page.look(walk, path, value, from)
             };
+            page.bytes_to_read = page.bytes_to_read.saturating_sub(key.len() + value.len());
             let Some(end) = end else {
                 return ControlFlow::Continue(());
             };

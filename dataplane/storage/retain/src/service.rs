@@ -8,30 +8,36 @@ mod levels;
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
-use tessera_mqtt::TopicFilter;
+use tessera_mqtt::{TopicFilter, TopicName};
 use tessera_shard::{
-    ChangeError, Engine, OpenError, ReadError, Rows, Shard, ShardId, ShardStatus, StepBudget,
-    Store, StoreKind,
+    ChangeError, Engine, Freshness, Layout, OpenError, Query, ReadError, Rows, Shard, ShardId,
+    ShardStatus, Slots, StepBudget, Store, StoreKind,
 };
 use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::payloads::{Payloads, Upload};
-use tessera_store_base::{DueTenants, ExpiryRound};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_store_base::{DueTenants, ExpiryRound, RecentRows};
+use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
+use tokio::sync::watch;
 
 use crate::apply::Machine;
-use crate::body::{encode_body, encode_large_body};
+use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body};
 use crate::command::{Command, PUT_PART_PREFIX, Reply};
 use crate::error::PutError;
+use crate::keys::Row;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
 use crate::path::path_of;
 use crate::publisher::Origin;
 use crate::query;
-use crate::search::Search;
+use crate::search::{PageQuery, Search};
 
 pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
 pub use browse::{BrowseRequest, BrowsedPage};
 pub use levels::LevelPage;
+
+/// How old the figures of a tenant may be on a node without a replica.
+const FIGURES_AGE_MAX: Duration = Duration::from_secs(1);
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;
@@ -41,6 +47,7 @@ type Round = ExpiryRound<[u8; 16]>;
 pub struct Retain {
     store: Store<Machine>,
     fences: Fences,
+    recent: RecentRows<Machine>,
     payloads: Arc<Payloads<Machine>>,
     due: Arc<DueTenants>,
     round: Arc<tokio::sync::Mutex<Round>>,
@@ -55,15 +62,35 @@ impl Retain {
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, OpenError> {
         let due = Arc::new(DueTenants::default());
         let store = engine.open_or_join_store(StoreKind::Retain, ranges, maker(&due));
-        let store = store.await?;
-        Ok(Self {
+        Ok(Self::new(engine, store.await?, due))
+    }
+
+    /// Opens the store on a node that never has a replica of it. Such a node can put and match messages. Browsing, backups
+    /// and background work are left to the others.
+    pub async fn open_remote(
+        engine: &Engine,
+        layout: watch::Receiver<Arc<Layout>>,
+    ) -> Result<Self, OpenError> {
+        let due = Arc::new(DueTenants::default());
+        let store = engine.open_remote_store(StoreKind::Retain, maker(&due), layout, None);
+        Ok(Self::new(engine, store.await?, due))
+    }
+
+    fn new(engine: &Engine, store: Store<Machine>, due: Arc<DueTenants>) -> Self {
+        Self {
             payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
             fences: Fences::new(store.clone()),
+            recent: RecentRows::new(store.clone()),
             store,
             due,
             round: Arc::new(tokio::sync::Mutex::new(Round::with_scan())),
             is_alone: engine.transport().is_none(),
-        })
+        }
+    }
+
+    /// See [`Store::ready_slots`].
+    pub fn ready_slots(&self) -> Slots {
+        self.store.ready_slots()
     }
 
     /// Whether this node has a replica of the tenant's retained messages.
@@ -92,13 +119,9 @@ impl Retain {
         self.shard(tenant).split(tenant.as_bytes()).await
     }
 
-    /// Returns when this node has applied everything that was committed for the tenant before the
-    /// call. At once if the node is alone: then it has applied what is committed.
+    /// Returns when this node's reads show everything that was committed for the tenant before the call.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<(), ReadError> {
-        if self.is_alone {
-            return Ok(());
-        }
-        self.store.catch_up(tenant).await.map(drop)
+        self.store.until_current(tenant).await
     }
 
     /// Sets the message of a topic, or clears the topic if the payload is empty. Messages keep the
@@ -237,9 +260,13 @@ impl Retain {
         now_ms: u64,
     ) -> Result<Matches, ReadError> {
         loop {
-            let mut search = Search::new(tenant, filter, after.clone(), limit, now_ms);
-            let step = move |rows: &dyn Rows, budget: &mut StepBudget| search.step(rows, budget);
-            let mut page = self.store.walk(tenant, step).await?;
+            let query = PageQuery {
+                filter: filter.clone(),
+                after: after.clone(),
+                limit,
+                now_ms,
+            };
+            let mut page = self.search(tenant, query).await?;
             let (Some(payload), Some(last)) = (page.unloaded.take(), page.messages.last_mut())
             else {
                 return Ok(page);
@@ -252,7 +279,44 @@ impl Retain {
         }
     }
 
-    /// The same page, if one step is enough to find it and it has no large message; otherwise `None`. It runs on the caller's
+    async fn search(&self, tenant: TenantId, query: PageQuery) -> Result<Matches, ReadError> {
+        if self.store.is_remote() {
+            let encoded = Query::OfStore(query.encode());
+            let rows = self.store.extract(tenant, Freshness::Seen, encoded).await?;
+            return Ok(query.run(&rows, tenant)?);
+        }
+        let mut search = Search::new(
+            tenant,
+            &query.filter,
+            query.after,
+            query.limit,
+            query.now_ms,
+        );
+        let step = move |rows: &dyn Rows, budget: &mut StepBudget| search.step(rows, budget);
+        self.store.walk(tenant, step).await
+    }
+
+    /// Who has published the message of a topic. `None`: it has none.
+    pub async fn writer_of(
+        &self,
+        tenant: TenantId,
+        topic: &TopicName,
+        now_ms: u64,
+    ) -> Result<Option<PrincipalId>, ReadError> {
+        let path = path_of(topic);
+        let key = Row::Message { path: &path }.key(tenant);
+        let read = |rows: &dyn Rows| {
+            let Some(value) = rows.get(&key)? else {
+                return Ok(None);
+            };
+            let message = decode_value(topic.clone(), &value, now_ms).ok_or(DAMAGED)?;
+            Ok(message.map(|message| message.writer))
+        };
+        let query = || Query::key(key.clone());
+        self.store.query(tenant, Freshness::Seen, query, read).await
+    }
+
+    /// The same page as [`matching`](Self::matching), if one step is enough to find it and it has no large message; otherwise `None`. It runs on the caller's
     /// thread.
     pub fn matching_at_once(
         &self,
@@ -267,9 +331,16 @@ impl Retain {
         Ok(step.break_value().filter(|page| page.unloaded.is_none()))
     }
 
-    /// What the tenant has in this store, as far as this node has applied the log.
+    /// What the tenant has in this store, as far as this node knows. Without a replica, they are [recent](RecentRows).
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
-        self.shard(tenant).read(|rows| query::figures(rows, tenant))
+        let row = (|| Row::Figures.key(tenant), FIGURES_AGE_MAX);
+        self.recent
+            .read(tenant, row, |rows| query::figures(rows, tenant))
+    }
+
+    /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
+    pub async fn refresh_figures(&self, tenant: TenantId) {
+        self.recent.refresh(tenant, Row::Figures.key(tenant)).await;
     }
 
     /// All keys of a tenant are in one shard: shards are split between tenants.

@@ -85,7 +85,35 @@ pub(crate) struct OutcomeRow {
     pub(crate) value: Vec<u8>,
 }
 
+/// The command with which a group forgets a node that has left the cluster. Its scope is the group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct ForgetNode(pub(crate) NodeId);
+
+impl ForgetNode {
+    /// No command of a store begins like this.
+    const PREFIX: &[u8] = b"\xfdforget";
+
+    pub(crate) fn encode(self) -> Bytes {
+        [Self::PREFIX, &self.0.0.to_be_bytes()].concat().into()
+    }
+
+    pub(crate) fn decode(command: &[u8]) -> Option<Self> {
+        let node = command.strip_prefix(Self::PREFIX)?.try_into().ok()?;
+        Some(Self(NodeId(u64::from_be_bytes(node))))
+    }
+}
+
 impl Proposers {
+    pub(crate) fn nodes(&self) -> Vec<NodeId> {
+        self.0.keys().copied().collect()
+    }
+
+    /// Forgets all batches of a node. The caller must delete the rows with the returned keys.
+    pub(crate) fn forget(&mut self, node: NodeId) -> impl Iterator<Item = [u8; 9]> + use<> {
+        self.0.remove(&node);
+        (0..ANSWERS_KEPT).map(move |number| key_of(node, number))
+    }
+
     /// Decides whether a batch is applied now.
     pub(crate) fn check(&self, batch: &BatchHeader) -> BatchCheck {
         let life = ProposerLife::of(batch.proposer);
@@ -203,11 +231,16 @@ fn check_number(known: Option<&Proposer>, number: u64) -> BatchCheck {
     BatchCheck::Repeat(kept.map_or(PastOutcome::Forgotten, |kept| kept.outcome.clone()))
 }
 
+fn key_of(node: NodeId, number: u64) -> [u8; 9] {
+    let mut key = [0; 9];
+    key[..8].copy_from_slice(&node.0.to_be_bytes());
+    key[8] = u8::try_from(number % ANSWERS_KEPT).unwrap_or(0);
+    key
+}
+
 /// `incarnation u64 | number u64 | outcome u8 | generation u64 | (count u32 | (len u32 | bytes)…)?`
 fn encode(batch: &BatchHeader, outcome: &PastOutcome) -> OutcomeRow {
-    let mut key = [0; 9];
-    key[..8].copy_from_slice(&batch.proposer.node.0.to_be_bytes());
-    key[8] = u8::try_from(batch.number % ANSWERS_KEPT).unwrap_or(0);
+    let key = key_of(batch.proposer.node, batch.number);
     let mut value = Vec::with_capacity(32);
     value.extend_from_slice(&batch.proposer.incarnation.0.to_le_bytes());
     value.extend_from_slice(&batch.number.to_le_bytes());

@@ -17,15 +17,18 @@ use crate::error::{ChangeError, OpenError};
 use crate::fence::{Fence, FenceCause};
 use crate::figures::{Figures, StoreFigures};
 use crate::folder::Folder;
+use crate::layout::Layout;
 use crate::level::KnownLevel;
 use crate::link::NodeLink;
 use crate::local::{LocalStore, LocalStoreError};
 use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
+use crate::notices::Watcher;
 use crate::open_engine::{OpenEngine, keep_measuring};
 use crate::options::EngineOptions;
-use crate::placement::{Layout, hand_over_all, keep_placed};
+use crate::placement::{hand_over_all, keep_placed};
 use crate::range::{ShardId, StoreKind};
+use crate::remote::RemoteStore;
 use crate::replica::ReplicaSetup;
 use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
@@ -134,7 +137,7 @@ impl Engine {
             let alone = [self.0.setup.options.node];
             self.0.make_ranges(kind, initial_ranges, &alone).await?;
         }
-        let (open, store) = self.open_recorded(kind, make).await?;
+        let (open, store) = self.open_recorded(kind, make, None).await?;
         // In parallel, so that they share fsyncs.
         let replicas = open.replicas().all();
         try_join_all(replicas.iter().map(|replica| replica.lead_if_alone())).await?;
@@ -170,7 +173,7 @@ impl Engine {
     ) -> Result<Store<M>, OpenError> {
         let _opening = self.0.opening.lock().await;
         self.0.check_open(kind)?;
-        Ok(self.open_recorded(kind, make).await?.1)
+        Ok(self.open_recorded(kind, make, None).await?.1)
     }
 
     /// Opens a store of a node that serves: [`open_store`](Self::open_store) if it is alone,
@@ -187,10 +190,30 @@ impl Engine {
         }
     }
 
+    /// Opens a store of which this node never has a replica. It finds the ranges on the other nodes of the `layout`.
+    /// Commands are submitted as usual, rows are read with [`Store::query`], and the `watcher` gets the notices. Only
+    /// for stores that keep all rows of a tenant in one shard.
+    pub async fn open_remote_store<M: StateMachine>(
+        &self,
+        kind: StoreKind,
+        make: impl Fn(ShardId) -> M + Send + Sync + 'static,
+        layout: watch::Receiver<Arc<Layout>>,
+        watcher: Option<Arc<dyn Watcher>>,
+    ) -> Result<Store<M>, OpenError> {
+        let _opening = self.0.opening.lock().await;
+        self.0.check_open(kind)?;
+        if !recorded(&self.0.setup, kind)?.is_empty() {
+            return Err(OpenError::HasRanges { kind });
+        }
+        let remote = RemoteStore::open(self.0.setup.clone(), kind, layout, watcher);
+        Ok(self.open_recorded(kind, make, Some(remote)).await?.1)
+    }
+
     async fn open_recorded<M: StateMachine>(
         &self,
         kind: StoreKind,
         make: impl Fn(ShardId) -> M + Send + Sync + 'static,
+        remote: Option<Arc<RemoteStore>>,
     ) -> Result<(Arc<OpenStore>, Store<M>), OpenError> {
         if !self.0.is_measured.swap(true, Ordering::AcqRel) {
             self.0.measure().await;
@@ -200,7 +223,7 @@ impl Engine {
         let records = recorded(&self.0.setup, kind)?;
         let machines = Machines::new();
         let make = machines.maker(make);
-        let open = OpenStore::open(self.0.setup.clone(), kind, records, make).await?;
+        let open = OpenStore::open(self.0.setup.clone(), kind, records, make, remote).await?;
         let store = Store::new(Arc::clone(&self.0), Arc::clone(open.replicas()), machines);
         let is_shut_down = {
             let mut stores = self.0.stores.lock();

@@ -128,6 +128,9 @@ pub enum ReadError {
         /// The current leader, as far as this node knows.
         leader: Option<NodeId>,
     },
+    /// This node keeps no replica of the store. Use [`Store::query`](crate::Store::query).
+    #[error("this node keeps no replica of the store")]
+    NoReplica,
     /// The storage failed and the node is fenced.
     #[error("the node is fenced after a storage failure")]
     Fenced,

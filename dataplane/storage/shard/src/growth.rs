@@ -66,9 +66,10 @@ impl Replica {
         tracing::warn!(shard = %self.shard(), %error, "the size of a range could not be measured");
         match error {
             ReadError::Fenced | ReadError::Closed => self.stopped_change_error(),
-            ReadError::Installing | ReadError::NotLeader { .. } | ReadError::Rows(_) => {
-                ChangeError::Unavailable
-            }
+            ReadError::Installing
+            | ReadError::NotLeader { .. }
+            | ReadError::NoReplica
+            | ReadError::Rows(_) => ChangeError::Unavailable,
         }
     }
 

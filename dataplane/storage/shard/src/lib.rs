@@ -23,7 +23,9 @@
 //!   tasks.
 //! - `members`, `split`, `growth`, `snapshot`: changing the members of a group; splitting a range;
 //!   finding ranges that are too large; sending snapshots to replicas that are far behind.
-//! - [`Engine::keep_placed`], `placement`: which nodes have replicas, vote and lead.
+//! - [`Engine::keep_placed`], `layout`, `placement`: which nodes have replicas, vote and lead.
+//! - [`Engine::open_remote_store`], `remote`, `remote_range`: using a store without a replica. [`Query`], [`Extract`]: how
+//!   such a node reads rows. [`Watcher`], `notices`: how it learns of commits.
 //! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
 //!   each other, the format of the messages, both ends, and a transport for engines in one process.
 //! - `raft_formats`: the formats in which Raft's values are sent and stored. [`Lag`]: whether a replica
@@ -125,6 +127,7 @@ mod digest;
 mod disk;
 mod engine;
 mod error;
+mod extract;
 mod fair;
 mod fence;
 mod figures;
@@ -135,6 +138,7 @@ pub mod fuzzing;
 mod growth;
 mod identity;
 mod lag;
+mod layout;
 mod level;
 mod link;
 mod local;
@@ -143,6 +147,7 @@ mod log;
 mod machine;
 mod measure;
 mod members;
+mod notices;
 mod open_engine;
 mod options;
 mod peer;
@@ -155,6 +160,8 @@ mod raft_formats;
 mod raft_types;
 mod range;
 mod recover;
+mod remote;
+mod remote_range;
 mod replica;
 mod replicas;
 mod rerouting;
@@ -182,21 +189,23 @@ pub use digest::StateDigest;
 pub use disk::{Disk, DiskFile};
 pub use engine::{Engine, WeakEngine};
 pub use error::{ChangeError, OpenError, ProposeError, ReadError, RowError};
+pub use extract::{Extract, Freshness, Query};
 pub use fence::FenceCause;
 pub use figures::StoreFigures;
 pub use frozen::Frozen;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
 pub use lag::{CAUGHT_UP_WITHIN, Lag};
+pub use layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
 pub use level::KnownLevel;
 pub use local::{LocalStore, LocalStoreError};
 pub use local_network::{Faults, LocalNetwork};
 pub use log::{LogChecksum, LogPosition};
 pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit};
 pub use members::Members;
+pub use notices::{NewNotices, Watcher};
 pub use options::{
     COMMAND_BYTES_MAX, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming, VALUE_BYTES_MAX,
 };
-pub use placement::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
 pub use proposal::Proposal;
 pub use range::{ShardId, StoreKind};
 pub use recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};

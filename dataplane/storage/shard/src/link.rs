@@ -42,7 +42,7 @@ pub(crate) enum CallError {
 }
 
 impl NodeLink {
-    async fn call<T: DeserializeOwned>(
+    pub(crate) async fn call<T: DeserializeOwned>(
         &self,
         to: NodeId,
         envelope: &Envelope,

@@ -3,9 +3,10 @@
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::error::RowError;
+use crate::notices::NewNotices;
 use crate::range::ShardId;
 
 /// Length of the tenant id at the beginning of every key.
@@ -58,6 +59,27 @@ pub trait StateMachine: Send + Sync + 'static {
     /// kept in memory, and notify waiting tasks. Runs on the applying thread before the proposals
     /// are answered, so it must be short.
     fn committed(&self) {}
+
+    /// Called directly before [`committed`](Self::committed), if nodes without a replica [watch](crate::Watcher) the store.
+    /// Tell them what the same commands have changed. `rows` show these commands.
+    fn leave_notices(&self, rows: &dyn Rows, notices: &mut NewNotices) -> Result<(), RowError> {
+        let _ = (rows, notices);
+        Ok(())
+    }
+
+    /// Reads the rows that a [`Query::OfStore`](crate::Query::OfStore) names, a bounded number. They are sent to the node that
+    /// asks. Which ones are read may depend only on the query and on the rows.
+    fn query(&self, rows: &dyn Rows, tenant: TenantId, query: &[u8]) -> Result<(), RowError> {
+        let _ = (rows, tenant, query);
+        Err(RowError::undecodable("query"))
+    }
+
+    /// Removes the local rows about a node that has left the cluster long ago. It is applied like a command. `false`: some
+    /// are still needed, so it is tried again later.
+    fn forget_node(&self, rows: &mut dyn RowsMut, node: NodeId) -> Result<bool, RowError> {
+        let _ = (rows, node);
+        Ok(true)
+    }
 
     /// Rebuilds what is kept in memory from the rows. Called after the store was opened (before the
     /// log is replayed), after a snapshot has replaced all rows, and after a split. The new shard

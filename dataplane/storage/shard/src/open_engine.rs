@@ -211,7 +211,7 @@ impl OpenEngine {
             return Err(Refusal::Unavailable);
         }
         let store = self.store(envelope.kind).ok_or(Refusal::Unavailable)?;
-        serve(store, envelope.shard, request).await
+        serve(store, &self.walks, envelope.shard, request).await
     }
 }
 

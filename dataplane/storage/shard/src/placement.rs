@@ -7,12 +7,11 @@
 //! one step. No plan is stored: after a crash the next leader sees the same and continues. A step that is
 //! based on outdated knowledge does no harm, because Raft refuses a change without a quorum.
 //!
-//! `keep` takes the steps. `leave` hands over what a node leads when it stops.
+//! `keep` takes the steps. `forget` finds nodes whose rows can go. `leave` hands over what a node leads when it stops.
 
+mod forget;
 mod keep;
-mod layout;
 mod leave;
-mod ranking;
 #[cfg(test)]
 mod tests;
 
@@ -21,9 +20,8 @@ use std::collections::BTreeSet;
 use tessera_tenancy::NodeId;
 
 pub(crate) use self::keep::keep_placed;
-pub use self::layout::{Layout, NodePlacement, PlacementState, Replication, Role};
 pub(crate) use self::leave::hand_over_all;
-pub use self::ranking::NODES_PER_SLICE;
+use crate::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState};
 use crate::range::StoreKind;
 use crate::slots::{Slot, Slots};
 use crate::status::ShardStatus;
@@ -41,6 +39,8 @@ pub(crate) enum Step {
     SetVoters(BTreeSet<NodeId>),
     Remove(NodeId),
     HandOver(NodeId),
+    /// Removes what the group remembers of a node that the members have forgotten.
+    Forget(NodeId),
 }
 
 /// The next step for a range; `None` if nothing is to be done, or if this node does not lead the
@@ -140,7 +140,8 @@ impl<'a> Range<'a> {
     }
 
     fn wants(&self, placement: &NodePlacement) -> bool {
-        self.layout.should_have(placement, self.first_slot)
+        let keeps_store = !placement.is_ephemeral || self.shard.kind == StoreKind::Dist;
+        (keeps_store && self.layout.should_have(placement, self.first_slot))
             || self.wanted_voters.contains(&placement.node)
     }
 

@@ -9,6 +9,7 @@
 //! Batches are sent to the leader, on this or another node. A batch is sent again with the same
 //! number if the leader did not accept it, lost it or did not answer in time; see `in_flight`.
 
+mod destination;
 mod in_flight;
 mod pace;
 mod run;
@@ -29,16 +30,20 @@ use crate::error::ProposeError;
 use crate::fair::FairQueue;
 use crate::fence::Fence;
 use crate::figures::StoreFigures;
+use crate::link::GroupLink;
 use crate::log::{GroupLog, WrittenBatches};
 use crate::machine::Scope;
-use crate::options::COMMAND_BYTES_MAX;
+use crate::options::{COMMAND_BYTES_MAX, EngineOptions};
 use crate::proposal::{Proposal, Responder};
+use crate::proposer::destination::Destination;
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
 use crate::proposer::pace::Pace;
 use crate::proposer::window::Window;
+use crate::raft::Raft;
+use crate::remote_range::RemoteRange;
 use crate::rerouting::Rerouting;
 use crate::space::SharedDiskGauge;
-use crate::state::Group;
+use crate::state::Extent;
 use crate::submission::Submission;
 
 pub(crate) use run::{ProposerContext, forward};
@@ -54,18 +59,25 @@ const QUEUED_OVERHEAD: usize = 128;
 
 /// The limits of a proposer, from the engine's options.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ProposerLimits {
-    pub(crate) queue_bytes_max: usize,
-    pub(crate) in_flight_bytes_max: usize,
+struct ProposerLimits {
+    queue_bytes_max: usize,
+    in_flight_bytes_max: usize,
+}
+
+/// What a proposer gets from its engine and its store.
+pub(crate) struct ProposerSetup<'a> {
+    pub(crate) id: ProposerId,
+    pub(crate) options: &'a EngineOptions,
+    pub(crate) fence: Fence,
+    pub(crate) figures: Arc<StoreFigures>,
+    pub(crate) rerouting: Arc<Rerouting>,
 }
 
 /// Queues the commands of one shard and proposes them.
 pub(crate) struct Proposer {
     id: ProposerId,
-    group: Arc<Group>,
-    written: Arc<WrittenBatches>,
+    destination: Destination,
     fence: Fence,
-    gauge: SharedDiskGauge,
     figures: Arc<StoreFigures>,
     limits: ProposerLimits,
     /// Takes the commands whose range has moved.
@@ -112,33 +124,48 @@ struct Pending {
 impl fmt::Debug for Proposer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Proposer")
-            .field("group", &self.group)
+            .field("shard", &self.extent().shard)
             .finish_non_exhaustive()
     }
 }
 
 impl Proposer {
-    pub(crate) fn new(
-        id: ProposerId,
-        group: Arc<Group>,
+    /// The proposer of a replica.
+    pub(crate) fn of_replica(
+        setup: ProposerSetup<'_>,
+        (raft, link): (Raft, GroupLink),
         log: &GroupLog,
-        fence: Fence,
-        (gauge, figures): (SharedDiskGauge, Arc<StoreFigures>),
-        limits: ProposerLimits,
-        rerouting: Arc<Rerouting>,
+        gauge: SharedDiskGauge,
     ) -> Self {
         let wake = Arc::new(Notify::new());
-        let written = Arc::new(WrittenBatches::new(id, Arc::clone(&wake)));
+        let written = Arc::new(WrittenBatches::new(setup.id, Arc::clone(&wake)));
         log.set_proposer(Arc::clone(&written));
-        Self {
-            id,
-            group,
+        let destination = Destination::Replica {
+            raft,
+            link,
             written,
-            fence,
             gauge,
-            figures,
+        };
+        Self::new(setup, destination, wake)
+    }
+
+    /// The proposer for a range of which this node has no replica.
+    pub(crate) fn of_remote(setup: ProposerSetup<'_>, range: Arc<RemoteRange>) -> Self {
+        Self::new(setup, Destination::Remote(range), Arc::default())
+    }
+
+    fn new(setup: ProposerSetup<'_>, destination: Destination, wake: Arc<Notify>) -> Self {
+        let limits = ProposerLimits {
+            queue_bytes_max: setup.options.queue_bytes_max,
+            in_flight_bytes_max: setup.options.in_flight_bytes_max,
+        };
+        Self {
+            id: setup.id,
+            destination,
+            fence: setup.fence,
+            figures: setup.figures,
             limits,
-            rerouting,
+            rerouting: setup.rerouting,
             queue: Mutex::new(Queue {
                 waiting: FairQueue::new(),
                 phase: Phase::Open,
@@ -150,6 +177,11 @@ impl Proposer {
             }),
             wake,
         }
+    }
+
+    /// The range of the shard, as far as this node knows.
+    pub(crate) fn extent(&self) -> Extent {
+        self.destination.extent()
     }
 
     /// Queues a command, or refuses it. At `epoch` the shard's range had the command's key.
@@ -232,7 +264,7 @@ impl Proposer {
         if bytes > limit_bytes {
             return Err(ProposeError::TooLarge { bytes, limit_bytes });
         }
-        let extent = self.group.extent();
+        let extent = self.extent();
         let shard = extent.shard;
         if epoch != extent.epoch {
             return Err(ProposeError::RangeMoved { shard });
@@ -241,7 +273,9 @@ impl Proposer {
             Scope::Tenant(tenant) if !extent.range.touches(tenant) => {
                 Err(ProposeError::OutsideRange { shard })
             }
-            Scope::Tenant(_) | Scope::Group if !self.gauge.take(submission.disk_use, bytes) => {
+            Scope::Tenant(_) | Scope::Group
+                if !self.destination.take_disk(submission.disk_use, bytes) =>
+            {
                 Err(ProposeError::DiskFull)
             }
             Scope::Tenant(_) | Scope::Group => Ok(()),
@@ -253,7 +287,7 @@ impl Proposer {
     /// all commands in flight, until they are answered.
     pub(crate) fn has_outdated(&self, tenant: Option<TenantId>) -> bool {
         let queue = self.queue.lock();
-        let epoch = self.group.extent().epoch;
+        let epoch = self.extent().epoch;
         let is_meant = |scope| tenant.is_none_or(|tenant| scope == Scope::Tenant(tenant));
         let mut waiting = queue.waiting.iter();
         queue.in_flight.has_outdated(epoch, is_meant)

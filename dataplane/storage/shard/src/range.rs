@@ -116,6 +116,19 @@ pub(crate) struct KeyRange {
 }
 
 impl KeyRange {
+    /// A range without keys.
+    pub(crate) const EMPTY: Self = Self {
+        start: Vec::new(),
+        end: Some(Vec::new()),
+    };
+
+    pub(crate) fn new(start: &[u8], end: Option<&[u8]>) -> Self {
+        Self {
+            start: start.to_vec(),
+            end: end.map(<[u8]>::to_vec),
+        }
+    }
+
     pub(crate) fn contains(&self, key: &[u8]) -> bool {
         self.start.as_slice() <= key && self.is_before_end(key)
     }

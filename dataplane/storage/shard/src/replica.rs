@@ -24,7 +24,7 @@ use crate::link::{CallError, GroupLink, NodeLink};
 use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
 use crate::options::{EngineOptions, RaftTiming};
-use crate::proposer::{Proposer, ProposerContext, ProposerLimits, forward};
+use crate::proposer::{Proposer, ProposerSetup, forward};
 use crate::raft::{Inner, Raft};
 use crate::raft_types::Types;
 use crate::range::{RangeRecord, ShardId, StoreKind};
@@ -59,13 +59,24 @@ impl ReplicaSetup {
         self.options.environment.workers
     }
 
-    /// A new proposer id. It is unique, because each run of the process has its own incarnation,
-    /// and each replica created in that run its own generation.
-    fn next_proposer(&self) -> ProposerId {
-        ProposerId {
+    /// What a new proposer needs. Its id is unique, because each run of the process has its own
+    /// incarnation, and each proposer created in that run its own generation.
+    pub(crate) fn next_proposer(
+        &self,
+        kind: StoreKind,
+        rerouting: Arc<Rerouting>,
+    ) -> ProposerSetup<'_> {
+        let id = ProposerId {
             node: self.options.node,
             incarnation: self.options.incarnation,
             generation: self.generations.fetch_add(1, Ordering::Relaxed),
+        };
+        ProposerSetup {
+            id,
+            options: &self.options,
+            fence: self.fence.clone(),
+            figures: Arc::clone(self.figures.of(kind)),
+            rerouting,
         }
     }
 }
@@ -120,22 +131,16 @@ impl Replica {
         let raft = with_random(options.environment.random.as_ref(), starting)
             .await
             .map_err(|error| raft_error(shard, &error))?;
-        let limits = ProposerLimits {
-            queue_bytes_max: options.queue_bytes_max,
-            in_flight_bytes_max: options.in_flight_bytes_max,
-        };
-        let group = Arc::clone(&state.group);
+        let raft = Raft::new(raft);
+        let proposer = Proposer::of_replica(
+            setup.next_proposer(kind, rerouting),
+            (raft.clone(), link.clone()),
+            &state.log,
+            Arc::clone(&setup.gauge),
+        );
         let mut replica = Self {
-            proposer: Arc::new(Proposer::new(
-                setup.next_proposer(),
-                group,
-                &state.log,
-                setup.fence.clone(),
-                (Arc::clone(&setup.gauge), Arc::clone(setup.figures.of(kind))),
-                limits,
-                rerouting,
-            )),
-            raft: Raft::new(raft),
+            proposer: Arc::new(proposer),
+            raft,
             receiver: Receiver::new(state.clone(), Arc::clone(&setup.link.receive_permits)),
             state,
             lag: Mutex::new(LagTracker::new(Instant::now())),
@@ -223,23 +228,6 @@ impl Replica {
             OpenError::Fenced
         } else {
             raft_error(self.shard(), error)
-        }
-    }
-
-    /// What the proposer of this replica needs to run.
-    pub(crate) fn context(&self, options: &EngineOptions) -> ProposerContext {
-        ProposerContext {
-            raft: self.raft.clone(),
-            link: self.link.clone(),
-            clock: Arc::clone(&options.clock),
-            // The clock of a node that is alone is set before it serves, and its stores may propose while they open.
-            awaited_clock: options
-                .transport
-                .as_ref()
-                .and_then(|_| options.cluster_clock.clone()),
-            answer_timeout: options.propose_timeout,
-            forward_timeout: self.timing.disk_answer_max(),
-            retry_delay: self.timing.heartbeat / 2,
         }
     }
 

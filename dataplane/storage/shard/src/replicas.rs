@@ -19,10 +19,13 @@ use crate::fence::Fence;
 use crate::log::{self, NodeLog};
 use crate::machine::StateMachine;
 use crate::measure::MeasuredFile;
+use crate::proposer::{Proposer, ProposerContext};
 use crate::raft_types::LogId;
 use crate::range::{RangeRecord, ShardId, StoreKind};
+use crate::remote::RemoteStore;
 use crate::replica::{Replica, ReplicaSetup};
 use crate::rerouting::Rerouting;
+use crate::space::SharedDiskGauge;
 use crate::state::{CheckpointPolicy, Extent, SplitChild, Stripe};
 use crate::wire::Refusal;
 
@@ -55,6 +58,8 @@ pub(crate) struct Replicas {
     epochs: AtomicU64,
     rerouting: Arc<Rerouting>,
     fence: Fence,
+    /// Set if this node uses the store without replicas. Then it never gets any.
+    remote: Option<Arc<RemoteStore>>,
 }
 
 #[derive(Debug, Default)]
@@ -72,14 +77,30 @@ impl std::fmt::Debug for OpenStore {
 }
 
 impl Replicas {
-    fn new(fence: Fence) -> Self {
+    fn new(fence: Fence, remote: Option<Arc<RemoteStore>>) -> Self {
+        let rerouting = remote.as_ref().map(|remote| Arc::clone(&remote.rerouting));
         Self {
             by_shard: RwLock::default(),
             version: AtomicU64::new(0),
             epochs: AtomicU64::new(0),
-            rerouting: Arc::default(),
+            rerouting: rerouting.unwrap_or_default(),
             fence,
+            remote,
         }
+    }
+
+    pub(crate) const fn remote(&self) -> Option<&Arc<RemoteStore>> {
+        self.remote.as_ref()
+    }
+
+    /// The proposers of all ranges that this node uses.
+    fn proposers(&self) -> Vec<Arc<Proposer>> {
+        let Some(remote) = &self.remote else {
+            let replicas = self.by_shard.read();
+            let proposers = replicas.values().map(|one| Arc::clone(&one.proposer));
+            return proposers.collect();
+        };
+        remote.proposers()
     }
 
     pub(crate) const fn rerouting(&self) -> &Arc<Rerouting> {
@@ -103,7 +124,8 @@ impl Replicas {
     }
 
     pub(crate) fn version(&self) -> u64 {
-        self.version.load(Ordering::Acquire)
+        let version = self.remote().map_or(&self.version, |one| &one.version);
+        version.load(Ordering::Acquire)
     }
 
     /// Increases `version` if a range has changed.
@@ -135,11 +157,12 @@ impl OpenStore {
         kind: StoreKind,
         records: Vec<RangeRecord>,
         make: MakeMachine,
+        remote: Option<Arc<RemoteStore>>,
     ) -> BoxFuture<'static, Result<Arc<Self>, OpenError>> {
         let store = Arc::new(Self {
             kind,
             make,
-            replicas: Arc::new(Replicas::new(setup.fence.clone())),
+            replicas: Arc::new(Replicas::new(setup.fence.clone(), remote)),
             setup,
             creating: tokio::sync::Mutex::default(),
             stripes: Mutex::default(),
@@ -158,6 +181,10 @@ impl OpenStore {
 
     pub(crate) const fn kind(&self) -> StoreKind {
         self.kind
+    }
+
+    pub(crate) const fn gauge(&self) -> &SharedDiskGauge {
+        &self.setup.gauge
     }
 
     /// Whether the engine changes the members of groups by itself.
@@ -200,6 +227,9 @@ impl OpenStore {
         let _creating = self.creating.lock().await;
         if self.replicas.get(record.shard).is_some() {
             return Ok(());
+        }
+        if self.replicas.remote.is_some() {
+            return Err(Refusal::Unavailable);
         }
         let left = self.removed_at(record.shard);
         let left = left.map_err(|_failed| Refusal::Unavailable)?;
@@ -348,7 +378,7 @@ impl OpenStore {
 
     /// Starts the replica's proposer, and makes the replica visible to requests.
     fn add(&self, replica: Arc<Replica>) {
-        let run = Arc::clone(&replica.proposer).run(replica.context(&self.setup.options));
+        let run = Arc::clone(&replica.proposer).run(ProposerContext::new(&self.setup.options));
         self.tasks.lock().proposers.push(tokio::spawn(run));
         self.replicas.add(replica);
     }
@@ -398,6 +428,9 @@ impl OpenStore {
     pub(crate) async fn shutdown(&self) {
         // No replica may be created during and after the shutdown.
         let _creating = self.creating.lock().await;
+        if let Some(remote) = &self.replicas.remote {
+            remote.close();
+        }
         let replicas = self.replicas.all();
         for replica in &replicas {
             replica.proposer.close();

@@ -1,5 +1,7 @@
 //! Handles the requests of other nodes.
 
+mod remote;
+
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -9,10 +11,12 @@ use crate::raft::{Inner, RunToCompletion};
 use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
 use crate::range::ShardId;
 use crate::replicas::OpenStore;
+use crate::walks::Walks;
 use crate::wire::{Refusal, Request, answer};
 
 pub(crate) async fn serve(
     store: Arc<OpenStore>,
+    walks: &Walks,
     shard: ShardId,
     request: Request,
 ) -> Result<Bytes, Refusal> {
@@ -28,6 +32,7 @@ pub(crate) async fn serve(
                 RunToCompletion::new(async move { store.remove_replica(shard, since).await });
             removing.await.map(|()| answer(&()))
         }
+        Request::Remote(request) => remote::serve(&store, walks, shard, request).await,
         Request::Append(_)
         | Request::Vote(_)
         | Request::PreVote(_)
@@ -85,7 +90,9 @@ async fn serve_replica(
             received.map(|vote| answer(&WireVote::from(vote)))
         }
         // Handled above.
-        Request::CreateReplica(..) | Request::RemoveReplica(_) => Err(Refusal::Malformed),
+        Request::CreateReplica(..) | Request::RemoveReplica(_) | Request::Remote(_) => {
+            Err(Refusal::Malformed)
+        }
     }
 }
 

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 
 use crate::submission::DiskUse;
@@ -65,6 +66,27 @@ pub enum DiskState {
     High,
     /// [`DISK_FULL_PERCENT`] is reached: nothing more is stored.
     Full,
+}
+
+/// Which commands a node's disk has room for. It is sent to nodes that propose without a replica.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum DiskRoom {
+    #[default]
+    All,
+    /// For all but [`DiskUse::Stores`].
+    Serving,
+    /// Only for [`DiskUse::Frees`].
+    Freeing,
+}
+
+impl DiskRoom {
+    pub(crate) fn allows(self, disk_use: DiskUse) -> bool {
+        match disk_use {
+            DiskUse::Stores => self == Self::All,
+            DiskUse::Serves => self != Self::Freeing,
+            DiskUse::Frees => true,
+        }
+    }
 }
 
 /// What the engine keeps free on a real disk, in bytes. 0 if only [`Capacity::Bytes`] limits it.
@@ -184,6 +206,15 @@ impl DiskGauge {
             DiskUse::Frees => true,
             DiskUse::Serves => !self.is_exhausted.load(Ordering::Relaxed),
             DiskUse::Stores => self.store(u64::try_from(bytes).unwrap_or(u64::MAX)),
+        }
+    }
+
+    /// The result of the last measurement.
+    pub(crate) fn room(&self) -> DiskRoom {
+        match *self.state.borrow() {
+            _ if self.is_exhausted.load(Ordering::Relaxed) => DiskRoom::Freeing,
+            DiskState::Full => DiskRoom::Serving,
+            DiskState::Normal | DiskState::High => DiskRoom::All,
         }
     }
 

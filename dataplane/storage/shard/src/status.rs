@@ -66,6 +66,15 @@ pub struct ShardStatus {
 }
 
 impl ShardStatus {
+    /// The slots that these replicas cover with all their data, and have caught up with since the start. They must be in
+    /// key order.
+    pub fn ready_slots(shards: &[Self]) -> Slots {
+        let ready = shards
+            .iter()
+            .filter(|shard| shard.has_joined && !shard.lag.is_starting());
+        Slots::covered_by(ready.map(|shard| (&shard.start[..], shard.end.as_deref())))
+    }
+
     /// The slots that have keys in the range.
     pub fn slots(&self) -> Slots {
         Slots::touched_by(&self.start, self.end.as_deref())

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
@@ -14,6 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::digest::StateDigest;
 use crate::error::{ChangeError, ProposeError, ReadError, RowError};
+use crate::extract::{Extract, Freshness, Query};
 use crate::frozen::Frozen;
 use crate::level::KnownLevel;
 use crate::log::LogChecksum;
@@ -21,10 +23,12 @@ use crate::machine::{Rows, Scope, StateMachine};
 use crate::members::Members;
 use crate::open_engine::OpenEngine;
 use crate::proposal::{Proposal, Responder};
+use crate::proposer::Proposer;
 use crate::raft::RunToCompletion;
 use crate::range::{KeyRange, ShardId};
 use crate::replica::Replica;
 use crate::replicas::{MakeMachine, Replicas};
+use crate::slots::Slots;
 use crate::space::DiskState;
 use crate::state::{Extent, View};
 use crate::status::ShardStatus;
@@ -36,7 +40,8 @@ const LEADER_WAIT: Duration = Duration::from_secs(1);
 /// Pause before it looks again.
 const LEADER_PAUSE: Duration = Duration::from_millis(20);
 
-/// The shards of one store that have a replica on this node. Cheap to clone. Keeps its engine open.
+/// One store on this node: its replicas, or the ranges of other nodes if it is [remote](Self::is_remote). Cheap to clone.
+/// Keeps its engine open.
 pub struct Store<M>(Arc<Inner<M>>);
 
 struct Inner<M> {
@@ -138,6 +143,79 @@ impl<M: StateMachine> Store<M> {
         self.find_shard(tenant, &[]).is_some()
     }
 
+    /// Whether the store was opened with [`Engine::open_remote_store`](crate::Engine::open_remote_store). Then it has no
+    /// shards here, and only queries can read it.
+    pub fn is_remote(&self) -> bool {
+        self.0.replicas.remote().is_some()
+    }
+
+    /// The slots whose tenants this node can use the store for: its replicas have caught up since its start, or it knows
+    /// the ranges of a remote store.
+    pub fn ready_slots(&self) -> Slots {
+        match self.0.replicas.remote() {
+            Some(remote) => remote.known_slots(),
+            None => {
+                ShardStatus::ready_slots(&Vec::from_iter(self.shards().map(|one| one.status())))
+            }
+        }
+    }
+
+    /// The keys `start..end` of the range that has a tenant, as far as this node knows.
+    pub fn keys_around(&self, tenant: TenantId) -> Option<(Bytes, Option<Bytes>)> {
+        let keys = self.proposer_for(tenant, &[])?.0.extent().range;
+        let (start, end) = (keys.start(), keys.end());
+        keys.contains(tenant.as_bytes()).then(|| {
+            (
+                Bytes::copy_from_slice(start),
+                end.map(Bytes::copy_from_slice),
+            )
+        })
+    }
+
+    /// Reads some of a tenant's rows, whether this node has a replica or not. `query` must name all rows that `read` needs;
+    /// it is called only if the store is remote. Only for stores that keep all rows of a tenant in one shard.
+    pub async fn query<R>(
+        &self,
+        tenant: TenantId,
+        freshness: Freshness,
+        query: impl FnOnce() -> Query,
+        read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
+    ) -> Result<R, ReadError> {
+        if self.is_remote() {
+            return Ok(read(&self.extract(tenant, freshness, query()).await?)?);
+        }
+        if freshness == Freshness::Committed {
+            Box::pin(self.until_current(tenant)).await?;
+        }
+        self.read(tenant, read)
+    }
+
+    /// Gets the rows of a query from another node, to read them later. Only if the store is remote.
+    pub fn extract(
+        &self,
+        tenant: TenantId,
+        freshness: Freshness,
+        query: Query,
+    ) -> BoxFuture<'_, Result<Extract, ReadError>> {
+        // Boxed, so that the futures of callers are small on nodes with replicas.
+        Box::pin(async move {
+            let remote = self.0.replicas.remote().ok_or(ReadError::Closed)?;
+            remote.query(tenant, freshness, query).await
+        })
+    }
+
+    /// Returns when reads and queries of this node show everything that was committed for the tenant before the call. At
+    /// once if the node is alone.
+    pub async fn until_current(&self, tenant: TenantId) -> Result<(), ReadError> {
+        if self.is_remote() {
+            let nothing = Query::Keys(Vec::new());
+            self.extract(tenant, Freshness::Committed, nothing).await?;
+        } else if self.0.engine.setup.options.transport.is_some() {
+            self.catch_up(tenant).await?;
+        }
+        Ok(())
+    }
+
     /// Reads a tenant's rows, as far as this node has applied the log. Only for stores that keep all rows of a tenant in one
     /// shard.
     ///
@@ -148,6 +226,7 @@ impl<M: StateMachine> Store<M> {
         tenant: TenantId,
         read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
     ) -> Result<R, ReadError> {
+        self.expect_replicas()?;
         let shard = self.shard_for(tenant, &[]);
         shard.read(|rows| {
             if !rows.covers(tenant.as_bytes()) {
@@ -160,6 +239,7 @@ impl<M: StateMachine> Store<M> {
     /// Returns the tenant's shard, when this node has applied everything that was committed for the tenant before the
     /// call. Only for stores that keep all rows of a tenant in one shard.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<Shard<M>, ReadError> {
+        self.expect_replicas()?;
         let begun = Instant::now();
         while begun.elapsed() < LEADER_WAIT {
             if let Some(shard) = self.find_shard(tenant, &[]) {
@@ -200,10 +280,12 @@ impl<M: StateMachine> Store<M> {
     pub fn submit(&self, tenant: TenantId, key_rest: Vec<u8>, submission: Submission) -> Proposal {
         let replicas = &self.0.replicas;
         // Look up the shard first. If the range is split after that, the shard refuses the command.
-        let shard = self.find_shard(tenant, &key_rest);
+        let found = self.proposer_for(tenant, &key_rest);
         let (responder, proposal) = Responder::new(Some(key_rest), replicas.fence());
-        let submitted = match shard.filter(|_| replicas.can_submit(tenant)) {
-            Some(shard) => shard.submit_for(Scope::Tenant(tenant), &submission, responder),
+        let submitted = match found.filter(|_| replicas.can_submit(tenant)) {
+            Some((proposer, epoch)) => {
+                proposer.submit_for(epoch, Scope::Tenant(tenant), &submission, responder)
+            }
             None => Err(responder),
         };
         if let Err(responder) = submitted {
@@ -220,16 +302,12 @@ impl<M: StateMachine> Store<M> {
     pub async fn flush(&self, tenant: TenantId) -> Result<(), ProposeError> {
         let replicas = &self.0.replicas;
         // In the order in which a command passes these places when its range is split.
-        let is_flushed = |shard: Shard<M>| {
+        let is_flushed = |(proposer, _): (Arc<Proposer>, u64)| {
             replicas.can_submit(tenant)
                 && !replicas.rerouting().has_waiting(tenant)
-                && !shard
-                    .0
-                    .replica
-                    .proposer
-                    .has_unfinished(Scope::Tenant(tenant))
+                && !proposer.has_unfinished(Scope::Tenant(tenant))
         };
-        if self.find_shard(tenant, &[]).is_some_and(is_flushed) {
+        if self.proposer_for(tenant, &[]).is_some_and(is_flushed) {
             return Ok(());
         }
         let empty = Submission::new(Bytes::new(), DiskUse::Frees);
@@ -239,8 +317,8 @@ impl<M: StateMachine> Store<M> {
     /// Whether the queue of the tenant's shard has room to spare. A caller that can wait does so
     /// while it has none, so that its commands are not refused as [`ProposeError::Busy`].
     pub fn has_room(&self, tenant: TenantId) -> bool {
-        let has_room = |shard: Shard<M>| shard.0.replica.proposer.has_room(Scope::Tenant(tenant));
-        self.find_shard(tenant, &[]).is_some_and(has_room)
+        let found = self.proposer_for(tenant, &[]);
+        found.is_some_and(|(proposer, _)| proposer.has_room(Scope::Tenant(tenant)))
             && !self.0.replicas.rerouting().has_waiting(tenant)
     }
 
@@ -288,9 +366,29 @@ impl<M: StateMachine> Store<M> {
         &self.0.engine.walks
     }
 
-    /// How full the disk of this node is.
+    /// How full the disk of this node is. For a remote store: whether that of any leader is full.
     pub fn disk_state(&self) -> watch::Receiver<DiskState> {
-        self.0.engine.setup.gauge.subscribe()
+        match self.0.replicas.remote() {
+            Some(remote) => remote.disk.subscribe(),
+            None => self.0.engine.setup.gauge.subscribe(),
+        }
+    }
+
+    fn expect_replicas(&self) -> Result<(), ReadError> {
+        match self.is_remote() {
+            true => Err(ReadError::NoReplica),
+            false => Ok(()),
+        }
+    }
+
+    /// The proposer for the key `tenant · key_rest`, and the epoch in which its range has that key.
+    fn proposer_for(&self, tenant: TenantId, key_rest: &[u8]) -> Option<(Arc<Proposer>, u64)> {
+        if let Some(remote) = self.0.replicas.remote() {
+            let (used, extent) = remote.find(tenant)?;
+            return Some((used.proposer, extent.epoch));
+        }
+        let shard = self.find_shard(tenant, key_rest)?;
+        Some((Arc::clone(&shard.0.replica.proposer), shard.0.epoch))
     }
 
     fn routes(&self) -> Arc<[Route<M>]> {
@@ -428,18 +526,6 @@ impl<M: StateMachine> Shard<M> {
     ) -> Result<Proposal, ProposeError> {
         let proposer = &self.0.replica.proposer;
         proposer.submit(self.0.epoch, scope, &command.into())
-    }
-
-    /// As [`submit`](Self::submit), but with an existing responder, which is returned if the range
-    /// has moved.
-    pub(crate) fn submit_for(
-        &self,
-        scope: Scope,
-        submission: &Submission,
-        responder: Responder,
-    ) -> Result<(), Responder> {
-        let proposer = &self.0.replica.proposer;
-        proposer.submit_for(self.0.epoch, scope, submission, responder)
     }
 
     /// Submits a command, and returns when it is durable and applied.

@@ -20,6 +20,7 @@ mod new_files;
 mod placement;
 mod reading;
 mod recover;
+mod remote;
 mod silence;
 mod snapshots;
 mod space;

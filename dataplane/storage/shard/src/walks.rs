@@ -43,7 +43,7 @@ const WALKS_OF_TENANT_MAX: usize = 64;
 pub struct StepBudget {
     rows: u32,
     rows_max: u32,
-    ends_at: Instant,
+    ends_at: Option<Instant>,
 }
 
 impl StepBudget {
@@ -52,7 +52,17 @@ impl StepBudget {
         Self {
             rows: 0,
             rows_max,
-            ends_at: Instant::now() + STEP_TIME_MAX,
+            ends_at: Some(Instant::now() + STEP_TIME_MAX),
+        }
+    }
+
+    /// The rows of one step, however long they take. For [queries](crate::StateMachine::query), which must read the same
+    /// rows on two nodes.
+    pub const fn untimed() -> Self {
+        Self {
+            rows: 0,
+            rows_max: STEP_ROWS_MAX,
+            ends_at: None,
         }
     }
 
@@ -60,7 +70,7 @@ impl StepBudget {
     /// call in a step always returns `true`, so that each step makes progress.
     pub fn take_row(&mut self) -> bool {
         let is_time_to_look = self.rows > 0 && self.rows.is_multiple_of(ROWS_PER_CLOCK);
-        if is_time_to_look && Instant::now() >= self.ends_at {
+        if is_time_to_look && self.ends_at.is_some_and(|at| Instant::now() >= at) {
             self.rows_max = self.rows;
         }
         let is_paid = self.rows < self.rows_max;

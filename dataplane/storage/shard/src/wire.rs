@@ -13,8 +13,10 @@
 mod append;
 #[cfg(test)]
 mod golden;
+mod remote;
 mod request;
 
+pub(crate) use remote::{Extracted, Proposed, RangeReport, RangeReports, RemoteRequest, Watched};
 pub(crate) use request::{
     Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,
     refuse,

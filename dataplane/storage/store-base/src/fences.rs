@@ -12,5 +12,5 @@
 mod apply;
 mod service;
 
-pub use apply::{Fence, SessionStamp, admit};
+pub use apply::{Fence, SessionStamp, admit, forget_node};
 pub use service::{Fences, StampedProposal};

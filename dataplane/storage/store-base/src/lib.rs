@@ -8,6 +8,7 @@
 //! - [`Pages`], [`read_page`]: the rows of a tenant in a backup.
 //! - [`payloads`]: large payloads, which are stored in parts. [`MemoryBudgets`]: the memory that a tenant has for them.
 //! - [`fences`]: how a shard refuses the late commands of a node session that has ended.
+//! - [`RecentRows`]: rows that a node without a replica needs at once.
 //! - `MemoryRows` (feature `memory`): rows without an engine, for tests.
 
 pub mod fences;
@@ -21,6 +22,7 @@ mod erase;
 mod memory_rows;
 mod names;
 mod pages;
+mod recent;
 mod round;
 mod transit;
 mod weak_map;
@@ -36,5 +38,6 @@ pub use erase::{
 pub use memory_rows::MemoryRows;
 pub use names::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
 pub use pages::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
+pub use recent::RecentRows;
 pub use round::{ExpiryRound, NOT_LEADER_PAUSE_MS};
 pub use transit::transit_ms;

@@ -20,7 +20,7 @@ pub(crate) struct PlatformArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists all data nodes that have ever connected. Shows the configuration revision that each one uses, its cluster,
+    /// Lists the data nodes, also former ones. Shows the configuration revision that each one uses, its cluster,
     /// the fingerprints of its keys, and what is wrong with it.
     Nodes,
     /// Shows the newest revision of the configuration.

@@ -8,8 +8,7 @@ use std::time::Duration;
 use tessera_config::MessageWriter;
 use tessera_dist::Route;
 use tessera_inbox::SubscriptionState;
-use tessera_mqtt::{ClientId, FilterSpec, SubscriptionOptions, TopicFilter, TopicName};
-use tessera_retain::BrowseRequest;
+use tessera_mqtt::{ClientId, FilterSpec, SubscriptionOptions, TopicName};
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::diagnosis::{
     ClientRights, InspectedClient, Inspection, LastConnection, MatchingSubscription, Sharing,
@@ -58,7 +57,7 @@ impl Frontend {
             drops: drops.unwrap_or_default(),
             ..Inspection::default()
         };
-        let is_serving = self.is_up_to_date(tenant).await;
+        let is_serving = self.is_up_to_date(tenant, &client).await;
         let Some(topic) = TopicName::try_from(topic).ok().filter(|_| is_serving) else {
             return Ok(inspection);
         };
@@ -77,10 +76,11 @@ impl Frontend {
         Ok(inspection)
     }
 
-    /// Whether this node has the tenant's data, with all that was committed for its sessions.
-    async fn is_up_to_date(&self, tenant: TenantId) -> bool {
-        let state = &self.state;
-        state.has_replicas(tenant)
+    /// Whether this node has the tenant's data or the client's connection, and shows all that was committed for its sessions.
+    async fn is_up_to_date(&self, tenant: TenantId, client: &ClientId) -> bool {
+        let (state, client) = (&self.state, ListedClient::from(client.clone()));
+        let is_connected = state.connections.client(tenant, &client).is_some();
+        (state.has_replicas(tenant) || (is_connected && state.can_use_stores(tenant)))
             && state.dist.holds_lease(tenant)
             && timeout(WAIT_MAX, state.inbox.catch_up_tenant(tenant))
                 .await
@@ -89,22 +89,10 @@ impl Frontend {
 
     /// Whether a new subscriber would get a retained message of this topic.
     async fn is_retained(&self, tenant: TenantId, topic: &TopicName) -> Result<bool, ReadError> {
-        let Ok(filter) = TopicFilter::try_from(topic.as_str()) else {
-            return Ok(false);
-        };
         let (state, now_ms) = (&self.state, self.state.environment.now_ms());
-        let request = BrowseRequest {
-            filter,
-            from: None,
-            limit: 1,
-            payload: 0..0,
-        };
-        let mut page = state.retain.browse(tenant, &request, now_ms).await?;
-        let (first, rights) = (page.messages.pop(), &state.publisher_rights);
-        Ok(
-            first
-                .is_some_and(|(found, _)| rights.may_deliver_retained(tenant, found.writer, topic)),
-        )
+        let writer = state.retain.writer_of(tenant, topic, now_ms).await?;
+        let rights = &state.publisher_rights;
+        Ok(writer.is_some_and(|writer| rights.may_deliver_retained(tenant, writer, topic)))
     }
 
     /// `None` also if the event log is off or cannot be read now.
@@ -154,7 +142,7 @@ impl Frontend {
                 .nearest
                 .map(|(_, filter)| shortened(&filter.to_string())),
             is_complete,
-            queued_bytes: self.state.inbox.queued_bytes(tenant, client)?,
+            queued_bytes: self.state.inbox.queued_bytes(tenant, client).await?,
             is_window_full,
             is_outbox_full,
         })

@@ -188,6 +188,14 @@ fn send_puts(
     state.detach(async move {
         let outcomes = pending.await;
         drop(publishes);
+        if outcomes
+            .iter()
+            .flatten()
+            .any(|one| *one == PutOutcome::Full)
+        {
+            // They say which of the limits is reached.
+            task_state.retain.refresh_figures(tenant.id).await;
+        }
         let changed = outcomes.iter().flatten().filter(|outcome| {
             matches!(
                 outcome,

@@ -15,12 +15,13 @@ use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, St
 use tessera_inbox::Inbox;
 use tessera_mqtt::ReasonCode;
 use tessera_shard::{
-    Engine, EngineOptions, KnownLevel, Lane, LocalNetwork, RaftTiming, StoreKind, Transport,
-    TransportError,
+    Engine, EngineOptions, KnownLevel, Lane, Layout, LocalNetwork, NodePlacement, RaftTiming,
+    Replication, StoreKind, Transport, TransportError,
 };
 use tessera_tenancy::{
     ChangeBody, ClusterId, ClusterLevel, Incarnation, LimitCode, NodeId, TenantId,
 };
+use tokio::sync::watch;
 
 use crate::client::{Device, Hello, TIMEOUT};
 use crate::events::Told;
@@ -35,6 +36,9 @@ const TIMING: RaftTiming = RaftTiming {
 /// The nodes of every test.
 pub(super) const NODES: [u64; 3] = [1, 2, 3];
 
+/// The nodes that [`Cluster::with_ephemeral`] adds.
+pub(super) const EPHEMERAL: [u64; 2] = [4, 5];
+
 /// Three nodes.
 pub(super) struct Cluster {
     nodes: BTreeMap<u64, Node>,
@@ -42,7 +46,7 @@ pub(super) struct Cluster {
     peers: PeerBoard,
     /// The events of all nodes.
     pub(super) told: Arc<Told>,
-    _folder: TempDir,
+    folder: TempDir,
 }
 
 /// One of them.
@@ -80,18 +84,48 @@ impl Cluster {
             opened.insert(node, engine);
         }
         let told = Arc::<Told>::default();
-        let started = opened
-            .into_iter()
-            .map(async |(node, engine)| (node, Node::start(node, engine, &peers, &told).await));
+        let started = opened.into_iter().map(async |(node, engine)| {
+            let stores = Stores::open(&engine, 2).await.unwrap();
+            (node, Node::start(engine, stores, &peers, &told).await)
+        });
         let nodes = join_all(started).await.into_iter().collect();
         let cluster = Self {
             nodes,
             engines,
             peers,
             told,
-            _folder: folder,
+            folder,
         };
         for node in NODES {
+            cluster.connected(node, &Hello::new(ACME, "first")).await;
+        }
+        cluster
+    }
+
+    /// The same, with two ephemeral nodes.
+    pub(super) async fn with_ephemeral() -> Self {
+        let mut cluster = Self::start().await;
+        // No leader is changed for the sake of balance, so that no request meets a hand-over.
+        let permanent = NODES.map(|node| NodePlacement {
+            may_lead: false,
+            ..NodePlacement::active(NodeId(node))
+        });
+        let ephemeral = EPHEMERAL.map(NodeId).map(NodePlacement::ephemeral);
+        let all = permanent.into_iter().chain(ephemeral).collect();
+        let (_, layout) = watch::channel(Arc::new(Layout::new(all, Replication::BySlice)));
+        for node in cluster.nodes.values() {
+            node.engine.keep_placed(layout.clone());
+        }
+        let level = KnownLevel::new(ClusterLevel::LATEST);
+        for node in EPHEMERAL {
+            let transport = cluster.peers.transport_of(NodeId(node), &cluster.engines);
+            let engine = open_engine(cluster.folder.path(), node, transport, &level);
+            cluster.engines.connect(NodeId(node), engine.downgrade());
+            let stores = Stores::open_ephemeral(&engine, layout.clone()).await;
+            let started = Node::start(engine, stores.unwrap(), &cluster.peers, &cluster.told);
+            cluster.nodes.insert(node, started.await);
+        }
+        for node in EPHEMERAL {
             cluster.connected(node, &Hello::new(ACME, "first")).await;
         }
         cluster
@@ -196,8 +230,7 @@ impl Cluster {
 }
 
 impl Node {
-    async fn start(number: u64, engine: Engine, peers: &PeerBoard, told: &Arc<Told>) -> Self {
-        let stores = Stores::open(&engine, 2).await.unwrap();
+    async fn start(engine: Engine, stores: Stores, peers: &PeerBoard, told: &Arc<Told>) -> Self {
         let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
         let inbox = stores.inbox.clone();
         let services = Services {
@@ -208,7 +241,7 @@ impl Node {
             events: Events::new(vec![Arc::<Told>::clone(told)]),
         };
         let frontend = Frontend::start(services, Environment::default());
-        peers.connect(NodeId(number), frontend.clone());
+        peers.connect(engine.node(), frontend.clone());
         let mut push = Push::begin(&config);
         push.snapshot();
         push.change(set_tenant(

@@ -383,3 +383,48 @@ fn routes_that_a_split_took_away_are_left_to_the_shard_that_has_them() {
     assert!(stored(rows, tenant(1)).is_empty());
     assert_eq!(stored(&child, tenant(2)), [route]);
 }
+
+#[test]
+fn a_node_is_forgotten_after_its_routes_and_its_session_stays_ended() {
+    let (machine, mut rows) = (Routes::default(), MemoryRows::default());
+    let open = |rows: &mut MemoryRows, node| {
+        let command = Command::OpenNodeSession {
+            node: NodeId(node),
+            incarnation: Incarnation(1),
+            number_min: 0,
+        };
+        apply(&machine, rows, Scope::Group, &command)
+    };
+    let session = |node, number| NodeSession {
+        node: NodeId(node),
+        number,
+    };
+    assert_eq!(open(&mut rows, 1), Reply::Opened { number: 1 });
+    let route = route("a", Receiver::Transient(session(1, 1)));
+    apply(&machine, &mut rows, Scope::Tenant(tenant(1)), &add(&route));
+    let end = Command::EndNodeSession {
+        session: session(1, 1),
+        term: CX.term,
+    };
+    let remove_routes = Command::RemoveEndedRoutes {
+        node: NodeId(1),
+        limit: 10,
+    };
+    for next in [end, remove_routes] {
+        assert_eq!(machine.forget_node(&mut rows, NodeId(1)), Ok(false));
+        apply(&machine, &mut rows, Scope::Group, &next);
+    }
+    assert_eq!(machine.forget_node(&mut rows, NodeId(1)), Ok(true));
+    machine.committed();
+    let reopened = Routes::default();
+    reopened.opened(&rows).unwrap();
+    for nodes in [machine.nodes(), reopened.nodes()] {
+        assert_eq!(nodes.known(), []);
+        assert!(nodes.has_ended(session(1, 1)) && nodes.is_forgotten(session(1, 1)));
+        assert!(
+            !nodes.has_ended(session(2, 2)),
+            "it is not applied here yet"
+        );
+    }
+    assert_eq!(open(&mut rows, 2), Reply::Opened { number: 2 });
+}

@@ -27,6 +27,12 @@ impl Dist {
         }
     }
 
+    /// Whether a session belongs to a node that has left the cluster so long ago that it needs no fence any more.
+    pub fn is_forgotten(&self, tenant: TenantId, session: NodeSession) -> bool {
+        let shard = self.store.find_shard(tenant, &[]);
+        shard.is_some_and(|shard| shard.machine().nodes().is_forgotten(session))
+    }
+
     /// The stamp up to which a fence for this session reaches. `None`: the session has not ended, as far as this node
     /// has applied the log.
     pub fn ended_stamp(&self, tenant: TenantId, session: NodeSession) -> Option<SessionStamp> {

@@ -448,6 +448,11 @@ impl<'a> Change<'a> {
         }
     }
 
+    /// A client's registration was written or removed.
+    pub(super) fn note_registered(&mut self, client: &[u8]) {
+        self.effects.registered.push(QueueName::from_slice(client));
+    }
+
     /// A session ends, or continues a step, at this time.
     pub(super) fn note_due(&mut self, due_ms: u64) {
         let first = self.effects.due_ms.unwrap_or(due_ms);

@@ -59,6 +59,7 @@ pub(super) fn register(
         registration: change.figures.last_incarnation,
     };
     change.put(Row::Registration { client }, &row.encode())?;
+    change.note_registered(client);
     Ok(Some(row.registration))
 }
 
@@ -94,6 +95,7 @@ pub(super) fn number(change: &Change<'_>, client: &[u8]) -> Result<Option<u64>, 
 pub(super) fn remove(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowError> {
     if registration(change, client)?.is_some() {
         change.delete(Row::Registration { client })?;
+        change.note_registered(client);
         change.figures.registrations = change.figures.registrations.saturating_sub(1);
     }
     Ok(())

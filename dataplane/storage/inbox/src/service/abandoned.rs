@@ -8,13 +8,14 @@ use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use tessera_mqtt::ClientId;
-use tessera_shard::ReadError;
+use tessera_shard::{Query, ReadError, Rows};
 use tessera_tenancy::TenantId;
 use tokio::time::timeout;
 
 use super::expire::WAIT_MAX;
 use super::{Inbox, key_of};
 use crate::error::SessionError;
+use crate::keys::Row;
 use crate::owners::SessionKey;
 use crate::query;
 use crate::scan::FoundOnline;
@@ -134,14 +135,18 @@ impl Inbox {
             (showing.await == Ok(true)).then_some(tenant)
         });
         let shown: BTreeSet<_> = join_all(shown).await.into_iter().flatten().collect();
-        let (mut found, mut kept) = (Vec::new(), Vec::new());
-        for key in step {
-            match shown
+        let looked_up = step.iter().map(async |key| {
+            let finding = shown
                 .contains(&key.tenant())
-                .then(|| self.find_online(&key))
-            {
+                .then(|| self.find_online(key))?;
+            timeout(WAIT_MAX, finding).await.ok()
+        });
+        let looked_up = join_all(looked_up).await;
+        let (mut found, mut kept) = (Vec::new(), Vec::new());
+        for (key, online) in step.into_iter().zip(looked_up) {
+            match online {
                 Some(Ok(online)) => found.extend(online),
-                Some(Err(_)) | None if self.has(key.tenant()) => kept.push(key),
+                Some(Err(_)) | None if self.is_remote() || self.has(key.tenant()) => kept.push(key),
                 // The tenant has moved. The leader sets the client offline when the session of this node ends.
                 Some(Err(_)) | None => {}
             }
@@ -171,19 +176,19 @@ impl Inbox {
         going_offline.keys().cloned().collect()
     }
 
-    /// Waits until this node's replica shows every attach that this node has sent for the tenant, and their
+    /// Waits until this node's reads show every attach that this node has sent for the tenant, and their
     /// registrations may be removed. An abandoned attach may be under way still, or applied only by other nodes.
     async fn show_attaches(&self, tenant: TenantId) -> bool {
         let store = &self.inner.store;
         // A node that is alone reads nothing: its command is applied behind the attach.
         self.inner.nodes.is_none()
             || (store.flush(tenant).await.is_ok()
-                && store.catch_up(tenant).await.is_ok()
+                && store.until_current(tenant).await.is_ok()
                 && self.fence_former_sessions(tenant).await)
     }
 
     /// A client that may be online without an owner here. `None`: it is offline, or another node has it.
-    fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
+    async fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
         let (tenant, client) = (key.tenant(), key.client());
         let online = |registered| FoundOnline {
             key: key.clone(),
@@ -192,7 +197,9 @@ impl Inbox {
         let Some(own) = self.own_session(tenant) else {
             return Ok(Some(online(None)));
         };
-        let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
+        let row = || Query::key(Row::Registration { client }.key(tenant));
+        let read = |rows: &dyn Rows| query::registration(rows, tenant, client);
+        let row = self.query(tenant, row, read).await?;
         // Also of an earlier session of this node: the attach may have come after the leader looked for its clients.
         let row = row.filter(|row| row.owner.node == own.node);
         Ok(row.map(|row| online(Some(row))))

@@ -4,10 +4,9 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tessera_mqtt::ClientId;
-use tessera_shard::ReadError;
+use tessera_shard::{Freshness, ReadError, Rows};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::{PrincipalId, TenantId};
+use tessera_tenancy::PrincipalId;
 use tokio::time::Instant;
 
 use super::abandoned::Abandoned;
@@ -19,12 +18,13 @@ use crate::client_lock::Contended;
 use crate::command::{Attach, Command, Fence, LogCommand, NewWill};
 use crate::error::{AttachError, SessionError};
 use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
+use crate::lookup::Lookup;
 use crate::owners::{Registered, SessionKey};
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::registration::Registration;
 use crate::reply::{AttachOutcome, Attachment, Reply};
-use crate::rows::Mark;
+use crate::rows::{Mark, ReceivedRow};
 use crate::session::{
     AttachRequest, Attached, FormerOwner, Ownership, SessionKind, SessionRef, WillEnd,
 };
@@ -105,14 +105,13 @@ impl Inbox {
             }
         };
         self.catch_up(request, &stored).await?;
-        let attached = match stored.owned {
-            Some((ownership, resumed)) => {
-                self.attached_stored(request, ownership, resumed, &stored)?
-            }
+        let mut attached = match stored.owned {
+            Some((ownership, resumed)) => attached_stored(request, ownership, resumed, &stored),
             None => self.attached_in_memory(request, &stored),
         };
+        let publishes = self.read_resumed(&mut attached).await?;
         abandoned.key = None;
-        let former = self.take_over(request, &attached.session);
+        let former = self.take_over(request, &attached.session, publishes);
         if attached.sent_below > attached.cursor || !attached.released.is_empty() {
             // A former owner has sent these messages, so they may have marks.
             self.note_urgent(
@@ -282,6 +281,7 @@ impl Inbox {
                 (false, 0)
             }
         };
+        let latest = self.latest(request).await?;
         let will = request.will.as_ref().map(|will| {
             let body = encode_body(&will.message, writer, None);
             (will.delay_seconds, body)
@@ -299,7 +299,7 @@ impl Inbox {
             }),
             owner: self.own_session(request.tenant),
             closed: None,
-            latest: self.latest(request)?,
+            latest,
             takes_over: self.ends_a_connection(request),
         };
         self.send_attach(request, attach).await
@@ -313,12 +313,12 @@ impl Inbox {
     }
 
     /// The client's last attach that this node knows, if there are several nodes.
-    fn latest(&self, request: &AttachRequest) -> Result<Option<Attachment>, ReadError> {
+    async fn latest(&self, request: &AttachRequest) -> Result<Option<Attachment>, ReadError> {
         if self.inner.nodes.is_none() {
             return Ok(None);
         }
         let (tenant, client) = (request.tenant, request.client.as_bytes());
-        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        let row = self.session_row(tenant, client, Freshness::Seen).await?;
         Ok(Some(Attachment::of(row.as_ref())))
     }
 
@@ -391,7 +391,7 @@ impl Inbox {
     }
 
     /// Another node may have applied the attach first. Waits for this one if the client may have a session or wills from
-    /// before: the new owner reads them here.
+    /// before: the new owner reads them here. Without a replica nothing is to be done, because queries show the attach.
     async fn catch_up(&self, request: &AttachRequest, stored: &Stored) -> Result<(), ReadError> {
         let (tenant, client) = (request.tenant, request.client.as_bytes());
         let is_resumed = matches!(stored.owned, Some((_, true)));
@@ -403,66 +403,35 @@ impl Inbox {
                 Ok(is_behind || query::is_known(rows, tenant, client)?)
             })
         };
-        if self.inner.nodes.is_some() && (is_resumed || stored.took_over || may_be_known()?) {
+        let has_replica = self.inner.nodes.is_some() && !self.is_remote();
+        if has_replica && (is_resumed || stored.took_over || may_be_known()?) {
             self.inner.store.catch_up(tenant).await?;
         }
         Ok(())
     }
 
-    fn attached_stored(
-        &self,
-        request: &AttachRequest,
-        ownership: Ownership,
-        session_present: bool,
-        stored: &Stored,
-    ) -> Result<Attached, AttachError> {
-        let expiry_seconds = match request.kind {
-            SessionKind::Persistent { expiry_seconds } => expiry_seconds,
-            SessionKind::Transient => 0,
-        };
-        let kind = SessionKind::Persistent { expiry_seconds };
-        let attached = Attached {
-            session: session_ref(request, ownership, kind, stored),
-            session_present,
-            ended: stored.ended,
-            former: None,
-            logged: stored.logged,
-            may_have_earlier_wills: !stored.is_unknown,
-            received_qos2: Vec::new(),
-            cursor: 0,
-            sent_below: 0,
-            released: Vec::new(),
-        };
-        if !session_present {
-            return Ok(attached);
+    /// Adds what a resumed session has. Returns its QoS 2 publishes that wait for their PUBREL.
+    async fn read_resumed(&self, attached: &mut Attached) -> Result<ReceivedRow, ReadError> {
+        if !attached.session_present {
+            return Ok(ReceivedRow::default());
         }
-        Ok(self.read_resumed(request.tenant, &request.client, attached)?)
-    }
-
-    /// Reads what a resumed session has.
-    fn read_resumed(
-        &self,
-        tenant: TenantId,
-        client: &ClientId,
-        attached: Attached,
-    ) -> Result<Attached, ReadError> {
-        let client = client.as_bytes();
-        self.read(tenant, |rows| {
+        let (tenant, client) = (attached.session.tenant, attached.session.client.as_bytes());
+        let read = |rows: &dyn Rows| {
             let Some(row) = query::session(rows, tenant, client)? else {
-                return Ok(attached);
+                return Ok(ReceivedRow::default());
             };
             let of = row.prefix(client);
             let marks = query::marks(rows, tenant, of, 0..u64::MAX)?;
             let first = marks.first().map_or(row.cursor, |(sequence, _)| *sequence);
             let released = marks.iter().filter(|(_, mark)| *mark == Mark::Released);
-            Ok(Attached {
-                received_qos2: query::received_qos2(rows, tenant, of)?,
-                cursor: row.cursor.min(first),
-                sent_below: row.sent_below,
-                released: released.map(|(sequence, _)| *sequence).collect(),
-                ..attached
-            })
-        })
+            let publishes = query::received(rows, tenant, of)?;
+            attached.received_qos2 = publishes.delivered();
+            (attached.cursor, attached.sent_below) = (row.cursor.min(first), row.sent_below);
+            attached.released = released.map(|(sequence, _)| *sequence).collect();
+            Ok(publishes)
+        };
+        let lookup = || Lookup::Resumed { client }.encode();
+        self.query(tenant, lookup, read).await
     }
 
     fn attached_in_memory(&self, request: &AttachRequest, stored: &Stored) -> Attached {
@@ -487,10 +456,18 @@ impl Inbox {
 
     /// Registers the new owner, and tells the former one. From now on the former owner's epoch is
     /// old, in the shard and here.
-    fn take_over(&self, request: &AttachRequest, session: &SessionRef) -> Option<FormerOwner> {
+    fn take_over(
+        &self,
+        request: &AttachRequest,
+        session: &SessionRef,
+        publishes: ReceivedRow,
+    ) -> Option<FormerOwner> {
         let progress = match session.kind {
             SessionKind::Transient => None,
-            SessionKind::Persistent { .. } => Some(Arc::new(OwnerProgress::default())),
+            SessionKind::Persistent { .. } if self.is_remote() => {
+                Some(Arc::new(OwnerProgress::with_earlier_publishes(publishes)))
+            }
+            SessionKind::Persistent { .. } => Some(Arc::default()),
         };
         let registered = Registered {
             owner: Arc::clone(&request.owner),
@@ -506,6 +483,31 @@ impl Inbox {
         let former = owners.insert(request.tenant, client, registered)?;
         former.owner.taken_over();
         Some(FormerOwner(former.owner))
+    }
+}
+
+fn attached_stored(
+    request: &AttachRequest,
+    ownership: Ownership,
+    session_present: bool,
+    stored: &Stored,
+) -> Attached {
+    let expiry_seconds = match request.kind {
+        SessionKind::Persistent { expiry_seconds } => expiry_seconds,
+        SessionKind::Transient => 0,
+    };
+    let kind = SessionKind::Persistent { expiry_seconds };
+    Attached {
+        session: session_ref(request, ownership, kind, stored),
+        session_present,
+        ended: stored.ended,
+        former: None,
+        logged: stored.logged,
+        may_have_earlier_wills: !stored.is_unknown,
+        received_qos2: Vec::new(),
+        cursor: 0,
+        sent_below: 0,
+        released: Vec::new(),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::ops::{ControlFlow, Range};
 
 use tessera_mqtt::ClientId;
-use tessera_shard::{ReadError, RowError, Rows, StepBudget};
+use tessera_shard::{Freshness, Query, ReadError, RowError, Rows, StepBudget};
 use tessera_store_base::SessionIncarnation;
 use tessera_store_base::payloads::Excerpt;
 use tessera_tenancy::TenantId;
@@ -14,6 +14,7 @@ use super::owner::refusal;
 use crate::clients::{StoredClient, stored_client};
 use crate::command::{Command, DropQueued, PausedOwner};
 use crate::error::SessionError;
+use crate::keys::Row;
 use crate::query::{self, FetchBounds};
 use crate::queue::Queued;
 use crate::reply::Reply;
@@ -51,12 +52,9 @@ pub struct Dropped {
 }
 
 impl Inbox {
-    /// Returns when this node has applied everything that was committed for the tenant before the call.
+    /// Returns when this node's reads show everything that was committed for the tenant before the call.
     pub async fn catch_up_tenant(&self, tenant: TenantId) -> Result<(), ReadError> {
-        if self.inner.nodes.is_some() {
-            self.inner.store.catch_up(tenant).await?;
-        }
-        Ok(())
+        self.inner.store.until_current(tenant).await
     }
 
     /// The same as [`Self::client`], with the incarnation that the routes of this session name.
@@ -109,9 +107,14 @@ impl Inbox {
         through: Option<u64>,
         owner: Option<&SessionRef>,
     ) -> Result<Option<Dropped>, SessionError> {
-        self.catch_up_tenant(tenant).await?;
         let client = client.as_bytes();
-        let Some(row) = self.read(tenant, |rows| live_session(rows, tenant, client))? else {
+        let query = || Query::key(Row::Session { client }.key(tenant));
+        let read = |rows: &dyn Rows| live_session(rows, tenant, client);
+        let row = self
+            .inner
+            .store
+            .query(tenant, Freshness::Committed, query, read);
+        let Some(row) = row.await? else {
             return Ok(None);
         };
         let wanted_below =
@@ -148,7 +151,8 @@ impl Inbox {
     }
 
     fn paused_owner(&self, session: &SessionRef, row: &SessionRow) -> Option<PausedOwner> {
-        let progress = self.progress(session).ok()?;
+        // Without a replica, a fetch may be under way.
+        let progress = self.progress(session).ok().filter(|_| !self.is_remote())?;
         (session.incarnation.0 == row.incarnation).then(|| PausedOwner {
             epoch: session.epoch.0,
             sent_below: progress.sent_below(),

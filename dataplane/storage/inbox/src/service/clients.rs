@@ -1,28 +1,33 @@
 //! Clients with stored sessions, for those who ask about devices.
 
 use std::ops::ControlFlow;
+use std::time::Duration;
 
 use tessera_mqtt::ClientId;
-use tessera_shard::{ReadError, Rows, StepBudget};
+use tessera_shard::{Freshness, ReadError, Rows, StepBudget};
 use tessera_store_base::SessionIncarnation;
 use tessera_tenancy::{CLIENT_ID_LEN_MAX, PrincipalId, TenantId};
 
 use super::Inbox;
 use crate::clients::{ClientWalk, StoredClient, stored_client};
+use crate::lookup::{Lookup, SUBSCRIPTIONS_PER_QUERY};
 use crate::query;
 use crate::session::{SessionRef, StoredSubscription};
 
+/// How old the principal of a session may be on a node without a replica. It changes only with a new session.
+const PRINCIPAL_AGE_MAX: Duration = Duration::from_secs(5);
+/// Clients of one query.
+const CLIENTS_PER_QUERY: usize = 128;
+
 impl Inbox {
-    /// Who owns a stored session, as far as this node has applied the log. `None`: it does not know the session.
+    /// Who owns a stored session, as far as this node knows. `None`: it does not know the session.
     pub fn principal_of(
         &self,
         tenant: TenantId,
         client: &ClientId,
         incarnation: SessionIncarnation,
     ) -> Result<Option<PrincipalId>, ReadError> {
-        let row = self.read(tenant, |rows| {
-            query::session(rows, tenant, client.as_bytes())
-        })?;
+        let row = self.recent_session_row(tenant, client.as_bytes(), PRINCIPAL_AGE_MAX)?;
         let row = row.filter(|row| row.incarnation == incarnation.0);
         Ok(row.map(|row| row.principal))
     }
@@ -31,8 +36,9 @@ impl Inbox {
     /// through any node, have smaller ones.
     pub async fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
-        self.catch_up_tenant(tenant).await?;
-        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        let row = self
+            .session_row(tenant, client, Freshness::Committed)
+            .await?;
         let row = row.filter(|row| row.incarnation == session.incarnation.0);
         Ok(row.map_or(0, |row| row.next))
     }
@@ -61,6 +67,11 @@ impl Inbox {
         after: Option<&str>,
         max: usize,
     ) -> Result<Option<Vec<StoredSubscription>>, ReadError> {
+        if self.is_remote() {
+            return self
+                .query_stored_subscriptions(tenant, client, after, max)
+                .await;
+        }
         let (client, after) = (client.clone(), after.map(str::to_owned));
         let step = move |rows: &dyn Rows, _: &mut StepBudget| {
             let client = client.as_bytes();
@@ -72,6 +83,49 @@ impl Inbox {
             Ok(ControlFlow::Break(Some(found?)))
         };
         self.inner.store.walk(tenant, step).await
+    }
+
+    async fn query_stored_subscriptions(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        after: Option<&str>,
+        max: usize,
+    ) -> Result<Option<Vec<StoredSubscription>>, ReadError> {
+        let mut found: Vec<StoredSubscription> = Vec::new();
+        loop {
+            let last = found.last().map(|last| last.filter.to_string());
+            let page = self.query_subscriptions(tenant, client, last.as_deref().or(after));
+            let Some((_, page)) = page.await? else {
+                return Ok(None);
+            };
+            let is_last = page.len() < SUBSCRIPTIONS_PER_QUERY;
+            found.extend(page);
+            if is_last || found.len() >= max {
+                found.truncate(max);
+                return Ok(Some(found));
+            }
+        }
+    }
+
+    /// The stored sessions of those of these clients that have one, also on a node without a replica.
+    pub async fn query_clients(
+        &self,
+        tenant: TenantId,
+        clients: &[ClientId],
+    ) -> Result<Vec<StoredClient>, ReadError> {
+        let mut found = Vec::new();
+        for some in clients.chunks(CLIENTS_PER_QUERY) {
+            let read = |rows: &dyn Rows| {
+                for client in some {
+                    found.extend(stored_client(rows, tenant, client.as_bytes())?);
+                }
+                Ok(())
+            };
+            let lookup = || Lookup::Clients(some.iter().map(ClientId::as_bytes).collect()).encode();
+            self.query(tenant, lookup, read).await?;
+        }
+        Ok(found)
     }
 
     /// The stored session of a client, as far as this node has applied the log.

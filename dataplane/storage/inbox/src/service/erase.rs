@@ -26,6 +26,9 @@ impl Inbox {
 
     /// Whether this store has any row of a tenant, as far as this node has applied the log.
     pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
+        if self.is_remote() {
+            return Ok(false);
+        }
         self.shard(tenant).read(|rows| has_rows(rows, tenant))
     }
 

@@ -75,7 +75,7 @@ impl Inbox {
         search: EventSearch,
         pick: impl Fn(LoggedEvent) -> Option<T> + Send + 'static,
     ) -> Result<FoundEvents<T>, ReadError> {
-        self.catch_up_log(tenant).await?;
+        self.catch_up_tenant(tenant).await?;
         let mut walk = EventWalk::new(tenant, search, pick);
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
         self.inner.store.walk(tenant, step).await
@@ -110,7 +110,7 @@ impl Inbox {
         tenant: TenantId,
         at_ms: u64,
     ) -> Result<Option<EventCursor>, ReadError> {
-        self.catch_up_log(tenant).await?;
+        self.catch_up_tenant(tenant).await?;
         self.read(tenant, |rows| query::cursor_at(rows, tenant, at_ms))
     }
 
@@ -120,7 +120,7 @@ impl Inbox {
         tenant: TenantId,
         client: &[u8],
     ) -> Result<Option<SeenClient>, ReadError> {
-        self.catch_up_log(tenant).await?;
+        self.catch_up_tenant(tenant).await?;
         self.read(tenant, |rows| query::last_seen(rows, tenant, client))
     }
 
@@ -132,7 +132,7 @@ impl Inbox {
         online: Option<bool>,
         limit: usize,
     ) -> Result<SeenPage, ReadError> {
-        self.catch_up_log(tenant).await?;
+        self.catch_up_tenant(tenant).await?;
         let mut walk = SeenWalk::new(tenant, after, online, limit);
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
         self.inner.store.walk(tenant, step).await
@@ -145,7 +145,7 @@ impl Inbox {
 
     /// The same with all that was committed before the call.
     pub async fn current_log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
-        self.catch_up_log(tenant).await?;
+        self.catch_up_tenant(tenant).await?;
         self.log_state(tenant)
     }
 
@@ -214,13 +214,6 @@ impl Inbox {
     /// Waits until [`next_log_due`](Self::next_log_due) is earlier than before. For one waiter. Cancel safe.
     pub async fn next_log_due_changed(&self) {
         self.inner.logs_due.first_changed().await;
-    }
-
-    async fn catch_up_log(&self, tenant: TenantId) -> Result<(), ReadError> {
-        if self.inner.nodes.is_some() {
-            self.inner.store.catch_up(tenant).await?;
-        }
-        Ok(())
     }
 
     async fn change_log(

@@ -216,9 +216,7 @@ impl Inbox {
                 registration,
                 will: self.will_end_of(online),
             };
-            let (shard, scope) = (self.shard(key.tenant()), Scope::Tenant(key.tenant()));
-            let proposal = shard.submit(scope, &command)?;
-            proposals.push((lock, proposal));
+            proposals.push((lock, self.submit(key.tenant(), &command)));
         }
         for (lock, proposal) in proposals {
             let reply = proposal.await?;

@@ -3,11 +3,12 @@
 //! The session stays recorded under that principal. So the shard needs no other command, and nodes of all versions apply
 //! the attach alike. What the connection writes, its will included, has its own principal.
 
-use tessera_shard::ReadError;
+use tessera_shard::{Freshness, Query, ReadError, Rows};
 use tessera_tenancy::PrincipalId;
 
 use super::Inbox;
 use crate::error::AttachError;
+use crate::keys::Row;
 use crate::query;
 use crate::session::{AttachRequest, Attached};
 
@@ -46,15 +47,14 @@ impl Inbox {
         if let Some(principal) = owners.with(tenant, client, |live| live.principal) {
             return Ok(Some(principal));
         }
-        if self.inner.nodes.is_some() {
-            // The leader may have refused the attach for a row that this node has not applied yet.
-            self.inner.store.catch_up(tenant).await?;
-        }
-        self.read(tenant, |rows| {
-            match query::registration(rows, tenant, client)? {
-                Some(row) => Ok(Some(row.principal)),
-                None => Ok(query::session(rows, tenant, client)?.map(|row| row.principal)),
-            }
-        })
+        let keys = [Row::Registration { client }, Row::Session { client }];
+        let keys = || Query::Keys(keys.map(|row| row.key(tenant).into()).into());
+        let read = |rows: &dyn Rows| match query::registration(rows, tenant, client)? {
+            Some(row) => Ok(Some(row.principal)),
+            None => Ok(query::session(rows, tenant, client)?.map(|row| row.principal)),
+        };
+        // The leader may have refused the attach for a row that this node has not applied yet.
+        let store = &self.inner.store;
+        store.query(tenant, Freshness::Committed, keys, read).await
     }
 }

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tessera_shard::ReadError;
+use tessera_shard::{ReadError, RowError, Rows};
 use tessera_store_base::payloads::PayloadRef;
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
+use crate::lookup::Lookup;
 use crate::progress::OwnerProgress;
 use crate::query::{self, FetchBounds};
 use crate::queue::Fetched;
@@ -25,6 +26,8 @@ impl Inbox {
     ///
     /// `now_ms` is the caller's Unix time in milliseconds. Messages that have expired by then are
     /// skipped.
+    ///
+    /// [`ReadError::NoReplica`]: the messages are not in this node's memory. Call [`fetch_remote`](Self::fetch_remote).
     pub fn fetch(
         &self,
         session: &SessionRef,
@@ -43,7 +46,11 @@ impl Inbox {
         let fetched = if let Some(fetched) = handed_off {
             fetched
         } else {
-            let fetched = self.fetch_from_rows(session, from, bounds, now_ms)?;
+            let read = |rows: &dyn Rows| fetch_from_rows(rows, session, from, bounds, now_ms);
+            let mut fetched = self
+                .read(session.tenant, read)?
+                .ok_or(SessionError::Stale)?;
+            self.complete_last_message(session.tenant, &mut fetched);
             progress.handoff().open_after(&fetched, bounds);
             fetched
         };
@@ -51,29 +58,39 @@ impl Inbox {
         Ok(fetched)
     }
 
-    fn fetch_from_rows(
+    /// The same with a query to another node. The owner may be [told](crate::Owner::available) meanwhile of messages that
+    /// the result does not have. A large payload is loaded too, so [`Fetched::to_load`] is never set.
+    pub async fn fetch_remote(
         &self,
         session: &SessionRef,
         from: u64,
-        bounds: FetchBounds,
+        (messages_max, bytes_max): (usize, usize),
         now_ms: u64,
     ) -> Result<Fetched, SessionError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
-        let ours = (session.incarnation.0, session.epoch.0);
-        let fetched = self.read(tenant, |rows| {
-            let row = query::session(rows, tenant, client)?;
-            let found = row.as_ref().map(|row| (row.incarnation, row.epoch));
-            let Some(row) = row.filter(|_| found == Some(ours)) else {
-                // This node may not have applied the attach yet. Then it has no messages to show.
-                return Ok((found < Some(ours)).then(|| Fetched::nothing(from)));
-            };
-            if row.presence != Presence::Online {
-                return Ok(None);
-            }
-            query::fetch(rows, tenant, client, &row, from, bounds, now_ms).map(Some)
-        })?;
+        let bounds = FetchBounds {
+            messages_max,
+            bytes_max,
+        };
+        let lookup = Lookup::Fetch {
+            client,
+            from,
+            bounds,
+            now_ms,
+        };
+        let read = |rows: &dyn Rows| fetch_from_rows(rows, session, from, bounds, now_ms);
+        let fetched = self.query(tenant, || lookup.encode(), read).await?;
         let mut fetched = fetched.ok_or(SessionError::Stale)?;
+        // Messages before the large one do not wait for its payload.
+        let _loaded = match fetched.to_load.filter(|_| fetched.messages.len() == 1) {
+            Some(payload) => self.load_payload(tenant, payload).await?,
+            None => None,
+        };
         self.complete_last_message(tenant, &mut fetched);
+        fetched.to_load = None;
+        let progress = self.progress(session)?;
+        progress.handoff().open_after(&fetched, bounds);
+        progress.note_sent(fetched.next);
         Ok(fetched)
     }
 
@@ -171,6 +188,28 @@ impl Inbox {
             });
         progress.flatten().ok_or(SessionError::Stale)
     }
+}
+
+/// `None`: the caller does not own the session any more.
+fn fetch_from_rows(
+    rows: &dyn Rows,
+    session: &SessionRef,
+    from: u64,
+    bounds: FetchBounds,
+    now_ms: u64,
+) -> Result<Option<Fetched>, RowError> {
+    let (tenant, client) = (session.tenant, session.client.as_bytes());
+    let ours = (session.incarnation.0, session.epoch.0);
+    let row = query::session(rows, tenant, client)?;
+    let found = row.as_ref().map(|row| (row.incarnation, row.epoch));
+    let Some(row) = row.filter(|_| found == Some(ours)) else {
+        // This node may not have applied the attach yet. Then it has no messages to show.
+        return Ok((found < Some(ours)).then(|| Fetched::nothing(from)));
+    };
+    if row.presence != Presence::Online {
+        return Ok(None);
+    }
+    query::fetch(rows, tenant, client, &row, from, bounds, now_ms).map(Some)
 }
 
 pub(super) fn done(reply: &Reply) -> Result<(), SessionError> {

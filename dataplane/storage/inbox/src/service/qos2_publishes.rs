@@ -12,6 +12,7 @@ use crate::command::{Command, Qos2Packet};
 use crate::error::SessionError;
 use crate::query;
 use crate::reply::Reply;
+use crate::rows::ReceivedRow;
 use crate::session::SessionRef;
 
 impl Inbox {
@@ -54,13 +55,18 @@ impl Inbox {
         message: &Message,
     ) -> Result<bool, ReadError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
-        let known = self.read(tenant, |rows| {
-            let Some(row) = query::session(rows, tenant, client)? else {
-                return Ok(None);
-            };
-            let received = query::received(rows, tenant, row.prefix(client))?;
-            Ok(received.0.into_iter().find(|known| known.id == id.get()))
-        })?;
+        let find = |row: &ReceivedRow| row.0.iter().find(|known| known.id == id.get()).copied();
+        let known = if self.is_remote() {
+            let progress = self.progress(session).ok();
+            progress.and_then(|progress| find(&*progress.earlier_publishes()?))
+        } else {
+            self.read(tenant, |rows| {
+                let Some(row) = query::session(rows, tenant, client)? else {
+                    return Ok(None);
+                };
+                Ok(find(&query::received(rows, tenant, row.prefix(client))?))
+            })?
+        };
         Ok(known.is_some_and(|known| known.state.is_repeated_by(|| checksum(message))))
     }
 
@@ -100,6 +106,9 @@ impl Inbox {
         session: &SessionRef,
         id: PacketId,
     ) -> Result<(), SessionError> {
+        if let Some(mut earlier) = self.progress(session)?.earlier_publishes() {
+            earlier.0.retain(|known| known.id != id.get());
+        }
         let command = Command::PublishReleased {
             fence: self.fence(session)?,
             id: id.get(),

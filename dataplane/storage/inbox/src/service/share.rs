@@ -1,9 +1,10 @@
 //! Shared subscriptions of stored sessions. `apply/share.rs` explains them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tessera_mqtt::{ClientId, FilterSpec};
-use tessera_shard::ReadError;
+use tessera_shard::{Freshness, ReadError};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::TenantId;
 
@@ -17,9 +18,12 @@ use crate::owners::SessionKey;
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::reply::{AttachOutcome, Reply};
-use crate::rows::Presence;
+use crate::rows::{Presence, SessionRow};
 use crate::session::{Owner, Ownership, SessionKind, SessionRef, WillEnd};
 use crate::shared_members::SharedMembership;
+
+/// How old the length of another node's queue may be on a node without a replica.
+const QUEUED_AGE_MAX: Duration = Duration::from_millis(100);
 
 impl Inbox {
     /// How many messages are in the queue of a shared subscription, as far as this node has applied
@@ -31,8 +35,18 @@ impl Inbox {
     ) -> Result<Option<u64>, ReadError> {
         let name = shared_queue_name(filter.to_string().as_bytes());
         let row = self.read(tenant, |rows| query::session(rows, tenant, &name))?;
-        let row = row.filter(|row| row.presence != Presence::Ended);
-        Ok(row.map(|row| row.queue_messages()))
+        Ok(len_of_shared(row))
+    }
+
+    /// The same, also on a node without a replica.
+    pub async fn query_shared_queue_len(
+        &self,
+        tenant: TenantId,
+        filter: &FilterSpec,
+    ) -> Result<Option<u64>, ReadError> {
+        let name = shared_queue_name(filter.to_string().as_bytes());
+        let row = self.session_row(tenant, &name, Freshness::Seen).await?;
+        Ok(len_of_shared(row))
     }
 
     /// Whether a member can be sent one more message now. `None`: it is not connected here.
@@ -47,6 +61,10 @@ impl Inbox {
         // A message is being committed, then in the queue, then in the outbox. Read in this order, it may count twice
         // for a moment, but it is never missed.
         let committing = progress.committing();
+        if self.is_remote() {
+            // The messages in the queue are not known. But an owner with room fetches them, and then has less.
+            return Some(owner.room() > committing);
+        }
         let row = self.read(tenant, |rows| {
             query::session(rows, tenant, client.as_bytes())
         });
@@ -56,18 +74,21 @@ impl Inbox {
         Some(owner.room() > committing.saturating_add(in_queue))
     }
 
-    /// Messages in a client's queue, sent or not, as far as this node has applied the log.
+    /// Messages in a client's queue, sent or not, as far as this node knows. Without a replica, the number is
+    /// [recent](tessera_store_base::RecentRows).
     pub fn queued(&self, tenant: TenantId, client: &ClientId) -> Result<u64, ReadError> {
-        let client = client.as_bytes();
-        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
+        let row = self.recent_session_row(tenant, client.as_bytes(), QUEUED_AGE_MAX)?;
         Ok(row.map_or(0, |row| row.queue_messages()))
     }
 
     /// The bytes of those messages, as the limit `queue_bytes` counts them.
-    pub fn queued_bytes(&self, tenant: TenantId, client: &ClientId) -> Result<u64, ReadError> {
-        let client = client.as_bytes();
-        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
-        Ok(row.map_or(0, |row| row.queue_bytes))
+    pub async fn queued_bytes(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> Result<u64, ReadError> {
+        let row = self.session_row(tenant, client.as_bytes(), Freshness::Seen);
+        Ok(row.await?.map_or(0, |row| row.queue_bytes))
     }
 
     /// From now on the member is notified when the shared queue has messages. Then it may
@@ -166,6 +187,11 @@ impl Inbox {
             ..session.clone()
         })
     }
+}
+
+fn len_of_shared(row: Option<SessionRow>) -> Option<u64> {
+    let row = row.filter(|row| row.presence != Presence::Ended);
+    row.map(|row| row.queue_messages())
 }
 
 fn shared_queue_key(tenant: TenantId, filter: &FilterSpec) -> SessionKey {

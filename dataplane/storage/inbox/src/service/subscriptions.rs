@@ -5,14 +5,16 @@ use std::future::Future;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
-use tessera_mqtt::{FilterSpec, SubscriptionId};
-use tessera_shard::{Proposal, ReadError, RowError, Rows, StepBudget};
+use tessera_mqtt::{ClientId, FilterSpec, SubscriptionId};
+use tessera_shard::{Freshness, Proposal, ReadError, RowError, Rows, StepBudget};
+use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use super::owner::{done, refusal};
 use crate::bounds::{SUBSCRIPTION_ROWS_MAX, rows_of_filter};
 use crate::command::{self, Command, Fence};
 use crate::error::SessionError;
+use crate::lookup::{Lookup, SUBSCRIPTIONS_PER_QUERY};
 use crate::query;
 use crate::reply::Reply;
 use crate::rows::SessionRow;
@@ -134,6 +136,11 @@ impl Inbox {
     ) -> Result<Vec<StoredSubscription>, SessionError> {
         let (tenant, session) = (session.tenant, session.clone());
         let after = after.map(FilterSpec::to_string);
+        if self.is_remote() {
+            let page = self.query_subscriptions(tenant, &session.client, after.as_deref());
+            let own = page.await?.filter(|(row, _)| is_owned(row, &session));
+            return Ok(own.ok_or(SessionError::Stale)?.1);
+        }
         let row = self.read(tenant, |rows| own_row(rows, &session))?;
         let row = row.ok_or(SessionError::Stale)?;
         let look = move |rows: &dyn Rows| {
@@ -148,14 +155,39 @@ impl Inbox {
         Ok(self.inner.store.walk(tenant, step).await?)
     }
 
+    /// A client's session and its next subscriptions, with one query.
+    pub(super) async fn query_subscriptions(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        after: Option<&str>,
+    ) -> Result<Option<(SessionRow, Vec<StoredSubscription>)>, ReadError> {
+        let (client, after) = (client.as_bytes(), after.map(str::as_bytes));
+        let read = |rows: &dyn Rows| {
+            let Some(row) = query::session(rows, tenant, client)? else {
+                return Ok(None);
+            };
+            let of = row.prefix(client);
+            let page = query::subscriptions(rows, tenant, of, after, SUBSCRIPTIONS_PER_QUERY)?;
+            Ok(Some((row, page)))
+        };
+        let lookup = || Lookup::Subscriptions { client, after }.encode();
+        self.query(tenant, lookup, read).await
+    }
+
     /// Whether this session exists, whoever owns it. It sees everything that was committed before the call: this node may not
     /// yet have applied the command that created the session.
     pub async fn has_session(&self, session: &SessionRef) -> Result<bool, ReadError> {
         let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let is_it = |row: SessionRow| row.incarnation == session.incarnation.0;
+        if self.is_remote() {
+            let row = self.session_row(tenant, client, Freshness::Committed);
+            return Ok(row.await?.is_some_and(is_it));
+        }
         let shard = self.inner.store.catch_up(tenant).await?;
         let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
         // Fails if the replica was removed meanwhile. Its successor may not have all sessions yet.
-        shard.read(|_rows| Ok(row.is_some_and(|row| row.incarnation == session.incarnation.0)))
+        shard.read(|_rows| Ok(row.is_some_and(is_it)))
     }
 
     fn submit_filters(
@@ -211,8 +243,11 @@ fn parts(texts: &[String]) -> Vec<std::ops::Range<usize>> {
 /// The row of a session, if the caller still owns it.
 fn own_row(rows: &dyn Rows, session: &SessionRef) -> Result<Option<SessionRow>, RowError> {
     let row = query::session(rows, session.tenant, session.client.as_bytes())?;
-    let ours = (session.incarnation.0, session.epoch.0);
-    Ok(row.filter(|row| (row.incarnation, row.epoch) == ours))
+    Ok(row.filter(|row| is_owned(row, session)))
+}
+
+fn is_owned(row: &SessionRow, session: &SessionRef) -> bool {
+    (row.incarnation, row.epoch) == (session.incarnation.0, session.epoch.0)
 }
 
 async fn all_done(submitted: Result<Vec<Proposal>, SessionError>) -> Result<(), SessionError> {

@@ -1,6 +1,6 @@
 //! Wills that are due. The front end publishes them.
 
-use tessera_shard::ReadError;
+use tessera_shard::{ReadError, Rows};
 use tessera_store_base::NOT_LEADER_PAUSE_MS;
 use tessera_tenancy::TenantId;
 
@@ -8,6 +8,7 @@ use super::Inbox;
 use super::owner::done;
 use crate::command::Command;
 use crate::error::SessionError;
+use crate::lookup::Lookup;
 use crate::scan::{due_wills, earlier_wills, first_will_due};
 use crate::session::SessionRef;
 use crate::will::DueWill;
@@ -57,11 +58,11 @@ impl Inbox {
 
     /// Wills of the client's earlier connections that still have to be published. They are due: the
     /// client has come back, and this did not cancel them.
-    pub fn earlier_wills(&self, session: &SessionRef) -> Result<Vec<DueWill>, ReadError> {
-        let client = session.client.as_bytes();
-        self.read(session.tenant, |rows| {
-            earlier_wills(rows, session.tenant, client)
-        })
+    pub async fn earlier_wills(&self, session: &SessionRef) -> Result<Vec<DueWill>, ReadError> {
+        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let lookup = || Lookup::Wills { client }.encode();
+        let read = |rows: &dyn Rows| earlier_wills(rows, tenant, client);
+        self.query(tenant, lookup, read).await
     }
 
     /// Notes when the tenant's next will is due, but not before `earliest_ms`.

@@ -15,12 +15,14 @@ use tessera_store_base::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
 use tessera_tenancy::TenantId;
 
 use super::Retain;
-use crate::body::{decode_value, encode_value, large_payload_in, split_value, with_payload};
+use crate::body::{
+    DAMAGED, decode_value, encode_value, large_payload_in, split_value, with_payload,
+};
 use crate::error::PutError;
 use crate::keys::{Row, messages_end};
 use crate::message::{PUTS_MAX, PutRequest, RetainBounds, RetainedMessage, TenantFigures};
 use crate::path::topic_of;
-use crate::query::{self, DAMAGED};
+use crate::query;
 
 /// A restore brings back everything, also if the tenant's limits are lower now.
 const NO_BOUNDS: RetainBounds = RetainBounds {

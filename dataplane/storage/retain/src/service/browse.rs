@@ -8,9 +8,9 @@ use tessera_store_base::payloads::Excerpt;
 use tessera_tenancy::TenantId;
 
 use super::Retain;
+use crate::body::DAMAGED;
 use crate::message::{MatchCursor, Matches, RetainedMessage};
 use crate::path::{path_of, topic_of};
-use crate::query::DAMAGED;
 use crate::search::Search;
 
 /// Which messages are wanted, and what of them.

@@ -20,8 +20,11 @@ impl Retain {
         }
     }
 
-    /// Whether this store has any row of a tenant, as far as this node has applied the log.
+    /// Whether this node has any row of a tenant in this store, as far as this node has applied the log.
     pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
+        if self.store.is_remote() {
+            return Ok(false);
+        }
         self.shard(tenant).read(|rows| has_rows(rows, tenant))
     }
 

@@ -7,10 +7,9 @@ use tessera_tenancy::TenantId;
 use tessera_tenancy::stored::TopicLevel;
 
 use super::Retain;
-use crate::body::{due_of, split_value};
+use crate::body::{DAMAGED, due_of, split_value};
 use crate::keys::Row;
 use crate::path::{level_at, push_level, to_after_subtree};
-use crate::query::DAMAGED;
 
 /// One page of levels.
 #[derive(Debug, Default)]

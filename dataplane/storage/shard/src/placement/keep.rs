@@ -1,19 +1,24 @@
 //! Takes the steps for all ranges that this node leads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
+use tokio::time::Instant;
 
-use super::{Layout, Step, next_step};
+use super::forget::MissingNodes;
+use super::{Layout, PlacementState, Step, next_step};
+use crate::dedupe::ForgetNode;
 use crate::error::ChangeError;
+use crate::machine::Scope;
 use crate::open_engine::OpenEngine;
 use crate::range::ShardId;
 use crate::replica::Replica;
 use crate::status::ShardStatus;
+use crate::submission::{DiskUse, Submission};
 
 /// How often a range gets its next step.
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
@@ -22,6 +27,7 @@ const STEP_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receiver<Arc<Layout>>) {
     // Each range takes its steps by itself, so that a slow one does not delay the others.
     let mut steps = BTreeMap::new();
+    let mut missing = MissingNodes::default();
     for round in 0.. {
         tokio::time::sleep(STEP_INTERVAL).await;
         let Some(engine) = engine.upgrade() else {
@@ -32,7 +38,27 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receive
         }
         let layout = Arc::clone(&layout.borrow());
         steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
-        begin_steps(&engine.replicas(), &layout, round, &mut steps);
+        let replicas = engine.replicas();
+        keep_notices(&replicas, &layout);
+        let level = &engine.setup.options.level;
+        let missing = level
+            .allows(ClusterLevel::EPHEMERAL_NODES)
+            .then_some(&mut missing);
+        begin_steps(&replicas, &layout, round, &mut steps, missing);
+    }
+}
+
+/// Makes all replicas keep notices while there are ephemeral nodes, so that a new leader has those that they have not got.
+fn keep_notices(replicas: &[Arc<Replica>], layout: &Layout) {
+    let mut placements = layout.placements().iter();
+    let is_watched = placements.any(|one| one.is_ephemeral && one.state != PlacementState::Removed);
+    let with_replicas = is_watched.then(|| {
+        let nodes = layout.permanent_members().map(|one| one.node);
+        Arc::new(nodes.collect::<BTreeSet<_>>())
+    });
+    for replica in replicas {
+        let notices = &replica.state.group.notices;
+        notices.keep_for_all_but(with_replicas.clone());
     }
 }
 
@@ -42,6 +68,7 @@ fn begin_steps(
     layout: &Layout,
     round: usize,
     steps: &mut BTreeMap<ShardId, JoinHandle<()>>,
+    mut missing: Option<&mut MissingNodes>,
 ) {
     let all: Vec<_> = replicas.iter().map(|replica| replica.status()).collect();
     let mut can_hand_over = true;
@@ -50,7 +77,12 @@ fn begin_steps(
         if steps.contains_key(&shard) || replica.is_in_joint_config() {
             continue;
         }
-        let Some(step) = next_step(status, &all, layout) else {
+        let forgets = || {
+            let missing = missing.as_deref_mut().filter(|_| status.is_leader)?;
+            let proposers = replica.state.group.proposing_nodes();
+            missing.next_step(status, &proposers, layout, Instant::now())
+        };
+        let Some(step) = next_step(status, &all, layout).or_else(forgets) else {
             // A node that was down when it was removed from the group still has its replica.
             if let Some(node) = outsider(status, layout, round) {
                 let replica = Arc::clone(replica);
@@ -99,5 +131,14 @@ async fn take_step(replica: &Replica, step: &Step) -> Result<(), ChangeError> {
         Step::SetVoters(voters) => replica.set_voters(voters).await,
         Step::Remove(node) => replica.remove(*node).await,
         Step::HandOver(node) => replica.transfer_leader(*node).await,
+        Step::Forget(node) => {
+            let (proposer, command) = (&replica.proposer, ForgetNode(*node).encode());
+            let command = Submission::new(command, DiskUse::Frees);
+            // If it fails, the group still remembers the node, so the step is taken again.
+            if let Ok(proposal) = proposer.submit(proposer.extent().epoch, Scope::Group, &command) {
+                drop(proposal.await);
+            }
+            Ok(())
+        }
     }
 }

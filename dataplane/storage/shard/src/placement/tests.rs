@@ -4,7 +4,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::*;
-use crate::{Members, ShardId};
+use crate::{Members, Replication, Role, ShardId};
 
 /// Rounds after which nothing may change any more.
 const ROUNDS_MAX: usize = 100;
@@ -170,6 +170,7 @@ fn take(range: &mut ShardStatus, step: Step) {
     let Members { voters, learners } = &mut range.members;
     match step {
         Step::Split(slot) => panic!("a range within one slot is split at {slot:?}"),
+        Step::Forget(node) => panic!("node {node} is forgotten although it is in the layout"),
         Step::AddLearner(node) => {
             assert!(!voters.contains(&node) && !learners.contains(&node));
             learners.push(node);

@@ -13,30 +13,30 @@ use tokio::time::{Instant, sleep, sleep_until};
 use crate::batch::{BatchHeader, EncodedBatch};
 use crate::clock::{Clock, ClusterClock};
 use crate::error::ProposeError;
-use crate::link::GroupLink;
 use crate::machine::Scope;
+use crate::options::EngineOptions;
+use crate::proposer::destination::Leaders;
 use crate::proposer::in_flight::BatchInFlight;
 use crate::proposer::{
     BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Phase, Proposer, Queue, Redirect,
     respond_all,
 };
-use crate::raft::{Inner, NewLeaders, Raft};
+use crate::raft::{Inner, Raft};
 use crate::raft_types::{BatchReply, OnComplete, WriteResult};
-use crate::wire::{ForwardOutcome, Request};
+use crate::wire::ForwardOutcome;
 
 /// What a proposer needs to run.
 pub(crate) struct ProposerContext {
-    pub(crate) raft: Raft,
-    pub(crate) link: GroupLink,
-    pub(crate) clock: Clock,
+    node: NodeId,
+    clock: Clock,
     /// No batch is formed before this clock is set.
-    pub(crate) awaited_clock: Option<ClusterClock>,
+    awaited_clock: Option<ClusterClock>,
     /// After this time without any answer, callers are told that the shard is unavailable.
-    pub(crate) answer_timeout: Duration,
+    answer_timeout: Duration,
     /// How long a leader on another node may take to answer.
-    pub(crate) forward_timeout: Duration,
+    forward_timeout: Duration,
     /// How long to wait before looking for the leader again.
-    pub(crate) retry_delay: Duration,
+    retry_delay: Duration,
 }
 
 /// Where batches are sent.
@@ -61,9 +61,12 @@ enum Activity {
 impl Proposer {
     /// Forms batches and proposes them until the proposer is closed or the node is fenced.
     pub(crate) async fn run(self: Arc<Self>, context: ProposerContext) {
-        let mut target = Target::Local;
-        let mut new_leaders = context.raft.new_leaders();
-        let mut counting = pin!(self.count_leader_changes(context.raft.new_leaders()));
+        let mut target = match self.destination.raft() {
+            Some(_) => Target::Local,
+            None => Target::Unknown(Instant::now()),
+        };
+        let mut new_leaders = self.destination.leaders();
+        let mut counting = pin!(self.count_leader_changes(self.destination.leaders()));
         let mut fenced = pin!(self.fence.tripped());
         // This timer is not reset in each turn: that would cost one timer per batch.
         let check_every = context.answer_timeout / 4;
@@ -98,7 +101,7 @@ impl Proposer {
         }
     }
 
-    async fn count_leader_changes(&self, mut leaders: NewLeaders) -> Infallible {
+    async fn count_leader_changes(&self, mut leaders: Leaders) -> Infallible {
         let mut leader = leaders.first().await;
         loop {
             leader = leaders.next_but(leader).await;
@@ -118,7 +121,7 @@ impl Proposer {
             queue.pace.note_batch(now);
             let bytes_max = queue.window.batch_bytes();
             let commands = queue.waiting.take_batch(bytes_max, BATCH_COMMANDS_MAX);
-            let epoch = self.group.extent().epoch;
+            let epoch = self.extent().epoch;
             let is_current = |(_, pending): &(Scope, Pending)| pending.epoch == epoch;
             if commands.iter().all(is_current) {
                 self.add_batch(&mut queue, context, epoch, commands);
@@ -177,14 +180,16 @@ impl Proposer {
         // If the log is still writing the last batch, the next one would have to wait for that
         // write anyway.
         let last = queue.in_flight.last_sent();
-        queue.has_full_batch() || !is_local || last.is_none_or(|last| !self.written.is_behind(last))
+        queue.has_full_batch()
+            || !is_local
+            || last.is_none_or(|last| !self.destination.is_writing(last))
     }
 
     /// Sends the batches that have to be sent. Returns where the next ones go.
     async fn send(
         self: &Arc<Self>,
         context: &ProposerContext,
-        new_leaders: &mut NewLeaders,
+        new_leaders: &mut Leaders,
         target: Target,
     ) -> Target {
         let target = match self.queue.lock().redirect.take() {
@@ -193,14 +198,14 @@ impl Proposer {
         };
         let target = match target {
             Target::Unknown(at) if at <= Instant::now() => {
-                let leader = context.raft.leader().map(|node| node.0);
+                let leader = self.destination.leader().map(|node| node.0);
                 context.target(leader, target)
             }
             Target::Unknown(_) | Target::Local | Target::Remote(_) => target,
         };
         match target {
             Target::Local => {
-                self.propose(context).await;
+                self.propose().await;
                 target
             }
             Target::Remote(_) if !self.queue.lock().in_flight.has_unsent() => target,
@@ -217,7 +222,11 @@ impl Proposer {
         }
     }
 
-    async fn propose(self: &Arc<Self>, context: &ProposerContext) {
+    async fn propose(self: &Arc<Self>) {
+        // A node without a replica never leads.
+        let Some(raft) = self.destination.raft() else {
+            return;
+        };
         let unsent = self.queue.lock().in_flight.take_unsent();
         for (number, batch) in unsent {
             let sent = SentBatch {
@@ -228,25 +237,26 @@ impl Proposer {
             let done = OnComplete::new(move |result| sent.complete(result));
             // If Raft has stopped, the closure is dropped, and with it `SentBatch`.
             let write = |raft: Inner| async move { raft.client_write_ff(batch, Some(done)).await };
-            drop(context.raft.call(write).await);
+            drop(raft.call(write).await);
         }
     }
 
     async fn forward(
         &self,
         context: &ProposerContext,
-        new_leaders: &mut NewLeaders,
+        new_leaders: &mut Leaders,
         leader: NodeId,
     ) -> Target {
         let unsent = self.queue.lock().in_flight.take_unsent();
         let (numbers, batches): (Vec<_>, Vec<_>) = unsent.into_iter().unzip();
-        let request = Request::Forward(batches);
-        let calling = context.link.call(leader, &request, context.forward_timeout);
+        let calling = self
+            .destination
+            .forward(leader, batches, context.forward_timeout);
         // A leader that has died does not answer. The next one gets the batches as soon as it is known.
         let (outcomes, next): (Vec<ForwardOutcome>, _) = tokio::select! {
             biased;
             next = new_leaders.next_but(leader) => (Vec::new(), Some(next.0)),
-            called = calling => (called.unwrap_or_default(), None),
+            outcomes = calling => (outcomes, None),
         };
         let mut target = Target::Remote(leader);
         if outcomes.len() != numbers.len() {
@@ -309,7 +319,8 @@ impl Proposer {
     /// The range has moved: reroutes the commands of the batch, or answers them if they are not to
     /// be rerouted.
     fn reroute_batch(&self, number: u64) {
-        let shard = self.group.shard();
+        self.destination.note_moved();
+        let shard = self.extent().shard;
         let mut told = Vec::new();
         // Keep the queue locked, so that a command is always found either in flight or among the
         // waiting ones.
@@ -387,6 +398,21 @@ impl Proposer {
 }
 
 impl ProposerContext {
+    pub(crate) fn new(options: &EngineOptions) -> Self {
+        Self {
+            node: options.node,
+            clock: Arc::clone(&options.clock),
+            // The clock of a node that is alone is set before it serves, and its stores may propose while they open.
+            awaited_clock: options
+                .transport
+                .as_ref()
+                .and_then(|_| options.cluster_clock.clone()),
+            answer_timeout: options.propose_timeout,
+            forward_timeout: options.timing.disk_answer_max(),
+            retry_delay: options.timing.heartbeat / 2,
+        }
+    }
+
     fn has_time(&self) -> bool {
         self.awaited_clock
             .as_ref()
@@ -402,12 +428,8 @@ impl ProposerContext {
     /// The next target if `leader` is said to lead. Never the target that has just failed.
     fn target(&self, leader: Option<u64>, from: Target) -> Target {
         match leader.map(NodeId) {
-            Some(leader) if leader == self.link.node_link.node && from != Target::Local => {
-                Target::Local
-            }
-            Some(leader)
-                if leader != self.link.node_link.node && from != Target::Remote(leader) =>
-            {
+            Some(leader) if leader == self.node && from != Target::Local => Target::Local,
+            Some(leader) if leader != self.node && from != Target::Remote(leader) => {
                 Target::Remote(leader)
             }
             Some(_) | None => Target::Unknown(Instant::now() + self.retry_delay),

@@ -8,7 +8,7 @@ use tessera_tenancy::TenantId;
 
 use crate::error::ProposeError;
 use crate::machine::Scope;
-use crate::replica::Replica;
+use crate::proposer::Proposer;
 use crate::replicas::Replicas;
 use crate::rerouting::WaitingCommand;
 
@@ -40,8 +40,8 @@ impl Replicas {
     /// Whether commands are in flight that were sent for a range as it was before a split; only those of
     /// `tenant`, if it is given.
     fn has_outdated(&self, tenant: Option<TenantId>) -> bool {
-        let mut replicas = self.all().into_iter();
-        replicas.any(|replica| replica.proposer.has_outdated(tenant))
+        let mut proposers = self.proposers().into_iter();
+        proposers.any(|proposer| proposer.has_outdated(tenant))
     }
 
     /// Reroutes waiting commands until the node is fenced.
@@ -83,7 +83,7 @@ impl Replicas {
             }
             return Ok(());
         }
-        let Some((replica, epoch)) = self.find_for(tenant, &command) else {
+        let Some((proposer, epoch)) = self.find_for(tenant, &command) else {
             return Err(command);
         };
         // The order of these two checks matters: a command that is no longer in flight is among the refused
@@ -99,9 +99,7 @@ impl Replicas {
             since,
         } = command;
         let scope = Scope::Tenant(tenant);
-        let submitted = replica
-            .proposer
-            .submit_for(epoch, scope, &submission, responder);
+        let submitted = proposer.submit_for(epoch, scope, &submission, responder);
         submitted.map_err(|responder| WaitingCommand {
             responder,
             submission,
@@ -110,14 +108,14 @@ impl Replicas {
         })
     }
 
-    /// The replica whose range has the command's key, and the epoch of that range.
-    fn find_for(&self, tenant: TenantId, command: &WaitingCommand) -> Option<(Arc<Replica>, u64)> {
+    /// The proposer whose range has the command's key, and the epoch of that range.
+    fn find_for(&self, tenant: TenantId, command: &WaitingCommand) -> Option<(Arc<Proposer>, u64)> {
         let key = [tenant.as_bytes(), command.responder.key_rest()].concat();
-        self.all().into_iter().find_map(|replica| {
-            let extent = replica.state.group.extent();
+        self.proposers().into_iter().find_map(|proposer| {
+            let extent = proposer.extent();
             let has_refused = command.refused_by == Some((extent.shard, extent.epoch));
             let is_there = extent.range.contains(&key) && !has_refused;
-            is_there.then_some((replica, extent.epoch))
+            is_there.then_some((proposer, extent.epoch))
         })
     }
 }

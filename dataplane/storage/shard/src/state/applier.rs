@@ -65,11 +65,19 @@ pub(super) fn apply(
             stripe.children.lock().extend(children);
             file.checkpointed.notify_one();
         }
+        let mut notices = group.notices.begin();
         if group.publish() {
             let view = View::new(file.current_open()?, group.extent());
             group.machine.opened(&view)?;
+            // The watchers of a range that was split must look for its other part.
+            notices = None;
+        }
+        if let Some(notices) = &mut notices {
+            let view = View::new(file.current_open()?, group.extent());
+            group.machine.leave_notices(&view, notices)?;
         }
         group.machine.committed();
+        group.notices.publish(group.applied_index(), notices);
         Ok(())
     })?;
     for ((_, responder), reply) in entries.into_iter().zip(replies) {

@@ -7,13 +7,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
+use tessera_tenancy::NodeId;
 use tokio::time::Instant;
 
 use crate::batch::{Commands, EncodedBatch};
-use crate::dedupe::{BatchCheck, PastOutcome};
+use crate::dedupe::{BatchCheck, ForgetNode, PastOutcome};
 use crate::error::{ReadError, RowError};
 use crate::log::payload_bytes;
-use crate::machine::{ApplyContext, StateMachine};
+use crate::machine::{ApplyContext, Scope, StateMachine};
+use crate::notices::Notices;
 use crate::raft_types::{BatchReply, Entry, LogId, StoredMembership};
 use crate::range::{FIRST_EPOCH, ShardId};
 use crate::state::extent::Extent;
@@ -31,6 +33,9 @@ pub(crate) struct Group {
     pub(crate) machine: Arc<dyn StateMachine>,
     /// Changed together with the rows.
     meta: Mutex<GroupMeta>,
+    /// The index in `meta`, for those who must not wait while entries are applied.
+    applied_index: AtomicU64,
+    pub(crate) notices: Notices,
     last_apply_time: Mutex<Duration>,
     /// The last checkpoint. It keeps a read transaction open, which can be used as a snapshot.
     pub(super) checkpoint: Mutex<Option<Checkpoint>>,
@@ -88,6 +93,8 @@ impl Group {
             shard: view.extent().shard,
             extent: RwLock::new(meta.extent.clone()),
             machine,
+            applied_index: AtomicU64::new(index_of(meta.applied)),
+            notices: Notices::new(index_of(meta.applied)),
             meta: Mutex::new(meta),
             last_apply_time: Mutex::default(),
             checkpoint: Mutex::new(Some(checkpoint)),
@@ -169,6 +176,16 @@ impl Group {
         (meta.applied, meta.membership.clone())
     }
 
+    /// No reader sees an entry after this log index. They may not see this one yet.
+    pub(crate) fn applied_index(&self) -> u64 {
+        self.applied_index.load(Ordering::Acquire)
+    }
+
+    /// The nodes whose batches the group remembers.
+    pub(crate) fn proposing_nodes(&self) -> Vec<NodeId> {
+        self.meta.lock().proposers.nodes()
+    }
+
     /// Bytes of all keys and values of tenants. `None` after a split, until they are counted.
     pub(crate) fn live_bytes(&self) -> Option<u64> {
         self.meta.lock().live_bytes
@@ -211,12 +228,16 @@ impl Group {
             meta.applied = Some(entry.log_id);
         }
         meta.save_applied(tables)?;
+        self.applied_index
+            .store(index_of(meta.applied), Ordering::Release);
         *self.last_apply_time.lock() = began.elapsed();
         Ok(replies)
     }
 
     /// Sets the state that an installed snapshot contains.
     pub(super) fn replace_meta(&self, meta: GroupMeta) {
+        self.applied_index
+            .store(index_of(meta.applied), Ordering::Release);
         *self.meta.lock() = meta;
     }
 
@@ -286,13 +307,18 @@ impl Group {
 
     fn apply_commands(
         &self,
-        meta: &GroupMeta,
+        meta: &mut GroupMeta,
         tables: &mut Tables,
         id: LogId,
         commands: Commands<'_>,
     ) -> Result<Vec<Bytes>, RowError> {
         let apply = |(ordinal, command): (u32, Option<_>)| {
             let (scope, command) = command.ok_or(RowError::undecodable("batch"))?;
+            if scope == Scope::Group
+                && let Some(ForgetNode(node)) = ForgetNode::decode(command)
+            {
+                return self.forget_node(meta, tables, node).map(|()| Bytes::new());
+            }
             let cx = ApplyContext {
                 shard: self.shard,
                 term: id.leader_id.term,
@@ -305,4 +331,25 @@ impl Group {
         };
         (0..).zip(commands).map(apply).collect()
     }
+
+    /// The node's batches are forgotten last, because they show that this is still to be done.
+    fn forget_node(
+        &self,
+        meta: &mut GroupMeta,
+        tables: &mut Tables,
+        node: NodeId,
+    ) -> Result<(), RowError> {
+        let is_forgotten = {
+            let rows = &mut tables.of(&meta.extent, Scope::Group);
+            self.machine.forget_node(rows, node)?
+        };
+        if is_forgotten {
+            meta.forget_batches(tables, node)?;
+        }
+        Ok(())
+    }
+}
+
+fn index_of(applied: Option<LogId>) -> u64 {
+    applied.map_or(0, |id| id.index)
 }

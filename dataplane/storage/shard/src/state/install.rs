@@ -185,6 +185,7 @@ impl Installing {
         self.group.publish();
         self.group.machine.opened(&view)?;
         self.group.set_installing(false);
+        self.group.notices.publish(self.group.applied_index(), None);
         // The rows are durable already, but only a checkpoint tells the group so.
         change_durably(file, |_unchanged| Ok(()))
     }

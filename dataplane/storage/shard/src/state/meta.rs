@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use tessera_tenancy::NodeId;
 
 use crate::batch::BatchHeader;
 use crate::bytes_io::Reader;
@@ -173,6 +174,15 @@ impl GroupMeta {
     ) -> Result<(), RowError> {
         let row = self.proposers.record(header, answers);
         self.save_row(tables, &row)
+    }
+
+    pub(super) fn forget_batches(
+        &mut self,
+        tables: &mut Tables,
+        node: NodeId,
+    ) -> Result<(), RowError> {
+        let mut keys = self.proposers.forget(node);
+        keys.try_for_each(|key| tables.delete_engine(&self.extent, &[KEY_ANSWERS, &key].concat()))
     }
 
     pub(super) fn save_row(&self, tables: &mut Tables, row: &OutcomeRow) -> Result<(), RowError> {

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 
 use super::disk::TestDisk;
 use crate::{
-    ApplyContext, Engine, EngineOptions, OpenError, RowError, Rows, RowsMut, Scope, ShardId,
-    StateMachine, Store, StoreKind,
+    ApplyContext, Engine, EngineOptions, NewNotices, OpenError, RowError, Rows, RowsMut, Scope,
+    ShardId, StateMachine, Store, StoreKind,
 };
 
 /// Adds one to named counters. A command contains the key. Its answer is the new value in eight
@@ -25,6 +26,8 @@ pub(super) struct Counters {
     pub(super) time_ms: AtomicU64,
     /// Number of rows when the machine was opened.
     pub(super) rows_at_opening: AtomicU64,
+    /// The keys of the counters that have changed since the last commit. Each becomes a notice.
+    changed: Mutex<Vec<Bytes>>,
 }
 
 /// A command that writes to a fixed key, whatever its scope is.
@@ -77,6 +80,7 @@ impl StateMachine for Counters {
                 let key = key_of(tenant, command);
                 let count = add_one(rows.get(&key)?.as_deref());
                 rows.put(&key, &count)?;
+                self.changed.lock().push(key.into());
                 Ok(count)
             }
         }
@@ -87,7 +91,15 @@ impl StateMachine for Counters {
         key
     }
 
+    fn leave_notices(&self, _rows: &dyn Rows, notices: &mut NewNotices) -> Result<(), RowError> {
+        for key in self.changed.lock().iter() {
+            notices.add_for_all(key.clone());
+        }
+        Ok(())
+    }
+
     fn committed(&self) {
+        self.changed.lock().clear();
         self.commits.fetch_add(1, Ordering::Relaxed);
     }
 

@@ -15,15 +15,17 @@ use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, NodeId, decode_hex, encode_hex};
 
 use super::{
-    Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,
-    refuse,
+    Envelope, Extracted, ForwardOutcome, Proposed, RangeReport, RangeReports, Refusal,
+    RemoteRequest, Request, SnapshotEnd, SnapshotPart, Watched, answer, read_answer, refuse,
 };
 use crate::batch::EncodedBatch;
+use crate::extract::{Extract, Query};
 use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
 use crate::raft_types::{
     BatchReply, Entry, Membership, SnapshotMeta, StoredMembership, Types, Vote, log_id,
 };
 use crate::range::{KeyRange, RangeRecord, ShardId, StoreKind};
+use crate::space::DiskRoom;
 
 const ENVELOPE: Envelope = Envelope {
     cluster: ClusterId::from_bytes([0xcc; 16]),
@@ -248,4 +250,69 @@ fn refusals_and_kinds_of_stores_have_the_released_numbers() {
     }
     let kinds = [StoreKind::Dist, StoreKind::Inbox, StoreKind::Retain];
     assert_eq!(kinds.map(StoreKind::code), [1, 2, 3]);
+}
+
+/// These are newer than that release. They must stay too, because nodes of two versions share a cluster in each upgrade.
+#[test]
+fn requests_of_nodes_without_replicas_keep_their_bytes() {
+    let bytes = Bytes::from_static;
+    let query = |at_least, query| RemoteRequest::Query {
+        tenant: [0xaa; 16],
+        at_least,
+        query,
+    };
+    let (tenant, watch) = (
+        "aa".repeat(16),
+        RemoteRequest::Watch {
+            node: 4,
+            after: Some(5),
+        },
+    );
+    for (request, fields) in [
+        (RemoteRequest::Ranges, "00".to_owned()),
+        (
+            RemoteRequest::Propose(vec![bytes(b"b")]),
+            "01 01 0162".to_owned(),
+        ),
+        (
+            query(Some(7), Query::Keys(vec![bytes(b"k")])),
+            format!("02 {tenant} 0107 00 01 016b"),
+        ),
+        (
+            query(None, Query::OfStore(bytes(b"q"))),
+            format!("02 {tenant} 00 01 0171"),
+        ),
+        (watch, "03 04 0105".to_owned()),
+    ] {
+        assert_request(&Request::Remote(request), &["0a", &fields]);
+    }
+    let range = RangeReport {
+        shard: 1,
+        epoch: 2,
+        start: bytes(b"s"),
+        end: None,
+        term: 3,
+        leader: Some(4),
+        applied: 5,
+    };
+    let (ranges, disk) = (vec![range], DiskRoom::Serving);
+    assert_answer(
+        RangeReports { ranges, disk },
+        "01 01 02 0173 00 03 0104 05 01",
+    );
+    let (outcomes, index) = (Vec::new(), 6);
+    assert_answer(
+        Proposed {
+            outcomes,
+            index,
+            disk,
+        },
+        "00 06 01",
+    );
+    let extract = Extract::default();
+    assert_answer(Extracted { extract, index }, "00 00 06");
+    let notices = vec![bytes(b"n")];
+    assert_answer(Watched::Notices { index, notices }, "00 06 01 016e");
+    let (start, end) = (bytes(b"s"), Some(bytes(b"e")));
+    assert_answer(Watched::Lost { index, start, end }, "01 06 0173 010165");
 }

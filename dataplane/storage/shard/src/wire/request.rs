@@ -14,6 +14,7 @@ use crate::raft_types::{BatchReply, LogId, Types, Vote, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::transport::Lane;
 use crate::wire::append::{VOTE_LEN, put_append, read_append};
+use crate::wire::remote::RemoteRequest;
 
 /// The current form. Newer forms are refused.
 const FORM: u8 = 1;
@@ -48,6 +49,8 @@ pub(crate) enum Request {
     RemoveReplica(LogId),
     /// A part of a snapshot.
     Snapshot(SnapshotPart),
+    /// A request of a node that has no replica.
+    Remote(RemoteRequest),
 }
 
 /// A part of a snapshot. Parts are sent in order. A first part without bytes asks whether the receiver is ready for them.
@@ -129,6 +132,7 @@ const TAG_READ_INDEX: u8 = 6;
 const TAG_CREATE_REPLICA: u8 = 7;
 const TAG_SNAPSHOT: u8 = 8;
 const TAG_REMOVE_REPLICA: u8 = 9;
+const TAG_REMOTE: u8 = 10;
 
 impl Request {
     /// `None` if it cannot be encoded.
@@ -163,6 +167,7 @@ impl Request {
                 out.extend_from_slice(&since.leader_id.term.to_le_bytes());
             }
             Self::Snapshot(part) => put_snapshot(&mut out, part)?,
+            Self::Remote(request) => put_serde(&mut out, request)?,
         }
         Some(out.into())
     }
@@ -185,6 +190,7 @@ impl Request {
             Self::CreateReplica(..) => TAG_CREATE_REPLICA,
             Self::RemoveReplica(_) => TAG_REMOVE_REPLICA,
             Self::Snapshot(_) => TAG_SNAPSHOT,
+            Self::Remote(_) => TAG_REMOTE,
         }
     }
 
@@ -199,6 +205,10 @@ impl Request {
             | Self::ReadIndex
             | Self::RemoveReplica(_) => Lane::Urgent,
             Self::Snapshot(_) => Lane::Bulk,
+            Self::Remote(RemoteRequest::Ranges | RemoteRequest::Propose(_)) => Lane::Log,
+            Self::Remote(RemoteRequest::Query { .. } | RemoteRequest::Watch { .. }) => {
+                Lane::Messages
+            }
         }
     }
 
@@ -208,7 +218,9 @@ impl Request {
             Self::Append(append) => append.entries.iter().map(crate::log::payload_bytes).sum(),
             Self::Forward(batches) => batches.iter().map(EncodedBatch::len).sum(),
             Self::Snapshot(part) => part.bytes.len(),
-            Self::Vote(_)
+            Self::Remote(RemoteRequest::Propose(batches)) => batches.iter().map(Bytes::len).sum(),
+            Self::Remote(_)
+            | Self::Vote(_)
             | Self::PreVote(_)
             | Self::TransferLeader(_)
             | Self::ReadIndex
@@ -284,7 +296,8 @@ fn read_request(whole: &Bytes, envelope: &Envelope, mut reader: Reader<'_>) -> O
             Request::RemoveReplica(log_id(reader.u64()?, index))
         }
         TAG_SNAPSHOT => Request::Snapshot(read_snapshot(whole, reader)?),
-        0 | 10.. => return None,
+        TAG_REMOTE => Request::Remote(read_serde(reader)?),
+        0 | 11.. => return None,
     })
 }
 

@@ -44,6 +44,26 @@ pub struct Fence {
     pub end: Option<Bytes>,
 }
 
+impl Fence {
+    /// Whether it refuses the tenant's commands with this stamp.
+    pub(super) fn refuses(&self, tenant: TenantId, stamp: SessionStamp) -> bool {
+        let tenant = tenant.as_bytes().as_slice();
+        stamp.session.node == self.up_to.session.node
+            && stamp <= self.up_to
+            && self.start <= tenant
+            && self.end.as_ref().is_none_or(|end| tenant < end)
+    }
+
+    /// The part that lies in the keys `start..end`.
+    pub(super) fn within(&self, (start, end): (Bytes, Option<Bytes>)) -> Self {
+        Self {
+            up_to: self.up_to,
+            start: start.max(self.start.clone()),
+            end: end.into_iter().chain(self.end.clone()).min(),
+        }
+    }
+}
+
 /// Returns the store's own command, without its stamp. `None`: the command was a fence, or a fence refuses it. Then the
 /// store answers with no bytes.
 pub fn admit<'c>(
@@ -68,6 +88,20 @@ pub fn admit<'c>(
         return Ok(Some(command));
     }
     raise(rows, stamp, rest).map(|()| None)
+}
+
+/// Removes the fences of a node. For [`StateMachine::forget_node`](tessera_shard::StateMachine::forget_node).
+pub fn forget_node(rows: &mut dyn RowsMut, node: NodeId) -> Result<(), RowError> {
+    let (prefix, mut keys) = (key(node, &[]), Vec::new());
+    rows.scan_local(&prefix, &[], &mut |key, _| {
+        if !key.starts_with(&prefix) {
+            return ControlFlow::Break(());
+        }
+        keys.push(key.to_vec());
+        ControlFlow::Continue(())
+    })?;
+    keys.iter()
+        .try_for_each(|key| rows.delete_local(key).map(drop))
 }
 
 /// Whether a fence refuses the tenant's commands with this stamp.

@@ -1,5 +1,6 @@
 //! Submits stamped commands and fences to one store.
 
+use std::collections::VecDeque;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
@@ -7,10 +8,14 @@ use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use tessera_shard::{DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, Submission};
 use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::apply::{Fence, SessionStamp, is_fenced};
+
+/// Fences that a node without a replica remembers. If it has forgotten one, it stores it again.
+const REMEMBERED_MAX: usize = 256;
 
 /// The stamped commands and the fences of one store. Cheap to clone.
 #[derive(Clone)]
@@ -20,6 +25,8 @@ struct Inner {
     store: Box<dyn AnyStore>,
     level: KnownLevel,
     stamp_of: OnceLock<Box<dyn Fn(TenantId) -> SessionStamp + Send + Sync>>,
+    /// The last fences that this node has stored, if it has no replica in which it could look for them.
+    remembered: Mutex<VecDeque<Fence>>,
 }
 
 impl Fences {
@@ -29,6 +36,7 @@ impl Fences {
             level: store.level().clone(),
             store: Box::new(store),
             stamp_of: OnceLock::new(),
+            remembered: Mutex::default(),
         }))
     }
 
@@ -57,16 +65,24 @@ impl Fences {
         self.0.store.flush(tenant).await
     }
 
-    /// Whether the tenant's shard refuses this stamp, as far as this node has applied the log.
+    /// Whether the tenant's shard refuses this stamp, as far as this node knows.
     pub fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool {
-        self.0.store.is_fenced(tenant, stamp)
+        let refuses = |fence: &Fence| fence.refuses(tenant, stamp);
+        self.0.store.is_fenced(tenant, stamp) || self.0.remembered.lock().iter().any(refuses)
     }
 
     /// Stores a fence in the tenant's shard. Only if [`is_enabled`](Self::is_enabled).
     pub async fn fence(&self, tenant: TenantId, fence: &Fence) -> Result<(), ProposeError> {
         // Sessions cannot end without it, and ending them frees space.
         let submission = Submission::new(fence.encode(), DiskUse::Frees);
-        self.0.store.submit(tenant, submission).await.map(drop)
+        self.0.store.submit(tenant, submission).await?;
+        // Ranges only shrink, and both parts of a split keep the fence. So all keys that the range has now are fenced.
+        if let Some(keys) = self.0.store.remote_keys_around(tenant) {
+            let mut remembered = self.0.remembered.lock();
+            remembered.truncate(REMEMBERED_MAX - 1);
+            remembered.push_front(fence.within(keys));
+        }
+        Ok(())
     }
 }
 
@@ -105,6 +121,9 @@ trait AnyStore: Send + Sync {
     fn flush(&self, tenant: TenantId) -> BoxFuture<'_, Result<(), ProposeError>>;
 
     fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool;
+
+    /// See [`Store::keys_around`]. `None` also if this node has replicas of the store.
+    fn remote_keys_around(&self, tenant: TenantId) -> Option<(Bytes, Option<Bytes>)>;
 }
 
 impl<M: StateMachine> AnyStore for Store<M> {
@@ -119,5 +138,9 @@ impl<M: StateMachine> AnyStore for Store<M> {
     fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool {
         let shard = self.find_shard(tenant, &[]);
         shard.is_some_and(|shard| shard.read(|rows| is_fenced(rows, tenant, stamp)) == Ok(true))
+    }
+
+    fn remote_keys_around(&self, tenant: TenantId) -> Option<(Bytes, Option<Bytes>)> {
+        self.keys_around(tenant).filter(|_| self.is_remote())
     }
 }

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared, try_join_all};
 use tessera_shard::{
-    DiskUse, Engine, ProposeError, ReadError, RowError, Rows, StateMachine, StepBudget, Store,
-    Submission,
+    DiskUse, Engine, Freshness, ProposeError, Query, ReadError, RowError, Rows, StateMachine,
+    StepBudget, Store, Submission,
 };
 use tessera_tenancy::TenantId;
 use tokio::sync::OnceCell;
@@ -109,15 +109,32 @@ impl<M: StateMachine> Payloads<M> {
             .get_or_insert_with((tenant, payload), OnceCell::new);
         let read = || async {
             let permit = self.memory.acquire(tenant, payload.bytes()).await;
-            let mut reader = PayloadReader::new(tenant, payload);
-            let step = move |rows: &dyn Rows, budget: &mut StepBudget| reader.step(rows, budget);
-            let read = self.store.walk(tenant, step).await.map_err(Some)?;
+            let read = self.read_parts(tenant, payload).await.map_err(Some)?;
             read.map(|bytes| permit.attach_to(bytes.into())).ok_or(None)
         };
         match entry.value.get_or_try_init(read).await.map(drop) {
             Ok(()) => Ok(Some(Bytes::from_owner(Loaded(entry)))),
             Err(None) => Ok(None),
             Err(Some(error)) => Err(error),
+        }
+    }
+
+    async fn read_parts(
+        &self,
+        tenant: TenantId,
+        payload: PayloadRef,
+    ) -> Result<Option<Vec<u8>>, ReadError> {
+        let mut reader = PayloadReader::new(tenant, payload);
+        if !self.store.is_remote() {
+            let step = move |rows: &dyn Rows, budget: &mut StepBudget| reader.step(rows, budget);
+            return self.store.walk(tenant, step).await;
+        }
+        loop {
+            let query = Query::key(reader.next_key());
+            let part = self.store.extract(tenant, Freshness::Seen, query).await?;
+            if let ControlFlow::Break(read) = reader.step(&part, &mut StepBudget::untimed())? {
+                return Ok(read);
+            }
         }
     }
 
@@ -191,15 +208,19 @@ impl PayloadReader {
         }
     }
 
+    fn next_key(&self) -> Vec<u8> {
+        let index = u16::try_from(self.read.len() / PART_BYTES).unwrap_or(u16::MAX);
+        Row::Part(self.payload.id, index).key(self.tenant)
+    }
+
     /// Reads the next part. Breaks with the payload, or with `None` if it was removed.
     pub fn step(
         &mut self,
         rows: &dyn Rows,
         _: &mut StepBudget,
     ) -> Result<ControlFlow<Option<Vec<u8>>>, RowError> {
-        let index = u16::try_from(self.read.len() / PART_BYTES).unwrap_or(u16::MAX);
         let missing = self.payload.bytes() - self.read.len();
-        let part = rows.get(&Row::Part(self.payload.id, index).key(self.tenant))?;
+        let part = rows.get(&self.next_key())?;
         let Some(part) = part.filter(|part| part.len() == missing.min(PART_BYTES)) else {
             return Ok(ControlFlow::Break(None));
         };

@@ -10,8 +10,8 @@ use tessera_tenancy::NodeId;
 
 /// How long a token is valid, unless an option says otherwise.
 const MINUTES_DEFAULT: u64 = 60;
-/// The longest time: a week.
-const MINUTES_MAX: u64 = 7 * 24 * 60;
+/// The longest time: a year, because ephemeral nodes need a token at each start.
+const MINUTES_MAX: u64 = 365 * 24 * 60;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum FolderAction {

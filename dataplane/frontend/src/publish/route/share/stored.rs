@@ -1,6 +1,7 @@
 //! Members that the inbox stores. The parent module says when there are such.
 
 use tessera_inbox::SharedTarget;
+use tessera_shard::ReadError;
 
 use super::{Members, Readiness};
 use crate::outbox::bounds::WINDOW_MAX;
@@ -22,8 +23,11 @@ impl Members for Stored<'_> {
         let here = inbox.has_room(tenant, client);
         here.or_else(|| {
             walk.elsewhere(client)?;
-            let queued = inbox.queued(tenant, client);
-            Some(queued.is_ok_and(|queued| queued < u64::from(WINDOW_MAX)))
+            Some(match inbox.queued(tenant, client) {
+                Ok(queued) => queued < u64::from(WINDOW_MAX),
+                // Without a replica, the length is known a moment later. The member keeps its turn until then.
+                Err(error) => error == ReadError::NoReplica,
+            })
         })
     }
 

@@ -253,7 +253,8 @@ fn a_qos_2_publish_has_one_number_until_it_is_released() {
         }
     );
     assert!(
-        query::received_qos2(&world.rows, tenant(1), SessionPrefix::Incarnation(1))
+        query::received(&world.rows, tenant(1), SessionPrefix::Incarnation(1))
+            .map(|row| row.delivered())
             .unwrap()
             .is_empty()
     );
@@ -262,7 +263,9 @@ fn a_qos_2_publish_has_one_number_until_it_is_released() {
         id: 7,
     };
     assert_eq!(world.apply(tenant(1), &received), Reply::Done);
-    let done = query::received_qos2(&world.rows, tenant(1), SessionPrefix::Incarnation(1)).unwrap();
+    let done = query::received(&world.rows, tenant(1), SessionPrefix::Incarnation(1))
+        .map(|row| row.delivered())
+        .unwrap();
     assert_eq!(done.iter().map(|id| id.get()).collect::<Vec<_>>(), [7]);
     assert_eq!(
         publishing(&mut world, 9),

@@ -4,10 +4,13 @@
 //! and three vote in each store. With equal roles these are the same three nodes. They are in different zones, as far as
 //! there are enough.
 
+mod ranking;
+
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{NodeId, Zone};
 
-use super::ranking::{Candidate, NODES_PER_SLICE, rank, spread};
+pub use self::ranking::NODES_PER_SLICE;
+use self::ranking::{Candidate, rank, spread};
 use crate::range::StoreKind;
 use crate::slots::{SLOTS, Slot, Slots};
 
@@ -57,6 +60,9 @@ pub struct NodePlacement {
     pub node: NodeId,
     /// `None`: it shares a zone with no other node.
     pub zone: Option<Zone>,
+    /// Whether it only serves devices, and loses its disk when it stops. Such a node serves all slots. It never votes, is a
+    /// learner in all ranges of dist, and uses the other stores without a replica.
+    pub is_ephemeral: bool,
     /// Whether it belongs to the cluster.
     pub state: PlacementState,
     /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no more of them.
@@ -77,6 +83,7 @@ impl NodePlacement {
         Self {
             node,
             zone: None,
+            is_ephemeral: false,
             state: PlacementState::Active,
             is_reachable: true,
             roles: Role::ALL.to_vec(),
@@ -86,9 +93,27 @@ impl NodePlacement {
         }
     }
 
-    /// Whether it should get work of this role.
+    /// An ephemeral node that answers.
+    pub fn ephemeral(node: NodeId) -> Self {
+        Self {
+            is_ephemeral: true,
+            roles: vec![Role::Devices],
+            ..Self::active(node)
+        }
+    }
+
+    /// Whether it should get slices for this role.
     pub fn takes(&self, role: Role) -> bool {
-        self.state == PlacementState::Active && self.roles.contains(&role)
+        self.state == PlacementState::Active && !self.is_ephemeral && self.roles.contains(&role)
+    }
+
+    /// Whether it is an ephemeral node that should serve devices.
+    pub fn is_active_ephemeral(&self) -> bool {
+        self.state == PlacementState::Active && self.is_ephemeral
+    }
+
+    fn is_permanent_member(&self) -> bool {
+        self.state != PlacementState::Removed && !self.is_ephemeral
     }
 
     const fn candidate(&self) -> Candidate<'_> {
@@ -134,9 +159,7 @@ pub struct Layout {
 impl Layout {
     /// `placements` are all nodes of the cluster.
     pub fn new(placements: Vec<NodePlacement>, replication: Replication) -> Self {
-        let members = placements
-            .iter()
-            .filter(|placement| placement.state != PlacementState::Removed);
+        let members = placements.iter().filter(|one| one.is_permanent_member());
         let slices = match members.count() {
             0..=NODES_PER_SLICE => 1,
             nodes => nodes.next_power_of_two().min(SLOTS),
@@ -159,6 +182,12 @@ impl Layout {
     /// All nodes of the cluster.
     pub fn placements(&self) -> &[NodePlacement] {
         &self.placements
+    }
+
+    /// The nodes that were not removed, and are not ephemeral.
+    pub fn permanent_members(&self) -> impl Iterator<Item = &NodePlacement> {
+        let placements = self.placements.iter();
+        placements.filter(|one| one.is_permanent_member())
     }
 
     /// One node of the cluster.
@@ -187,12 +216,14 @@ impl Layout {
     /// Whether a node takes new connections of the tenants in a slot, as long as its ports are open.
     pub fn serves(&self, node: NodeId, slot: Slot) -> bool {
         // A node that leaves keeps its devices while its ports are open. They might only come back to it.
-        let keeps =
-            |own: &NodePlacement| own.state == PlacementState::Leaving && own.ready.contains(slot);
-        self.servers(slot).contains(&node) || self.placement(node).is_some_and(keeps)
+        let serves_all_it_can = |own: &NodePlacement| {
+            (own.state == PlacementState::Leaving || own.is_active_ephemeral())
+                && own.ready.contains(slot)
+        };
+        self.placement(node).is_some_and(serves_all_it_can) || self.servers(slot).contains(&node)
     }
 
-    /// The nodes that should serve the devices of a slot.
+    /// The nodes that should serve the devices of a slot, besides the ephemeral ones.
     pub fn wanted_servers(&self, slot: Slot) -> &[NodeId] {
         match self.replication {
             Replication::Everywhere => self.ranking(Role::Devices, slot),
@@ -201,17 +232,19 @@ impl Layout {
     }
 
     /// Whether a node should have the replicas of a slot. One role is enough for those of all three stores: the leader of
-    /// sessions needs routes and retained messages to publish wills.
+    /// sessions needs routes and retained messages to publish wills. An ephemeral node has only those of dist.
     pub fn should_have(&self, placement: &NodePlacement, slot: Slot) -> bool {
         let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&placement.node);
         match self.replication {
             Replication::Everywhere => placement.state == PlacementState::Active,
-            Replication::BySlice => Role::ALL.iter().any(is_chosen),
+            Replication::BySlice => {
+                placement.is_active_ephemeral() || Role::ALL.iter().any(is_chosen)
+            }
         }
     }
 
     /// Where a range with these slots has to be split, because they belong to several slices.
-    pub(super) fn boundary_within(&self, slots: Slots) -> Option<Slot> {
+    pub(crate) fn boundary_within(&self, slots: Slots) -> Option<Slot> {
         let begins_slice = |slot: &Slot| usize::from(slot.0).is_multiple_of(self.slots_per_slice);
         let boundaries: Vec<_> = slots.iter().skip(1).filter(begins_slice).collect();
         let middle = boundaries.get(boundaries.len() / 2).copied();
@@ -219,7 +252,7 @@ impl Layout {
     }
 
     /// Up to three of the nodes that take a role and are able: the most wanted for this slot, in different zones if possible.
-    pub(super) fn choose_among(
+    pub(crate) fn choose_among(
         &self,
         role: Role,
         slot: Slot,

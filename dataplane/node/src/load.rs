@@ -1,0 +1,91 @@
+//! How much of what this node can give to devices is in use. An autoscaler follows it.
+
+use std::fs;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use tessera_frontend::Metrics;
+use tokio::runtime::Handle;
+use tokio::time::{Instant, sleep};
+
+/// The time over which the threads are measured.
+const MEASURED_OVER: Duration = Duration::from_secs(10);
+
+/// The largest of three shares, each from 0 to 1: the busy time of the threads that serve devices, the connections of the
+/// limit on open files, and the resident memory of its limit. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DevicesLoad(Arc<AtomicU64>);
+
+impl DevicesLoad {
+    pub(crate) fn get(&self) -> f64 {
+        f64::from_bits(self.0.load(Ordering::Relaxed))
+    }
+
+    /// Measures until it is dropped.
+    pub(crate) async fn measure(self, metrics: Arc<Metrics>) {
+        let threads = Handle::current().metrics();
+        let workers = 0..threads.num_workers();
+        let busy = || -> Duration {
+            let each = workers
+                .clone()
+                .map(|one| threads.worker_total_busy_duration(one));
+            each.sum()
+        };
+        loop {
+            let (began, busy_before) = (Instant::now(), busy());
+            sleep(MEASURED_OVER).await;
+            let available = began.elapsed().as_secs_f64() * workers.len() as f64;
+            let of_threads = busy().saturating_sub(busy_before).as_secs_f64() / available;
+            let connections = metrics.connections.get().unsigned_abs();
+            let read = |path: &str| fs::read_to_string(path).ok();
+            let load = of_threads.max(share_of_limits(connections, read)).min(1.0);
+            self.0.store(load.to_bits(), Ordering::Relaxed);
+        }
+    }
+}
+
+/// The larger share of open files and of memory. A limit that Linux does not tell counts as none.
+fn share_of_limits(connections: u64, read: impl Fn(&str) -> Option<String>) -> f64 {
+    let number = |path: &str, label: &str| -> Option<f64> {
+        let text = read(path)?;
+        let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
+        rest.split_whitespace().next()?.parse().ok()
+    };
+    let files_max = number("/proc/self/limits", "Max open files");
+    let resident_kib = number("/proc/self/status", "VmRSS:").unwrap_or(0.0);
+    let container_kib = number("/sys/fs/cgroup/memory.max", "").map(|bytes| bytes / 1024.0);
+    let machine_kib = number("/proc/meminfo", "MemTotal:");
+    let shares = [
+        files_max.map(|max| connections as f64 / max),
+        container_kib.map(|max| resident_kib / max),
+        machine_kib.map(|max| resident_kib / max),
+    ];
+    shares.into_iter().flatten().fold(0.0, f64::max)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limit_that_is_nearest_counts() {
+        let share = |connections, container: &'static str| {
+            share_of_limits(connections, |path| {
+                let text = match path {
+                    "/proc/self/limits" => {
+                        "Max processes 9 9\nMax open files   1000   4000  files\n"
+                    }
+                    "/proc/self/status" => "VmHWM: 9 kB\nVmRSS:\t  100 kB\n",
+                    "/proc/meminfo" => "MemTotal:  1000 kB\n",
+                    _ => container,
+                };
+                Some(text.to_owned())
+            })
+        };
+        assert_eq!(share(0, "max\n"), 0.1);
+        assert_eq!(share(0, "204800\n"), 0.5);
+        assert_eq!(share(750, "204800\n"), 0.75);
+        assert_eq!(share_of_limits(750, |_| None), 0.0);
+    }
+}

@@ -1,0 +1,231 @@
+//! The queries of a node that has no replica. Each names the rows of one read whose keys depend on other rows.
+
+use std::ops::ControlFlow;
+
+use tessera_shard::{Query, RowError, Rows};
+use tessera_store_base::{NodeSession, Reader, Writer};
+use tessera_tenancy::TenantId;
+
+use crate::clients::stored_client;
+use crate::keys::{Row, registrations_of};
+use crate::query::{self, FetchBounds};
+use crate::registration::RegistrationRow;
+use crate::scan::earlier_wills;
+
+/// Subscriptions of one query. A filter can have 64 KiB.
+pub(crate) const SUBSCRIPTIONS_PER_QUERY: usize = 128;
+/// Bytes of the rows of one page of registrations.
+const REGISTRATION_BYTES_MAX: usize = 128 * 1024;
+
+const RESUMED: u8 = 1;
+const WILLS: u8 = 2;
+const FETCH: u8 = 3;
+const SUBSCRIPTIONS: u8 = 4;
+const CLIENTS: u8 = 5;
+const REGISTRATIONS: u8 = 6;
+
+/// Which rows a node needs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Lookup<'a> {
+    /// A client's session, with its marks and its QoS 2 publishes.
+    Resumed { client: &'a [u8] },
+    /// The wills of a client's earlier connections.
+    Wills { client: &'a [u8] },
+    /// A client's session, and the next messages of its queue.
+    Fetch {
+        client: &'a [u8],
+        from: u64,
+        bounds: FetchBounds,
+        now_ms: u64,
+    },
+    /// A client's session, and its next [`SUBSCRIPTIONS_PER_QUERY`] subscriptions.
+    Subscriptions {
+        client: &'a [u8],
+        after: Option<&'a [u8]>,
+    },
+    /// The state of these clients' sessions.
+    Clients(Vec<&'a [u8]>),
+    /// The next [`registrations`].
+    Registrations { after: Option<&'a [u8]> },
+}
+
+impl<'a> Lookup<'a> {
+    /// The kind, then the fields in their order.
+    pub(crate) fn encode(&self) -> Query {
+        let mut out = Writer::with_capacity(64);
+        match self {
+            Self::Resumed { client } => out.u8(RESUMED).blob(client),
+            Self::Wills { client } => out.u8(WILLS).blob(client),
+            Self::Fetch {
+                client,
+                from,
+                bounds,
+                now_ms,
+            } => {
+                out.u8(FETCH).blob(client).varint(*from);
+                out.varint(bounds.messages_max as u64);
+                out.varint(bounds.bytes_max as u64).varint(*now_ms)
+            }
+            Self::Subscriptions { client, after } => {
+                write_optional(out.u8(SUBSCRIPTIONS).blob(client), *after)
+            }
+            Self::Clients(clients) => {
+                let out = out.u8(CLIENTS).count(clients.len());
+                clients.iter().fold(out, |out, client| out.blob(client))
+            }
+            Self::Registrations { after } => write_optional(out.u8(REGISTRATIONS), *after),
+        };
+        Query::OfStore(out.finish().into())
+    }
+
+    pub(crate) fn decode(bytes: &'a [u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes);
+        let lookup = match reader.u8()? {
+            RESUMED => Self::Resumed {
+                client: reader.blob()?,
+            },
+            WILLS => Self::Wills {
+                client: reader.blob()?,
+            },
+            FETCH => Self::Fetch {
+                client: reader.blob()?,
+                from: reader.varint()?,
+                bounds: FetchBounds {
+                    messages_max: reader.varint()?.try_into().ok()?,
+                    bytes_max: reader.varint()?.try_into().ok()?,
+                },
+                now_ms: reader.varint()?,
+            },
+            SUBSCRIPTIONS => Self::Subscriptions {
+                client: reader.blob()?,
+                after: read_optional(&mut reader)?,
+            },
+            CLIENTS => {
+                let clients = (0..reader.count()?).map(|_| reader.blob());
+                Self::Clients(clients.collect::<Option<_>>()?)
+            }
+            REGISTRATIONS => Self::Registrations {
+                after: read_optional(&mut reader)?,
+            },
+            _ => return None,
+        };
+        reader.end(lookup)
+    }
+
+    /// Reads the rows, so that the engine copies them.
+    pub(crate) fn read(&self, rows: &dyn Rows, tenant: TenantId) -> Result<(), RowError> {
+        let session = |client: &[u8]| query::session(rows, tenant, client);
+        match *self {
+            Self::Resumed { client } => session(client)?.map_or(Ok(()), |row| {
+                query::marks(rows, tenant, row.prefix(client), 0..u64::MAX)?;
+                query::received(rows, tenant, row.prefix(client)).map(drop)
+            }),
+            Self::Wills { client } => earlier_wills(rows, tenant, client).map(drop),
+            Self::Fetch {
+                client,
+                from,
+                bounds,
+                now_ms,
+            } => session(client)?.map_or(Ok(()), |row| {
+                query::fetch(rows, tenant, client, &row, from, bounds, now_ms).map(drop)
+            }),
+            Self::Subscriptions { client, after } => session(client)?.map_or(Ok(()), |row| {
+                let of = row.prefix(client);
+                query::subscriptions(rows, tenant, of, after, SUBSCRIPTIONS_PER_QUERY).map(drop)
+            }),
+            Self::Clients(ref clients) => clients
+                .iter()
+                .try_for_each(|client| stored_client(rows, tenant, client).map(drop)),
+            Self::Registrations { after } => registrations(rows, tenant, after).map(drop),
+        }
+    }
+}
+
+/// Some connected clients, each with the node session that it is registered for.
+#[derive(Debug, Default)]
+pub(crate) struct RegistrationPage {
+    pub(crate) clients: Vec<(Box<[u8]>, NodeSession)>,
+    pub(crate) has_more: bool,
+}
+
+/// The next connected clients after one, in the order of their keys.
+pub(crate) fn registrations(
+    rows: &dyn Rows,
+    tenant: TenantId,
+    after: Option<&[u8]>,
+) -> Result<RegistrationPage, RowError> {
+    let (first, until) = registrations_of(tenant);
+    let next = |client| [&Row::Registration { client }.key(tenant)[..], &[0]].concat();
+    let (mut page, mut bytes, mut is_damaged) = (RegistrationPage::default(), 0, false);
+    rows.scan(&after.map_or(first, next), &until, &mut |key, value| {
+        let (Some((_, Row::Registration { client })), Some(row)) =
+            (Row::parse(key), RegistrationRow::decode(value))
+        else {
+            is_damaged = true;
+            return ControlFlow::Break(());
+        };
+        page.clients.push((client.into(), row.owner));
+        bytes += key.len() + value.len();
+        page.has_more = bytes >= REGISTRATION_BYTES_MAX;
+        match page.has_more {
+            true => ControlFlow::Break(()),
+            false => ControlFlow::Continue(()),
+        }
+    })?;
+    match is_damaged {
+        true => Err(RowError::undecodable("registration")),
+        false => Ok(page),
+    }
+}
+
+fn write_optional<'w>(out: &'w mut Writer, bytes: Option<&[u8]>) -> &'w mut Writer {
+    match bytes {
+        Some(bytes) => out.flag(true).blob(bytes),
+        None => out.flag(false),
+    }
+}
+
+/// The outer `None`: the bytes cannot be read.
+fn read_optional<'a>(reader: &mut Reader<'a>) -> Option<Option<&'a [u8]>> {
+    match reader.flag()? {
+        true => reader.blob().map(Some),
+        false => Some(None),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_tenancy::encode_hex;
+
+    use super::*;
+
+    #[test]
+    fn lookups_are_golden_and_no_part_of_one_is_read() {
+        let (client, after) = (&b"c"[..], Some(&b"a"[..]));
+        let bounds = FetchBounds {
+            messages_max: 3,
+            bytes_max: 4,
+        };
+        let fetch = Lookup::Fetch {
+            client,
+            from: 2,
+            bounds,
+            now_ms: 5,
+        };
+        for (lookup, expected) in [
+            (Lookup::Resumed { client }, "010163"),
+            (Lookup::Wills { client }, "020163"),
+            (fetch, "03016302030405"),
+            (Lookup::Subscriptions { client, after }, "040163010161"),
+            (Lookup::Clients(vec![client, b"d"]), "050201630164"),
+            (Lookup::Registrations { after: None }, "0600"),
+        ] {
+            let Query::OfStore(bytes) = lookup.encode() else {
+                panic!("{lookup:?}")
+            };
+            assert_eq!(encode_hex(&bytes), expected);
+            assert_eq!(Lookup::decode(&bytes), Some(lookup));
+            assert!((0..bytes.len()).all(|cut| Lookup::decode(&bytes[..cut]).is_none()));
+        }
+    }
+}

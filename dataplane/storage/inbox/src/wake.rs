@@ -1,0 +1,54 @@
+//! Wakes the connections of this node whose queues have changed.
+
+use std::collections::BTreeSet;
+
+use tessera_tenancy::TenantId;
+
+use crate::handoff::QueueChange;
+use crate::keys::is_shared_queue_name;
+use crate::owners::{Owners, Registered, SessionKey};
+use crate::shared_members::SharedMembers;
+
+/// Wakes each owner once, in the order in which the queues grew, and then members of shared subscriptions.
+///
+/// Owners are looked up only after the commit. One that registers between a command and its commit does not see
+/// the new messages in its first fetch, so it must be woken too.
+pub(crate) fn wake_readers(
+    owners: &Owners,
+    shared_members: &SharedMembers,
+    changes: impl Iterator<Item = (TenantId, QueueChange)>,
+) {
+    if owners.is_empty() {
+        return;
+    }
+    let commit = owners.next_commit();
+    let (mut to_wake, mut shared_queues) = (Vec::new(), BTreeSet::new());
+    for (tenant, QueueChange { name, appended }) in changes {
+        if is_shared_queue_name(&name) {
+            shared_queues.insert(SessionKey::of_bytes(tenant, &name));
+        } else {
+            let note = |registered: &Registered| registered.note_change(commit, appended);
+            to_wake.extend(owners.with(tenant, &name, note).flatten());
+        }
+    }
+    // Only now, so that each owner writes all of its messages at once.
+    to_wake.iter().for_each(|owner| owner.available());
+    for share in &shared_queues {
+        shared_members.notify(share);
+    }
+}
+
+/// Any queue of these tenants may have changed. Their owners read the rows again.
+pub(crate) fn wake_all(
+    owners: &Owners,
+    shared_members: &SharedMembers,
+    is_meant: impl Fn(TenantId) -> bool,
+) {
+    for registered in owners.all_of(is_meant) {
+        if let Some(progress) = registered.progress {
+            progress.close_handoff();
+        }
+        registered.owner.available();
+    }
+    shared_members.notify_all();
+}

@@ -1,0 +1,219 @@
+//! What a replica tells nodes without a replica about its commits.
+//!
+//! While the cluster has such nodes, each replica keeps its last notices in memory, by log index. A node asks for those
+//! after the index that it has reached, so it can go on with another replica. If they are not kept any more, it is told
+//! that notices are lost, and reads again whatever they would have told it.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::pin::pin;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use tessera_tenancy::NodeId;
+use tokio::sync::Notify;
+
+/// Bytes of the notices that one replica keeps.
+const KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// What a kept notice costs in addition to its bytes.
+const NOTICE_OVERHEAD: usize = 96;
+
+/// Takes the notices of a store on a node that has no replica of it. The calls for one range come in the order of its log.
+/// A query that begins during or after a call sees the commits that it tells of.
+pub trait Watcher: Send + Sync + 'static {
+    /// The next notices for this node. After a change of the leader, the last ones may come again.
+    fn notify(&self, notices: &[Bytes]);
+
+    /// Notices about the keys `start..end` may be missing. The watch of each range begins with this call.
+    fn note_lost(&self, start: &[u8], end: Option<&[u8]>);
+}
+
+/// The notices of one commit.
+#[derive(Debug)]
+pub struct NewNotices {
+    with_replicas: Arc<BTreeSet<NodeId>>,
+    notices: Vec<(Option<NodeId>, Bytes)>,
+}
+
+impl NewNotices {
+    /// Whether a node may want notices. Nodes with replicas do not.
+    pub fn is_watcher(&self, node: NodeId) -> bool {
+        !self.with_replicas.contains(&node)
+    }
+
+    /// Leaves a notice for one node.
+    pub fn add_for(&mut self, node: NodeId, notice: Bytes) {
+        self.notices.push((Some(node), notice));
+    }
+
+    /// Leaves a notice for all nodes that watch.
+    pub fn add_for_all(&mut self, notice: Bytes) {
+        self.notices.push((None, notice));
+    }
+}
+
+/// The last notices of one replica, and how far its readers see its log.
+#[derive(Debug)]
+pub(crate) struct Notices {
+    kept: Mutex<Kept>,
+    changed: Notify,
+}
+
+#[derive(Debug)]
+struct Kept {
+    /// The nodes that need no notices. `None`: nobody needs any.
+    with_replicas: Option<Arc<BTreeSet<NodeId>>>,
+    /// Readers see the log up to this index.
+    visible: u64,
+    /// All notices after this index are kept.
+    complete_after: u64,
+    notices: VecDeque<KeptNotice>,
+    bytes: usize,
+}
+
+#[derive(Debug)]
+struct KeptNotice {
+    index: u64,
+    to: Option<NodeId>,
+    notice: Bytes,
+}
+
+/// The notices for one node up to a log index.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct NoticePage {
+    pub(crate) index: u64,
+    /// `None`: some of them are not kept.
+    pub(crate) notices: Option<Vec<Bytes>>,
+}
+
+impl Notices {
+    /// For a replica whose readers see the log up to this index.
+    pub(crate) fn new(visible: u64) -> Self {
+        let kept = Kept {
+            with_replicas: None,
+            visible,
+            complete_after: visible,
+            notices: VecDeque::new(),
+            bytes: 0,
+        };
+        Self {
+            kept: Mutex::new(kept),
+            changed: Notify::new(),
+        }
+    }
+
+    /// Keeps notices for all nodes but these. `None`: for no node.
+    pub(crate) fn keep_for_all_but(&self, with_replicas: Option<Arc<BTreeSet<NodeId>>>) {
+        self.kept.lock().with_replicas = with_replicas;
+    }
+
+    /// Begins the notices of a commit. `None`: nobody needs them.
+    pub(crate) fn begin(&self) -> Option<NewNotices> {
+        Some(NewNotices {
+            with_replicas: self.kept.lock().with_replicas.clone()?,
+            notices: Vec::new(),
+        })
+    }
+
+    /// Readers see the log up to `index`. `None`: nobody has noted what has changed since the last call.
+    pub(crate) fn publish(&self, index: u64, new: Option<NewNotices>) {
+        let mut kept = self.kept.lock();
+        kept.visible = index;
+        match new {
+            Some(new) => kept.add(new),
+            None => (kept.complete_after, kept.notices, kept.bytes) = (index, VecDeque::new(), 0),
+        }
+        drop(kept);
+        self.changed.notify_waiters();
+    }
+
+    /// The index up to which readers see the log.
+    pub(crate) fn visible(&self) -> u64 {
+        self.kept.lock().visible
+    }
+
+    /// Returns when readers see the log up to this index.
+    pub(crate) async fn until_visible(&self, index: u64) {
+        loop {
+            let changed = pin!(self.changed.notified());
+            if self.visible() >= index {
+                return;
+            }
+            changed.await;
+        }
+    }
+
+    /// The notices for a node after an index. `None` as `after`: it has had none. From now on, notices are kept.
+    pub(crate) fn page(&self, node: NodeId, after: Option<u64>) -> NoticePage {
+        let mut kept = self.kept.lock();
+        kept.with_replicas.get_or_insert_default();
+        let index = kept.visible.max(after.unwrap_or(0));
+        let notices = after.filter(|after| *after >= kept.complete_after);
+        let notices = notices.map(|after| {
+            let first = kept.notices.partition_point(|one| one.index <= after);
+            let new = kept.notices.range(first..);
+            let own = new.filter(|one| one.to.is_none_or(|to| to == node));
+            own.map(|one| one.notice.clone()).collect()
+        });
+        NoticePage { index, notices }
+    }
+}
+
+impl Kept {
+    fn add(&mut self, new: NewNotices) {
+        let index = self.visible;
+        for (to, notice) in new.notices {
+            self.bytes += notice.len() + NOTICE_OVERHEAD;
+            self.notices.push_back(KeptNotice { index, to, notice });
+        }
+        while self.bytes > KEPT_BYTES_MAX
+            && let Some(oldest) = self.notices.pop_front()
+        {
+            self.bytes -= oldest.notice.len() + NOTICE_OVERHEAD;
+            self.complete_after = oldest.index;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NODE: NodeId = NodeId(7);
+
+    fn commit(notices: &Notices, index: u64, to: Option<NodeId>, notice: &[u8]) {
+        let mut new = notices.begin();
+        if let Some(new) = &mut new {
+            new.notices.push((to, Bytes::copy_from_slice(notice)));
+        }
+        notices.publish(index, new);
+    }
+
+    fn after(notices: &Notices, index: u64) -> (u64, Option<Vec<u8>>) {
+        let page = notices.page(NODE, Some(index));
+        (page.index, page.notices.map(|notices| notices.concat()))
+    }
+
+    #[test]
+    fn a_node_gets_its_own_notices_and_those_for_all_after_its_index() {
+        let notices = Notices::new(4);
+        assert_eq!(notices.page(NODE, None).notices, None);
+        commit(&notices, 5, Some(NODE), b"a");
+        commit(&notices, 6, Some(NodeId(8)), b"b");
+        commit(&notices, 8, None, b"c");
+        assert_eq!(after(&notices, 4), (8, Some(b"ac".to_vec())));
+        assert_eq!(after(&notices, 7), (8, Some(b"c".to_vec())));
+        assert_eq!(after(&notices, 9), (9, Some(Vec::new())), "it is behind");
+    }
+
+    #[test]
+    fn notices_are_lost_if_nobody_watched_or_newer_ones_need_their_memory() {
+        let notices = Notices::new(4);
+        commit(&notices, 5, None, b"a");
+        assert_eq!(after(&notices, 4), (5, None));
+        commit(&notices, 6, None, &vec![0; KEPT_BYTES_MAX / 2]);
+        commit(&notices, 7, Some(NodeId(8)), &vec![0; KEPT_BYTES_MAX / 2]);
+        assert_eq!(after(&notices, 5), (7, None));
+        assert_eq!(after(&notices, 6), (7, Some(Vec::new())));
+    }
+}

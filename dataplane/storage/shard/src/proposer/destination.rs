@@ -1,0 +1,138 @@
+//! The group that a proposer sends its batches to: through this node's replica, or without one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_tenancy::NodeId;
+use tokio::sync::watch;
+
+use crate::batch::EncodedBatch;
+use crate::link::GroupLink;
+use crate::log::WrittenBatches;
+use crate::raft::{NewLeaders, Raft};
+use crate::remote_range::RemoteRange;
+use crate::space::SharedDiskGauge;
+use crate::state::Extent;
+use crate::submission::DiskUse;
+use crate::wire::{ForwardOutcome, Request};
+
+/// How a proposer reaches its group, and what it knows of it.
+pub(super) enum Destination {
+    Replica {
+        raft: Raft,
+        link: GroupLink,
+        written: Arc<WrittenBatches>,
+        gauge: SharedDiskGauge,
+    },
+    Remote(Arc<RemoteRange>),
+}
+
+/// Tells of the leaders of a group.
+pub(super) enum Leaders {
+    Replica(NewLeaders),
+    Remote(watch::Receiver<Option<NodeId>>),
+}
+
+impl Destination {
+    pub(super) fn extent(&self) -> Extent {
+        match self {
+            Self::Replica { link, .. } => link.group.extent(),
+            Self::Remote(range) => range.extent(),
+        }
+    }
+
+    /// Whether the disk has room for a command. If so, its bytes are counted.
+    pub(super) fn take_disk(&self, disk_use: DiskUse, bytes: usize) -> bool {
+        match self {
+            Self::Replica { gauge, .. } => gauge.take(disk_use, bytes),
+            Self::Remote(range) => range.disk().allows(disk_use),
+        }
+    }
+
+    /// Whether this node's log is still writing the batch with this number.
+    pub(super) fn is_writing(&self, number: u64) -> bool {
+        match self {
+            Self::Replica { written, .. } => written.is_behind(number),
+            Self::Remote(_) => false,
+        }
+    }
+
+    /// This node's Raft of the group, if it has a replica.
+    pub(super) const fn raft(&self) -> Option<&Raft> {
+        match self {
+            Self::Replica { raft, .. } => Some(raft),
+            Self::Remote(_) => None,
+        }
+    }
+
+    pub(super) fn leader(&self) -> Option<NodeId> {
+        match self {
+            Self::Replica { raft, .. } => raft.leader(),
+            Self::Remote(range) => range.leader(),
+        }
+    }
+
+    pub(super) fn leaders(&self) -> Leaders {
+        match self {
+            Self::Replica { raft, .. } => Leaders::Replica(raft.new_leaders()),
+            Self::Remote(range) => Leaders::Remote(range.leaders()),
+        }
+    }
+
+    /// Gives batches to another node. Returns an outcome for each, or none if it has not answered.
+    pub(super) async fn forward(
+        &self,
+        to: NodeId,
+        batches: Vec<EncodedBatch>,
+        within: Duration,
+    ) -> Vec<ForwardOutcome> {
+        match self {
+            Self::Replica { link, .. } => {
+                let request = Request::Forward(batches);
+                link.call(to, &request, within).await.unwrap_or_default()
+            }
+            Self::Remote(range) => range.propose(to, &batches, within).await,
+        }
+    }
+
+    /// The group has refused a batch because its range was split. A replica learns of that from its log.
+    pub(super) fn note_moved(&self) {
+        if let Self::Remote(range) = self {
+            range.link.map_outdated.notify_one();
+        }
+    }
+}
+
+impl Leaders {
+    /// The present leader. Waits if there is none.
+    pub(super) async fn first(&mut self) -> NodeId {
+        match self {
+            Self::Replica(leaders) => leaders.first().await,
+            Self::Remote(leaders) => {
+                leaders.mark_changed();
+                next_where(leaders, |_| true).await
+            }
+        }
+    }
+
+    /// Waits until this node learns of another leader than this one.
+    pub(super) async fn next_but(&mut self, known: NodeId) -> NodeId {
+        match self {
+            Self::Replica(leaders) => leaders.next_but(known).await,
+            Self::Remote(leaders) => next_where(leaders, |leader| *leader != known).await,
+        }
+    }
+}
+
+async fn next_where(
+    leaders: &mut watch::Receiver<Option<NodeId>>,
+    is_wanted: impl Fn(&NodeId) -> bool,
+) -> NodeId {
+    while leaders.changed().await.is_ok() {
+        let leader = *leaders.borrow_and_update();
+        if let Some(leader) = leader.filter(&is_wanted) {
+            return leader;
+        }
+    }
+    std::future::pending().await
+}

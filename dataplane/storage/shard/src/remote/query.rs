@@ -1,0 +1,91 @@
+//! Gets copies of rows from the leader of their range.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use tessera_tenancy::TenantId;
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
+
+use super::RemoteStore;
+use crate::error::ReadError;
+use crate::extract::{Extract, Freshness, Query};
+use crate::wire::{Extracted, RemoteRequest};
+
+/// Open queries of one tenant. Further ones wait, so that they take neither the connection of others nor much memory.
+const OPEN_PER_TENANT_MAX: usize = 32;
+/// For how long a query is repeated: longer than an election.
+const REPEATED_FOR: Duration = Duration::from_secs(5);
+/// How long one call may take.
+const ANSWER_WAIT_MAX: Duration = Duration::from_secs(1);
+/// Pause before it is repeated.
+const RETRY_PAUSE: Duration = Duration::from_millis(20);
+
+impl RemoteStore {
+    /// The query runs in a task of its own. So it frees its permit also while the caller does not poll this future, and
+    /// waits for another query meanwhile.
+    pub(crate) async fn query(
+        self: &Arc<Self>,
+        tenant: TenantId,
+        freshness: Freshness,
+        query: Query,
+    ) -> Result<Extract, ReadError> {
+        let (store, mut task) = (Arc::clone(self), JoinSet::new());
+        task.spawn(async move { store.query_with_permit(tenant, freshness, query).await });
+        let ended = task.join_next().await.and_then(Result::ok);
+        ended.ok_or(ReadError::Closed)?
+    }
+
+    async fn query_with_permit(
+        &self,
+        tenant: TenantId,
+        freshness: Freshness,
+        query: Query,
+    ) -> Result<Extract, ReadError> {
+        let permits = self.permits_of(tenant);
+        let _permit = permits.acquire().await;
+        let deadline = Instant::now() + REPEATED_FOR;
+        while Instant::now() < deadline {
+            if self.is_closed() {
+                return Err(ReadError::Closed);
+            }
+            if let Some(extract) = self.query_once(tenant, freshness, &query).await {
+                return Ok(extract);
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+        Err(ReadError::NotLeader { leader: None })
+    }
+
+    async fn query_once(
+        &self,
+        tenant: TenantId,
+        freshness: Freshness,
+        query: &Query,
+    ) -> Option<Extract> {
+        let range = self.find(tenant)?.0.range;
+        let request = RemoteRequest::Query {
+            tenant: *tenant.as_bytes(),
+            at_least: match freshness {
+                Freshness::Seen => Some(range.seen()),
+                Freshness::Committed => None,
+            },
+            query: query.clone(),
+        };
+        let Extracted { extract, index } = range.call_leader(request, ANSWER_WAIT_MAX).await?;
+        range.note_seen(index);
+        Some(extract)
+    }
+
+    fn permits_of(&self, tenant: TenantId) -> Arc<Semaphore> {
+        let mut all = self.query_permits.lock();
+        if let Some(permits) = all.get(&tenant).and_then(Weak::upgrade) {
+            return permits;
+        }
+        all.retain(|_, permits| permits.strong_count() > 0);
+        let permits = Arc::new(Semaphore::new(OPEN_PER_TENANT_MAX));
+        all.insert(tenant, Arc::downgrade(&permits));
+        permits
+    }
+}

@@ -1,0 +1,140 @@
+//! Handles the requests of nodes that have no replica.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tessera_tenancy::{NodeId, TenantId};
+use tokio::time::{Instant, timeout, timeout_at};
+
+use crate::batch::EncodedBatch;
+use crate::error::{ReadError, RowError};
+use crate::extract::{Extract, Query};
+use crate::machine::Rows;
+use crate::range::ShardId;
+use crate::replica::Replica;
+use crate::replicas::OpenStore;
+use crate::submission::DiskUse;
+use crate::walks::{StepBudget, Walks};
+use crate::wire::{
+    Extracted, Proposed, RangeReport, RangeReports, Refusal, RemoteRequest, Watched, answer,
+};
+
+/// How long a query waits for this replica to apply its log.
+const APPLY_WAIT_MAX: Duration = Duration::from_millis(500);
+/// How long a watch waits for notices.
+const WATCH_WAIT_MAX: Duration = Duration::from_secs(1);
+
+pub(super) async fn serve(
+    store: &OpenStore,
+    walks: &Walks,
+    shard: ShardId,
+    request: RemoteRequest,
+) -> Result<Bytes, Refusal> {
+    let replica = store.replicas().get(shard).ok_or(Refusal::UnknownShard);
+    Ok(match request {
+        RemoteRequest::Ranges => answer(&report(store)),
+        RemoteRequest::Propose(batches) => answer(&propose(store, &*replica?, batches).await),
+        RemoteRequest::Query {
+            tenant,
+            at_least,
+            query,
+        } => {
+            let (replica, tenant) = (replica?, TenantId::from_bytes(tenant));
+            until_applied(&replica, at_least).await?;
+            let step = move |_: &mut StepBudget| {
+                let extracted = extract(&replica, tenant, &query);
+                ControlFlow::Break(extracted.map(|extracted| answer(&extracted)))
+            };
+            let answered = walks.run(tenant, step).await.and_then(Result::ok);
+            answered.ok_or(Refusal::Unavailable)?
+        }
+        RemoteRequest::Watch { node, after } => {
+            answer(&watch(&*replica?, NodeId(node), after).await)
+        }
+    })
+}
+
+fn report(store: &OpenStore) -> RangeReports {
+    let of_replica = |replica: Arc<Replica>| {
+        let status = replica.status();
+        RangeReport {
+            shard: status.id.as_u64(),
+            epoch: status.epoch,
+            start: status.start,
+            end: status.end,
+            term: status.term,
+            leader: status.leader.map(|leader| leader.0),
+            applied: replica.state.group.applied_index(),
+        }
+    };
+    RangeReports {
+        ranges: store.replicas().all().into_iter().map(of_replica).collect(),
+        disk: store.gauge().room(),
+    }
+}
+
+async fn propose(store: &OpenStore, replica: &Replica, batches: Vec<Bytes>) -> Proposed {
+    // A batch cannot be refused, because its number must be used. But the disk is measured sooner when much is stored.
+    let bytes = batches.iter().map(Bytes::len).sum();
+    store.gauge().take(DiskUse::Stores, bytes);
+    let batches = batches.into_iter().map(EncodedBatch::from_stored);
+    Proposed {
+        outcomes: replica.forward(batches.collect()).await,
+        index: replica.state.group.applied_index(),
+        disk: store.gauge().room(),
+    }
+}
+
+/// Waits for a log index, or for everything that is committed.
+async fn until_applied(replica: &Replica, index: Option<u64>) -> Result<(), Refusal> {
+    let is_applied = match index {
+        None => replica.confirm().await.is_ok(),
+        Some(index) => {
+            // A replica that has applied nothing may lack rows from before a split.
+            let visible = replica.state.group.notices.until_visible(index.max(1));
+            timeout(APPLY_WAIT_MAX, visible).await.is_ok()
+        }
+    };
+    is_applied.then_some(()).ok_or(Refusal::Unavailable)
+}
+
+fn extract(replica: &Replica, tenant: TenantId, query: &Query) -> Result<Extracted, ReadError> {
+    let group = &replica.state.group;
+    let read = |rows: &dyn Rows| match query {
+        Query::Keys(keys) => keys.iter().try_for_each(|key| rows.get(key).map(drop)),
+        Query::OfStore(query) => group.machine.query(rows, tenant, query),
+    };
+    let extract = replica.read(|rows| {
+        if !rows.covers(tenant.as_bytes()) {
+            let shard = group.shard();
+            return Err(RowError::OutsideRange { shard });
+        }
+        Extract::record(rows, tenant, read)
+    })?;
+    let index = group.applied_index();
+    Ok(Extracted { extract, index })
+}
+
+async fn watch(replica: &Replica, node: NodeId, mut after: Option<u64>) -> Watched {
+    let (group, deadline) = (&replica.state.group, Instant::now() + WATCH_WAIT_MAX);
+    loop {
+        let page = group.notices.page(node, after);
+        let index = page.index;
+        let Some(notices) = page.notices else {
+            let keys = group.extent().range;
+            let (start, end) = (keys.start(), keys.end());
+            let (start, end) = (
+                Bytes::copy_from_slice(start),
+                end.map(Bytes::copy_from_slice),
+            );
+            return Watched::Lost { index, start, end };
+        };
+        let next_commit = group.notices.until_visible(index.saturating_add(1));
+        if !notices.is_empty() || timeout_at(deadline, next_commit).await.is_err() {
+            return Watched::Notices { index, notices };
+        }
+        after = Some(index);
+    }
+}

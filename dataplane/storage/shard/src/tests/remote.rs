@@ -1,0 +1,261 @@
+//! A node without replicas proposes, queries and watches.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::{join, join_all};
+use parking_lot::Mutex;
+use tessera_tenancy::NodeId;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use super::cluster::{Cluster, until};
+use super::determinism::simulate;
+use super::kit::{Counters, FILL, key_of, tenant};
+use crate::{
+    Capacity, DiskState, DiskUse, Engine, Faults, Freshness, Layout, NodePlacement, ProposeError,
+    Query, ReadError, Replication, Rows, Slots, Store, StoreKind, Submission, Watcher,
+};
+
+const NODES: [u64; 3] = [1, 2, 3];
+const REMOTE: u64 = 9;
+
+/// The first key of a range, and the one after it.
+type Span = (Vec<u8>, Option<Vec<u8>>);
+
+/// What a node was told.
+#[derive(Debug, Default)]
+struct Told {
+    keys: Mutex<BTreeSet<Bytes>>,
+    lost: Mutex<Vec<Span>>,
+}
+
+impl Watcher for Told {
+    fn notify(&self, notices: &[Bytes]) {
+        self.keys.lock().extend(notices.iter().cloned());
+    }
+
+    fn note_lost(&self, start: &[u8], end: Option<&[u8]>) {
+        let end = end.map(<[u8]>::to_vec);
+        self.lost.lock().push((start.to_vec(), end));
+    }
+}
+
+/// Three nodes with replicas, and one without.
+struct WithRemote {
+    cluster: Cluster,
+    layout: watch::Sender<Arc<Layout>>,
+    store: Store<Counters>,
+    told: Arc<Told>,
+}
+
+fn layout(has_remote: bool) -> Arc<Layout> {
+    let permanent = NODES.map(NodeId).map(NodePlacement::active);
+    let remote = has_remote.then(|| NodePlacement::ephemeral(NodeId(REMOTE)));
+    let all = permanent.into_iter().chain(remote).collect();
+    Arc::new(Layout::new(all, Replication::BySlice))
+}
+
+impl WithRemote {
+    async fn begin(mut cluster: Cluster) -> Self {
+        cluster.begin(&NODES, 1).await;
+        let (layout, told) = (watch::Sender::new(layout(true)), Arc::<Told>::default());
+        for node in cluster.nodes.values() {
+            node.engine.keep_placed(layout.subscribe());
+        }
+        cluster.prepare(REMOTE);
+        let engine = Engine::open(cluster.options(REMOTE)).unwrap();
+        let (make, watcher) = (|_| Counters::default(), Arc::<Told>::clone(&told));
+        let store =
+            engine.open_remote_store(StoreKind::Inbox, make, layout.subscribe(), Some(watcher));
+        let store = store.await.unwrap();
+        cluster.network.connect(NodeId(REMOTE), engine.downgrade());
+        until(|| (!told.lost.lock().is_empty()).then_some(())).await;
+        assert_eq!(store.ready_slots(), Slots::ALL);
+        Self {
+            cluster,
+            layout,
+            store,
+            told,
+        }
+    }
+
+    async fn add(&self, number: u8, name: &[u8]) -> Result<u64, ProposeError> {
+        let command = Bytes::copy_from_slice(name);
+        let answer = self.store.propose(tenant(number), &[], command).await?;
+        Ok(u64::from_le_bytes(answer[..].try_into().unwrap()))
+    }
+
+    async fn count(&self, number: u8, name: &[u8], freshness: Freshness) -> Result<u64, ReadError> {
+        let key = key_of(tenant(number), name);
+        let (query, read) = (|| Query::key(key.clone()), |rows: &dyn Rows| rows.get(&key));
+        let row = self
+            .store
+            .query(tenant(number), freshness, query, read)
+            .await?;
+        Ok(row.map_or(0, |row| u64::from_le_bytes(row[..].try_into().unwrap())))
+    }
+
+    async fn until_told(&self, number: u8, name: &[u8]) {
+        let key = key_of(tenant(number), name);
+        until(|| self.told.keys.lock().contains(&key[..]).then_some(())).await;
+    }
+
+    /// Splits the range of a tenant before it. A split that loses its leader is repeated.
+    async fn split_before(&self, number: u8) {
+        let at = tenant(number);
+        let is_split = |store: &Store<Counters>| {
+            store
+                .shards()
+                .any(|one| one.status().start == at.as_bytes()[..])
+        };
+        while !self
+            .cluster
+            .nodes
+            .values()
+            .any(|node| is_split(&node.store))
+        {
+            let leader = self.cluster.leader(1, number).await;
+            let shard = self.cluster.shard(leader, number).await;
+            drop(shard.split(at.as_bytes()).await);
+            sleep(Duration::from_millis(10)).await;
+        }
+    }
+}
+
+#[test]
+fn commands_are_applied_once_and_in_order_while_ranges_are_split_and_calls_are_lost() {
+    for seed in 0..4 {
+        simulate(async {
+            let nodes = WithRemote::begin(Cluster::simulated(seed)).await;
+            nodes.cluster.network.set_faults(Faults {
+                lost_per_mille: 5,
+                doubled_per_mille: 100,
+                delay_max: Duration::from_millis(10),
+            });
+            // No command waits for the answer of the one before.
+            let stream = async |number| {
+                let each = (0..40).map(async |at| {
+                    sleep(Duration::from_millis(10 * at)).await;
+                    let count = nodes.add(number, b"a").await.unwrap();
+                    let read = nodes.count(number, b"a", Freshness::Seen).await;
+                    assert!(read.unwrap() >= count, "it reads its own writes");
+                    count
+                });
+                assert_eq!(join_all(each).await, Vec::from_iter(1..=40), "seed {seed}");
+            };
+            let splits = async {
+                for number in [100, 200, 50] {
+                    sleep(Duration::from_millis(30)).await;
+                    nodes.split_before(number).await;
+                }
+            };
+            join(join_all([10, 60, 150, 250].map(stream)), splits).await;
+            // Each new range is watched too.
+            for number in [10, 60, 150, 250] {
+                let start =
+                    [&tenant(200), &tenant(100), &tenant(50)].map(|at| at.as_bytes().to_vec());
+                let start = start
+                    .into_iter()
+                    .find(|at| at[0] < number)
+                    .unwrap_or_default();
+                let lost = || {
+                    nodes
+                        .told
+                        .lost
+                        .lock()
+                        .iter()
+                        .any(|(from, _)| *from == start)
+                };
+                until(|| lost().then_some(())).await;
+                assert_eq!(
+                    nodes.count(number, b"a", Freshness::Committed).await,
+                    Ok(40)
+                );
+            }
+        });
+    }
+}
+
+#[test]
+fn a_new_leader_has_the_notices_that_the_former_one_has_not_sent() {
+    simulate(async {
+        let mut nodes = WithRemote::begin(Cluster::simulated(1)).await;
+        // From their first look at the layout on, all replicas keep notices.
+        sleep(Duration::from_secs(2)).await;
+        nodes.cluster.add(1, 7, b"first").await;
+        nodes.until_told(7, b"first").await;
+        let lost = nodes.told.lost.lock().len();
+
+        let leader = nodes.cluster.leader(1, 7).await;
+        nodes.cluster.network.isolate(NodeId(REMOTE));
+        nodes.cluster.add(leader, 7, b"unheard").await;
+        nodes.cluster.stop(leader).await;
+        nodes.cluster.network.heal();
+        nodes.until_told(7, b"unheard").await;
+        assert_eq!(nodes.count(7, b"unheard", Freshness::Seen).await, Ok(1));
+        assert_eq!(nodes.add(7, b"unheard").await, Ok(2));
+        assert_eq!(nodes.told.lost.lock().len(), lost);
+        assert_eq!(
+            nodes.store.read(tenant(7), |_| Ok(())),
+            Err(ReadError::NoReplica)
+        );
+    });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nothing_more_is_stored_when_the_disks_of_the_replicas_are_full() {
+    let mut cluster = Cluster::new(1);
+    cluster.capacity = Capacity::Bytes(16 << 20);
+    let nodes = WithRemote::begin(cluster).await;
+    let mut stored = Ok(Bytes::new());
+    for number in 0_u64..2_000 {
+        let command = [FILL, &number.to_be_bytes(), &[0; 200_000]].concat();
+        stored = nodes
+            .store
+            .propose(tenant(7), &[], Bytes::from(command))
+            .await;
+        if stored == Err(ProposeError::DiskFull) {
+            break;
+        }
+    }
+    assert_eq!(stored, Err(ProposeError::DiskFull));
+    let mut disk = nodes.store.disk_state();
+    disk.wait_for(|disk| *disk == DiskState::Full)
+        .await
+        .unwrap();
+    let frees = Submission::new(Bytes::from_static(b"a"), DiskUse::Frees);
+    nodes.store.propose(tenant(7), &[], frees).await.unwrap();
+    nodes.cluster.end().await;
+}
+
+#[test]
+fn a_group_forgets_a_node_that_has_been_missing_from_the_members_for_long() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(1);
+        // Each heartbeat of ten minutes takes time to simulate.
+        cluster.timing.heartbeat *= 50;
+        cluster.timing.election_min *= 50;
+        cluster.timing.election_max *= 50;
+        let mut nodes = WithRemote::begin(cluster).await;
+        nodes.add(7, b"a").await.unwrap();
+        let remembers = async |cluster: &Cluster, node| {
+            let shard = cluster.shard(node, 7).await;
+            let remembered = shard.replica().state.group.proposing_nodes();
+            remembered.contains(&NodeId(REMOTE))
+        };
+        nodes.layout.send_replace(layout(false));
+        for (minutes, expected) in [(9, true), (2, false)] {
+            sleep(Duration::from_mins(minutes)).await;
+            for node in NODES {
+                assert_eq!(remembers(&nodes.cluster, node).await, expected);
+            }
+        }
+        nodes.cluster.assert_one_digest(7, b"a").await;
+        nodes.cluster.stop(2).await;
+        nodes.cluster.start(2).await;
+        assert!(!remembers(&nodes.cluster, 2).await, "its rows are deleted");
+    });
+}

@@ -1,0 +1,77 @@
+//! What nodes without a replica ask, and what they are answered. Encoded with postcard.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::ForwardOutcome;
+use crate::extract::{Extract, Query};
+use crate::space::DiskRoom;
+
+/// A request of a node that has no replica of the store.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum RemoteRequest {
+    /// Answered with [`RangeReports`]. It is about no shard.
+    Ranges,
+    /// Batches of a proposer, in order. Answered with [`Proposed`].
+    Propose(Vec<Bytes>),
+    /// Answered with [`Extracted`].
+    Query {
+        tenant: [u8; 16],
+        /// The log index that the rows must show. `None`: everything that is committed.
+        at_least: Option<u64>,
+        query: Query,
+    },
+    /// Answered with [`Watched`], when there are notices or after a second.
+    Watch { node: u64, after: Option<u64> },
+}
+
+/// The ranges of a store of which a node has replicas.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RangeReports {
+    pub(crate) ranges: Vec<RangeReport>,
+    pub(crate) disk: DiskRoom,
+}
+
+/// A range, as one replica knows it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RangeReport {
+    pub(crate) shard: u64,
+    pub(crate) epoch: u64,
+    pub(crate) start: Bytes,
+    pub(crate) end: Option<Bytes>,
+    pub(crate) term: u64,
+    pub(crate) leader: Option<u64>,
+    pub(crate) applied: u64,
+}
+
+/// The outcomes of batches.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Proposed {
+    pub(crate) outcomes: Vec<ForwardOutcome>,
+    /// Those that were applied have this log index or a smaller one.
+    pub(crate) index: u64,
+    pub(crate) disk: DiskRoom,
+}
+
+/// The rows of a query.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Extracted {
+    pub(crate) extract: Extract,
+    /// They show no entry after this log index.
+    pub(crate) index: u64,
+}
+
+/// The notices for a node up to a log index.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Watched {
+    Notices {
+        index: u64,
+        notices: Vec<Bytes>,
+    },
+    /// Some are not kept. The range has the keys `start..end` now.
+    Lost {
+        index: u64,
+        start: Bytes,
+        end: Option<Bytes>,
+    },
+}

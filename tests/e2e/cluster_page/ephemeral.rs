@@ -1,0 +1,65 @@
+//! Ephemeral nodes come and go, with every command of `docs/autoscaling.md`.
+
+use rumqttc::QoS;
+use rustix::process::Signal;
+use tessera_api_types::MemberState;
+
+use super::{Operator, commands};
+use crate::clients::v311;
+use crate::dev::{text, until};
+use crate::installation::Postgres;
+
+pub(super) const PAGE: &str = include_str!("../../../docs/autoscaling.md");
+
+#[tokio::test]
+async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::new(&postgres).await;
+    operator.not_run = commands(PAGE).collect();
+    operator.settings = "cluster-level-max = 3";
+    operator.start(1, "--init-cluster").await;
+    operator.run(1, "--minutes", &[]).await.unwrap();
+    operator.settings = "";
+    operator.configure(2);
+    let refused = operator.run(2, "--ephemeral", &[]).await.unwrap_err();
+    assert!(
+        refused.contains("ephemeral nodes need level 4"),
+        "{refused}"
+    );
+    operator.stop(1, Signal::TERM).await;
+    operator.start(1, "--init-cluster").await;
+    operator.run(0, "raise-level", &["4"]).await.unwrap();
+
+    operator.spawn(2, "--ephemeral");
+    operator.start(3, "--ephemeral").await;
+    let cluster = operator.cluster().await;
+    for range in &cluster.ranges {
+        let learners = if range.store == "dist" { 2 } else { 0 };
+        assert_eq!((range.voters.len(), range.learners.len()), (1, learners));
+    }
+    let mut keeper = v311::Client::connect(&operator.running[&2].1, "keeper", false).await;
+    keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
+    let listed = text(&operator.installation.tessera("client list acme").await);
+    assert!(listed.contains("keeper"), "{listed}");
+    operator.publish_through_each_node().await;
+
+    let killed = operator.member(2).await.node;
+    operator.stop(2, Signal::KILL).await;
+    drop(keeper);
+    operator.publish_through_each_node().await;
+    operator.run(0, "cluster remove", &[&killed]).await.unwrap();
+    // The same folder and address make a new member.
+    operator.start(2, "--ephemeral").await;
+    let mut keeper = v311::Client::connect(&operator.running[&2].1, "keeper", false).await;
+    while !operator.published.is_empty() {
+        let arrived = text(&keeper.next().await.payload);
+        operator.published.retain(|topic| *topic != arrived);
+    }
+
+    operator.stop(3, Signal::TERM).await;
+    until("the stopped node has removed itself", async || {
+        operator.member(3).await.state == MemberState::Removed
+    })
+    .await;
+    assert!(operator.not_run.is_empty(), "{:?}", operator.not_run);
+}
