@@ -4,7 +4,7 @@ use std::process::Command;
 
 use cargo_metadata::{DependencyKind, Package};
 
-use crate::repository::{assert_none, folder_of, packages};
+use crate::repository::{assert_none, files, folder_of, packages, read};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 10] = [
@@ -109,6 +109,37 @@ fn crates_depend_only_on_lower_rows() {
             if used_row >= row {
                 faults.push(format!("{name} (row {row}) uses {used} (row {used_row})"));
             }
+        }
+    }
+    assert_none(&faults);
+}
+
+/// In a build of the workspace another crate turns the feature on, so only `cargo test -p` would fail.
+#[test]
+fn a_crate_whose_tests_pause_the_time_asks_for_that_feature() {
+    let mut faults = Vec::new();
+    for package in packages()
+        .iter()
+        .filter(|package| package.name != "tessera-tidy")
+    {
+        let folder = format!("{}/", folder_of(package));
+        let mut sources = files(".rs")
+            .filter(|path| path.starts_with(&folder))
+            .map(read);
+        let pauses =
+            sources.any(|text| text.contains("start_paused") || text.contains("time::pause"));
+        let tokio = package
+            .dependencies
+            .iter()
+            .filter(|used| used.name == "tokio");
+        if pauses
+            && !tokio
+                .flat_map(|used| &used.features)
+                .any(|name| name == "test-util")
+        {
+            faults.push(format!(
+                "{folder}Cargo.toml needs the feature test-util of tokio"
+            ));
         }
     }
     assert_none(&faults);
