@@ -62,8 +62,8 @@ make_keys() {
 }
 
 # usage: make_certificate CERTIFICATE KEY
-# It is valid for 10.0.0.1 to 10.0.0.3, and clients use it as their authority.
+# It is valid for 10.0.0.1 to 10.0.0.3 and for 10.0.0.6, and clients use it as their authority.
 make_certificate() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -out "$1" -keyout "$2" \
-        -addext subjectAltName=IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3 -addext basicConstraints=CA:FALSE 2>/dev/null
+        -addext subjectAltName=IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3,IP:10.0.0.6 -addext basicConstraints=CA:FALSE 2>/dev/null
 }

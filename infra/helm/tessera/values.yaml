@@ -58,6 +58,23 @@ node:
   nodeSelector: {}
   tolerations: []
 
+# Nodes that serve devices and keep no sessions or messages. They have the options and volumes of the other nodes, and need the
+# Secret for joining at each start. With them, the Services for devices lead only to them.
+ephemeral:
+  enabled: false
+  # With the autoscaler, this is the least number.
+  replicas: 2
+  # It needs an adapter that offers the gauge tessera_devices_load as a metric of pods, such as prometheus-adapter.
+  autoscaler:
+    enabled: true
+    replicasMax: 10
+    # The average of that gauge at which it aims.
+    load: 600m
+  podAnnotations: {}
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+
 # The ports for devices, by name. Each gets a Service. Set one to null to remove it.
 listeners:
   mqtts:

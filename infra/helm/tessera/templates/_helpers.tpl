@@ -51,6 +51,40 @@ volumeClaimTemplates:
         requests: { storage: {{ quote (last .) }} }
 {{- end }}
 
+{{/* For the containers of permanent and ephemeral nodes. */}}
+{{- define "tessera.nodePortsAndMounts" -}}
+ports:
+  - { name: http, containerPort: 7881 }
+  - { name: cluster, containerPort: 7882 }
+  {{- range $name, $listener := .Values.listeners }}
+  - { name: {{ $name }}, containerPort: {{ $listener.containerPort }} }
+  {{- end }}
+volumeMounts:
+  - { name: data, mountPath: /var/lib/tessera }
+  - { name: config, mountPath: /etc/tessera/config }
+  - { name: keys, mountPath: /etc/tessera/keys }
+  - { name: join, mountPath: /etc/tessera/join }
+  {{- if .Values.secrets.tls }}
+  - { name: tls, mountPath: /etc/tessera/tls }
+  {{- end }}
+  {{- with .Values.node.extraVolumeMounts }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{/* For their pods, without the volume for data. */}}
+{{- define "tessera.nodeVolumes" -}}
+- { name: config, configMap: { name: {{ .Release.Name }}-node } }
+- { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
+- { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
+{{- with .Values.secrets.tls }}
+- { name: tls, secret: { secretName: {{ quote . }} } }
+{{- end }}
+{{- with .Values.node.extraVolumes }}
+{{- toYaml . | nindent 0 }}
+{{- end }}
+{{- end }}
+
 {{- define "tessera.nodeDomain" -}}
 {{ .Release.Name }}-node.{{ .Release.Namespace }}.svc
 {{- end }}

@@ -26,7 +26,7 @@ spec:
   # Keeps the addresses of devices.
   externalTrafficPolicy: Local
   {{- end }}
-  selector: {{- $labels | nindent 4 }}
+  selector: {{- include "tessera.labels" (list $ (ternary "ephemeral" "node" $.Values.ephemeral.enabled)) | nindent 4 }}
   ports:
     - { name: {{ $name }}, port: {{ .port | default .containerPort }}, targetPort: {{ $name }} }
 {{- end }}

@@ -56,38 +56,14 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
             {{- end }}
-          ports:
-            - { name: http, containerPort: 7881 }
-            - { name: cluster, containerPort: 7882 }
-            {{- range $name, $listener := .Values.listeners }}
-            - { name: {{ $name }}, containerPort: {{ $listener.containerPort }} }
-            {{- end }}
+          {{- include "tessera.nodePortsAndMounts" . | nindent 10 }}
           {{- with .Values.node.drainSeconds }}
           lifecycle:
             preStop:
               sleep: { seconds: {{ . }} }
           {{- end }}
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/tessera }
-            - { name: config, mountPath: /etc/tessera/config }
-            - { name: keys, mountPath: /etc/tessera/keys }
-            - { name: join, mountPath: /etc/tessera/join }
-            {{- if .Values.secrets.tls }}
-            - { name: tls, mountPath: /etc/tessera/tls }
-            {{- end }}
-            {{- with .Values.node.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
       volumes:
-        - { name: config, configMap: { name: {{ .Release.Name }}-node } }
-        - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
-        - { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
-        {{- with .Values.secrets.tls }}
-        - { name: tls, secret: { secretName: {{ quote . }} } }
-        {{- end }}
-        {{- with .Values.node.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "tessera.nodeVolumes" . | nindent 8 }}
   {{- include "tessera.dataVolume" (list . .Values.node.storage) | nindent 2 }}
 ---
 apiVersion: policy/v1
