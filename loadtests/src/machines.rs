@@ -117,10 +117,15 @@ impl Machines {
             }
         }
         self.settled().await?;
-        for (node, child) in &mut self.running {
-            wait_for_port(address(*node, MQTT_PORT), Some(child)).await?;
+        for node in self.running.keys().copied().collect::<Vec<_>>() {
+            self.serves(node).await?;
         }
         self.settled().await
+    }
+
+    /// Waits until a node has opened its port for devices.
+    pub(crate) async fn serves(&mut self, node: usize) -> anyhow::Result<()> {
+        wait_for_port(address(node, MQTT_PORT), self.running.get_mut(&node)).await
     }
 
     /// Stops a node and starts it again, and runs `tessera cluster wait` on the machine of another one: the guide's step of a
@@ -135,8 +140,23 @@ impl Machines {
         Ok(())
     }
 
+    /// Returns when it listens for the other nodes, which is before it serves devices.
+    pub(crate) async fn start_ephemeral(&mut self, node: usize) -> anyhow::Result<()> {
+        let mut options = self.first_options().await?;
+        options.push("--ephemeral".to_owned());
+        self.start_with(node, options).await
+    }
+
     /// Without data, a node joins through one that runs, or begins the cluster.
     async fn start(&mut self, node: usize) -> anyhow::Result<()> {
+        let options = match self.data_folder(node).exists() {
+            true => Vec::new(),
+            false => self.first_options().await?,
+        };
+        self.start_with(node, options).await
+    }
+
+    async fn start_with(&mut self, node: usize, options: Vec<String>) -> anyhow::Result<()> {
         let key = |name| self.control_plane.key_file(name);
         let mut arguments = vec![
             "node".to_owned(),
@@ -155,9 +175,7 @@ impl Machines {
         if self.version.program == Version::current()?.program {
             arguments.push(format!("--zone=zone-{}", node % ZONES));
         }
-        if !self.data_folder(node).exists() {
-            arguments.extend(self.first_options().await?);
-        }
+        arguments.extend(options);
         let arguments: Vec<_> = arguments
             .iter()
             .map(String::as_str)

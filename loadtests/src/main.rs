@@ -13,7 +13,7 @@
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
 //!   received.
 //! - `cluster_rounds`: the same with a cluster and all kinds of faults. `cluster_cost`: what each node of a cluster
-//!   costs. `machines`: the cluster of both.
+//!   costs. `ephemeral_start`: how soon a new ephemeral node serves. `machines`: the cluster of all three.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
@@ -37,6 +37,7 @@ mod cpu;
 mod engine_host;
 mod engine_rounds;
 mod engine_wire;
+mod ephemeral_start;
 mod fan_out;
 mod http_client;
 mod http_messages;
@@ -104,6 +105,8 @@ enum Scenario {
     ClusterRounds(cluster_rounds::ClusterOptions),
     /// Measures CPU time, disk and memory of each node, in clusters of different sizes with the same work. Needs root
     ClusterCost(cluster_cost::ClusterCostOptions),
+    /// Fills a cluster, and measures how soon a new ephemeral node serves a stored session. Needs root
+    EphemeralStart(ephemeral_start::EphemeralOptions),
     /// Kills a process with shard engines under load, and looks for writes that are missing, applied twice or were
     /// never sent
     EngineRounds(engine_rounds::RoundsOptions),
@@ -161,6 +164,7 @@ async fn main() -> anyhow::Result<()> {
             report.check()
         }
         Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
+        Scenario::EphemeralStart(options) => options.run().await,
         Scenario::ContractRounds(options) => {
             let ready = arguments
                 .target

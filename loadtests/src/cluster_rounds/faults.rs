@@ -70,6 +70,8 @@ pub(super) enum Fault {
     Replace,
     /// Two nodes join, get their tenants, and leave again
     Grow,
+    /// Two ephemeral nodes join. One is stopped, the other is killed, and the cluster removes it by itself
+    Ephemeral,
     /// The cluster grows to three zones of three nodes. One zone loses its power and comes back. Then six nodes leave
     Zone,
 }
@@ -127,6 +129,7 @@ impl Round<'_> {
                 self.machines.start_up_to(NODES_GROWN).await?;
                 self.shrink_from(NODES_GROWN).await?;
             }
+            Fault::Ephemeral => self.add_and_lose_ephemeral().await?,
             Fault::Zone => {
                 self.machines.start_up_to(NODES_MAX).await?;
                 self.power_off_zone().await?;
@@ -253,6 +256,24 @@ impl Round<'_> {
             .api
             .set_member_state(&id, MemberState::Removed)
             .await?)
+    }
+
+    async fn add_and_lose_ephemeral(&mut self) -> anyhow::Result<()> {
+        let [stopped, killed] = [NODES, NODES + 1];
+        for node in [stopped, killed] {
+            self.machines.start_ephemeral(node).await?;
+            self.machines.serves(node).await?;
+        }
+        self.machines.take(stopped)?.stop().await?;
+        self.machines.kill(killed).await?;
+        self.probes.until_all_go_on().await?;
+        while self.machines.id(killed).await.is_ok() {
+            sleep(Duration::from_secs(1)).await;
+        }
+        for node in [stopped, killed] {
+            std::fs::remove_dir_all(self.machines.disk(node))?;
+        }
+        Ok(())
     }
 
     /// Returns when all publishers go on without the zone of the node.
