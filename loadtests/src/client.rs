@@ -177,10 +177,20 @@ impl Client {
     ) -> anyhow::Result<()> {
         let mut message = Message::new(TopicName::try_from(topic)?, payload.to_owned());
         message.qos = Qos::AtLeastOnce;
-        let mut out = BytesMut::new();
-        for id in 1..=count {
+        self.publish_all(std::iter::repeat_n(message, count.into()))
+            .await
+    }
+
+    /// Sends messages of QoS 1 at once, and waits for their PUBACKs.
+    pub(crate) async fn publish_all(
+        &mut self,
+        messages: impl Iterator<Item = Message>,
+    ) -> anyhow::Result<()> {
+        let (mut out, mut count) = (BytesMut::new(), 0);
+        for message in messages {
+            count += 1;
             encode(
-                &Packet::Publish(Publish::new(message.clone(), PacketId::new(id))),
+                &Packet::Publish(Publish::new(message, PacketId::new(count))),
                 VERSION,
                 &mut out,
             )?;

@@ -23,7 +23,7 @@ const PAYLOAD: &[u8] = &[0; 256];
 /// Messages that a publisher sends at once.
 const WINDOW: u16 = 100;
 /// How long an idle cluster is measured. Also long enough for all rows to be written to their files.
-const IDLE: Duration = Duration::from_secs(6);
+pub(crate) const IDLE: Duration = Duration::from_secs(6);
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
@@ -55,9 +55,9 @@ struct Cost {
 }
 
 #[derive(Debug, Serialize)]
-struct PerNode {
+pub(crate) struct PerNode {
     mean: u64,
-    max: u64,
+    pub(crate) max: u64,
 }
 
 impl FromIterator<u64> for PerNode {
@@ -162,7 +162,7 @@ async fn publish(publishers: Vec<Client>, bursts: usize) -> anyhow::Result<Durat
     Ok(begun.elapsed())
 }
 
-async fn cpu_ms_during<T>(
+pub(crate) async fn cpu_ms_during<T>(
     pids: &[u32],
     work: impl Future<Output = T>,
 ) -> anyhow::Result<(Vec<u64>, T)> {
@@ -180,7 +180,7 @@ async fn cpu_ms_during<T>(
 }
 
 /// Without the space that the node reserves for a full disk.
-fn disk_bytes(data_folder: &Path) -> std::io::Result<u64> {
+pub(crate) fn disk_bytes(data_folder: &Path) -> std::io::Result<u64> {
     let mut bytes = 0;
     for file in std::fs::read_dir(data_folder.join("shards"))? {
         let file = file?;

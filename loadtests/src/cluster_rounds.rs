@@ -50,6 +50,9 @@ pub(crate) struct ClusterOptions {
     /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 1
     #[arg(long, value_name = "PATH")]
     old_binary: Option<PathBuf>,
+    /// One of the tenants whose clients are checked is spread over all nodes, except during the upgrade
+    #[arg(long)]
+    spread: bool,
 }
 
 /// The result of all rounds.
@@ -180,6 +183,7 @@ async fn all_rounds(
         proxies,
         probed,
         seed: options.seed,
+        has_spread_tenant: false,
         seen: BTreeMap::new(),
     };
     let mut report = ClusterReport::default();
@@ -194,6 +198,7 @@ async fn all_rounds(
     let histories = plan.len().div_ceil(HISTORY_ROUNDS_MAX).max(1);
     for (number, part) in (1..).zip(plan.chunks(plan.len().div_ceil(histories).max(1))) {
         let history = folder.join(format!("history-{number}"));
+        rounds.has_spread_tenant = options.spread;
         report.contracts.push(rounds.check(part, &history).await?);
     }
     let faults = rounds.seen.into_iter();
@@ -209,6 +214,8 @@ struct Rounds<'a> {
     /// The tenants of the probes.
     probed: Vec<Access>,
     seed: u64,
+    /// Whether a tenant of the next check is spread.
+    has_spread_tenant: bool,
     /// For each round, what the probes have seen on the other nodes, and on the one that was concerned.
     seen: BTreeMap<Fault, Vec<(Seen, Seen)>>,
 }
@@ -217,6 +224,7 @@ impl Rounds<'_> {
     /// Runs a round for each fault while new clients work, and checks their history.
     async fn check(&mut self, plan: &[Fault], history: &Path) -> anyhow::Result<ContractReport> {
         let (ready, seed) = (self.machines.control_plane.ready_file(), self.seed);
+        let has_spread_tenant = self.has_spread_tenant;
         let rounds = async |clients: &Clients| {
             let mut rng = Rng::of_part(seed, 0);
             for (fault, node) in plan.iter().zip((0..NODES).cycle()) {
@@ -228,7 +236,12 @@ impl Rounds<'_> {
             Ok(u32::try_from(plan.len())?)
         };
         let addresses = (0..NODES).map(mqtt_address).collect();
-        let checking = Clients::check_during((&ready, addresses), (seed, Some(history)), rounds);
+        let checking = Clients::check_during(
+            (&ready, addresses),
+            (seed, Some(history)),
+            has_spread_tenant,
+            rounds,
+        );
         Box::pin(checking).await
     }
 

@@ -192,11 +192,15 @@ impl Clients {
     pub(crate) async fn check_during(
         (ready, addresses): (&Path, Vec<String>),
         (seed, history_file): (u64, Option<&Path>),
+        has_spread_tenant: bool,
         rounds: impl AsyncFnOnce(&Self) -> anyhow::Result<u32>,
     ) -> anyhow::Result<ContractReport> {
         let tenants = (1..)
             .map(Tenant)
-            .zip(tenants::make(ready, "contract", TENANTS).await?)
+            .zip(
+                tenants::make_with_spread(ready, "contract", TENANTS, has_spread_tenant.into())
+                    .await?,
+            )
             .collect();
         let world = World {
             seed,
@@ -304,6 +308,7 @@ pub(crate) async fn run(ready: &Path, options: &ContractOptions) -> anyhow::Resu
     Clients::check_during(
         (ready, addresses),
         (options.seed, options.history.as_deref()),
+        false,
         rounds,
     )
     .await

@@ -13,7 +13,8 @@
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
 //!   received.
 //! - `cluster_rounds`: the same with a cluster and all kinds of faults. `cluster_cost`: what each node of a cluster
-//!   costs. `ephemeral_start`: how soon a new ephemeral node serves. `machines`: the cluster of all three.
+//!   costs. `ephemeral_start`: how soon a new ephemeral node serves. `spread_tenant`: what one tenant puts on each node.
+//!   `machines`: the cluster of these four.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
@@ -52,6 +53,7 @@ mod noisy_neighbour;
 mod pairs;
 mod read_your_subscribe;
 mod report;
+mod spread_tenant;
 mod target;
 
 use anyhow::{Context as _, ensure};
@@ -107,6 +109,8 @@ enum Scenario {
     ClusterCost(cluster_cost::ClusterCostOptions),
     /// Fills a cluster, and measures how soon a new ephemeral node serves a stored session. Needs root
     EphemeralStart(ephemeral_start::EphemeralOptions),
+    /// Fills one spread tenant on clusters of several sizes, and compares what the fullest node stores. Needs root
+    SpreadTenant(spread_tenant::SpreadOptions),
     /// Kills a process with shard engines under load, and looks for writes that are missing, applied twice or were
     /// never sent
     EngineRounds(engine_rounds::RoundsOptions),
@@ -165,6 +169,7 @@ async fn main() -> anyhow::Result<()> {
         }
         Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
         Scenario::EphemeralStart(options) => options.run().await,
+        Scenario::SpreadTenant(options) => options.run().await,
         Scenario::ContractRounds(options) => {
             let ready = arguments
                 .target

@@ -2197,6 +2197,8 @@ type Tenant struct {
 	Settings *TenantSettings `json:"settings,omitzero"`
 	// Its name in paths and in MQTT user names, unique in the installation.
 	Slug string `json:"slug"`
+	// Whether its connections, sessions and retained messages are spread over all nodes.
+	Spread bool `json:"spread,omitzero"`
 	// Whether it serves devices.
 	Status TenantStatus `json:"status"`
 	// Why it is suspended; absent while it is active. If there are several causes, this is the first that its type lists.
@@ -2217,6 +2219,9 @@ type TenantCreate struct {
 	Plan string `json:"plan"`
 	// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
 	Slug string `json:"slug"`
+	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
+	// be changed later.
+	Spread *bool `json:"spread,omitzero"`
 }
 
 // TenantEnsure is the body of PUT /v1/tenants/{slug}: creates the tenant, or returns the one that has the slug,
@@ -2230,6 +2235,9 @@ type TenantEnsure struct {
 	Organization *string `json:"organization,omitzero"`
 	// The slug of a plan.
 	Plan string `json:"plan"`
+	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
+	// be changed later.
+	Spread *bool `json:"spread,omitzero"`
 }
 
 // TenantOrganizationPut is the body of PUT /v1/platform/tenants/{tenant}/organization.

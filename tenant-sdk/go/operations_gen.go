@@ -2661,7 +2661,9 @@ func (c *Client) GetConfigHead(ctx context.Context, opts ...Option) (*ConfigHead
 	}, opts)
 }
 
-// ListNodes lists the data nodes that were ever heard from, by id.
+// ListNodes lists the data nodes that were heard from, by id.
+//
+// An ephemeral node is listed until a day after its end.
 //
 // It calls GET /v1/platform/nodes. Options: [ListNodesParams].
 func (c *Client) ListNodes(ctx context.Context, opts ...Option) List[Node] {

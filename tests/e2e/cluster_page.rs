@@ -1,6 +1,7 @@
 //! The life of a cluster, with every command of `docs/cluster.md`.
 
 mod ephemeral;
+mod spread;
 mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -49,6 +49,9 @@ pub struct TenantDetails {
     /// While it is true, a request to delete the tenant is refused.
     #[serde(default)]
     pub deletion_protection: bool,
+    /// Whether its connections, sessions and retained messages are spread over all nodes.
+    #[serde(default)]
+    pub spread: bool,
     /// The number in its `ETag`.
     pub revision: u64,
     /// The number of the configuration change that nodes get for it.
@@ -109,6 +112,10 @@ pub struct NewTenant {
     /// Refuses requests to delete the tenant until it is set to false again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
+    /// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot be
+    /// changed later.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub spread: bool,
 }
 
 /// `PUT /v1/tenants/{slug}`: creates the tenant, or returns the one that has the slug, unchanged.
@@ -136,6 +143,10 @@ pub struct TenantDefinition {
     /// Refuses requests to delete the tenant until it is set to false again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
+    /// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot be
+    /// changed later.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub spread: bool,
 }
 
 /// `PATCH /v1/tenants/{tenant}`, a merge patch: what is absent stays.
@@ -203,6 +214,7 @@ impl From<Tenant> for TenantDetails {
             labels: tenant.labels,
             settings: tenant.settings,
             deletion_protection: false,
+            spread: tenant.id.is_spread(),
             revision: tenant.revision,
             config_revision: tenant.config_revision,
             created_at: tenant.created_at,
@@ -221,6 +233,7 @@ impl From<TenantCreate> for NewTenant {
             organization: create.organization,
             labels: create.labels,
             deletion_protection: false,
+            spread: false,
         }
     }
 }
@@ -234,6 +247,7 @@ impl NewTenant {
             organization: None,
             labels: BTreeMap::new(),
             deletion_protection: false,
+            spread: false,
         }
     }
 
@@ -244,6 +258,7 @@ impl NewTenant {
             organization: self.organization,
             labels: self.labels,
             deletion_protection: self.deletion_protection,
+            spread: self.spread,
         };
         (self.slug, definition)
     }

@@ -191,7 +191,10 @@ impl SavedTenant {
             | TenantObject::EventWebhook(_) => false,
         });
         Self {
-            id: derived_id(&[b"copy of ", self.id.as_bytes(), slug.as_str().as_bytes()]),
+            id: derived_id(
+                self.id,
+                &[b"copy of ", self.id.as_bytes(), slug.as_str().as_bytes()],
+            ),
             slug,
             status: TenantStatus::Active,
             plan: self.plan,
@@ -337,12 +340,16 @@ impl ConfigCheck {
 /// The id under which a deleted tenant is restored. Its own id is never used again: a node that was away would still erase
 /// that tenant's data. The new id follows from the old one, so the next restore of the same backup finds the tenant.
 pub fn successor_of(deleted: TenantId) -> TenantId {
-    derived_id(&[b"successor of ", deleted.as_bytes()])
+    derived_id(deleted, &[b"successor of ", deleted.as_bytes()])
 }
 
-fn derived_id(parts: &[&[u8]]) -> TenantId {
+/// The id is that of a spread tenant if `original` is.
+fn derived_id(original: TenantId, parts: &[&[u8]]) -> TenantId {
     let hash = Checksum::of(&parts.concat());
-    TenantId::from_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+    TenantId::new(
+        std::array::from_fn(|at| hash.as_bytes()[at]),
+        original.is_spread(),
+    )
 }
 
 #[cfg(test)]

@@ -72,7 +72,7 @@ impl Background {
                     }
                     let event = session_ended(client.as_bytes(), SessionEnd::Expired);
                     self.events
-                        .report(*tenant, self.environment.date_ms(), event);
+                        .report(tenant.whole(), self.environment.date_ms(), event);
                 }
                 expired.more
             }

@@ -150,6 +150,11 @@ impl Frontend {
         self.state.limits.share(nodes);
     }
 
+    /// The same for spread tenants.
+    pub(crate) fn share_limits_of_spread(&self, nodes: NonZeroU32) {
+        self.state.limits.share_spread(nodes);
+    }
+
     /// The work that no client waits for. Run it beside the front end.
     pub fn background(&self) -> Background {
         let state = &self.state;
@@ -323,6 +328,9 @@ impl Listener for ConfigListener {
                 let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);
                 let (before, was_log_on) = (wide(), state.is_log_configured(tenant));
                 limits.set(tenant, record);
+                if tenant.is_spread() {
+                    state.inbox.expect_spread_tenants();
+                }
                 state.reconsider_log(tenant, was_log_on);
                 if wide() != before {
                     // Each connection checks its subscriptions again.

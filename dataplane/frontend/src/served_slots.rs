@@ -58,25 +58,29 @@ impl ServedSlots {
         self.lately.push_back(served.collect());
         let lately = self.lately.iter();
         let kept = lately.fold(Slots::NONE, |all, slots| all | *slots);
-        self.end_moved_connections(kept);
+        self.end_moved_connections(kept, !is_draining && layout.serves_spread_tenants(node));
         self.round += 1;
         self.frontend.share_limits(servers_per_slot(layout));
+        self.frontend
+            .share_limits_of_spread(servers_of_spread_tenants(layout));
         let state = layout.placement(node).map(|own| own.state);
         if state == Some(PlacementState::Leaving) {
             return Slots::ALL;
         }
         let connected = self.frontend.connected_tenants().into_iter();
+        // Spread tenants need only their routes, which every node keeps.
+        let connected = connected.filter(|tenant| !tenant.is_spread());
         kept | connected.map(Slot::of).collect() | self.engine.voting_slots()
     }
 
-    fn end_moved_connections(&self, kept: Slots) {
+    fn end_moved_connections(&self, kept: Slots, keeps_spread: bool) {
         if kept == Slots::ALL {
             return;
         }
         let connections = self.frontend.metrics().connections.get().unsigned_abs();
         let parts = (connections / ENDED_PER_ROUND).clamp(1, ENDING_ROUNDS_MAX);
         for tenant in self.frontend.connected_tenants() {
-            if !kept.contains(Slot::of(tenant)) {
+            if !(kept.contains(Slot::of(tenant)) || (keeps_spread && tenant.is_spread())) {
                 self.frontend
                     .end_part_of_connections(tenant, self.round % parts, parts);
             }
@@ -101,4 +105,15 @@ fn servers_per_slot(layout: &Layout) -> NonZeroU32 {
     let nodes = nodes + ephemeral.count();
     let nodes = u32::try_from(nodes).ok().and_then(NonZeroU32::new);
     nodes.unwrap_or(NonZeroU32::MIN)
+}
+
+fn servers_of_spread_tenants(layout: &Layout) -> NonZeroU32 {
+    let answering = layout.placements().iter().filter(|one| one.is_reachable);
+    let nodes = answering
+        .filter(|one| layout.serves_spread_tenants(one.node))
+        .count();
+    u32::try_from(nodes)
+        .ok()
+        .and_then(NonZeroU32::new)
+        .unwrap_or(NonZeroU32::MIN)
 }

@@ -96,7 +96,7 @@ impl FrontendState {
 
     /// Whether this node can use all stores for the tenant's connections.
     pub(crate) fn can_use_stores(&self, tenant: TenantId) -> bool {
-        self.has_replicas(tenant) || (self.inbox.is_remote() && self.dist.has(tenant))
+        self.has_replicas(tenant) || (self.inbox.is_remote(tenant) && self.dist.has(tenant))
     }
 
     /// Subscriptions of the tenant for which `dist` has no route, because this node is alone.

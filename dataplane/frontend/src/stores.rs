@@ -9,10 +9,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tessera_dist::{Dist, DistOpenError};
-use tessera_inbox::Inbox;
+use tessera_inbox::{Inbox, ShareMembers};
+use tessera_mqtt::FilterSpec;
 use tessera_retain::Retain;
 use tessera_shard::{Engine, KnownLevel, Layout, OpenError, ShardStatus, Slots, Transport};
+use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -89,6 +92,7 @@ impl Stores {
     }
 
     fn new(engine: &Engine, dist: Dist, inbox: Inbox, retain: Retain) -> Self {
+        inbox.find_members_in(MembersInRoutes(dist.clone()));
         let transport = engine.transport().cloned();
         if transport.is_some() {
             for fences in [dist.fences(), inbox.fences(), retain.fences()] {
@@ -106,7 +110,7 @@ impl Stores {
 
     /// Whether they belong to an ephemeral node.
     pub fn is_ephemeral(&self) -> bool {
-        self.inbox.is_remote()
+        self.inbox.has_no_replicas()
     }
 
     /// The slots whose tenants this node can serve now: it can use all stores for them, and has its lease.
@@ -114,5 +118,20 @@ impl Stores {
         ShardStatus::ready_slots(&self.dist.leased_shards())
             & self.inbox.ready_slots()
             & self.retain.ready_slots()
+    }
+}
+
+/// A member of a shared subscription has its route from before its SUBACK on.
+struct MembersInRoutes(Dist);
+
+impl ShareMembers for MembersInRoutes {
+    fn may_have_any<'a>(&'a self, tenant: TenantId, filter: &'a FilterSpec) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let Ok(routes) = self.0.tenant(tenant).await else {
+                return true;
+            };
+            // Without its lease, a node may not know all routes.
+            !self.0.holds_lease(tenant) || routes.snapshot().receivers(filter, 1) > 0
+        })
     }
 }

@@ -161,7 +161,7 @@ impl Backups {
             BackupRequest::ExportSmall => {
                 export_small(&self.parts.stores, tenant, &self.parts.time).await
             }
-            BackupRequest::CheckSmall { file, base64 } => self.check_small(file, &base64),
+            BackupRequest::CheckSmall { file, base64 } => self.check_small(tenant, file, &base64),
             BackupRequest::Read { file, offset } => {
                 let base64 = BASE64.encode(self.files.read(tenant, file, offset)?);
                 Ok(BackupResponse::Chunk { base64 })
@@ -187,9 +187,14 @@ impl Backups {
         }
     }
 
-    fn check_small(&self, file: Checksum, base64: &str) -> Result<BackupResponse, BackupError> {
+    fn check_small(
+        &self,
+        tenant: TenantId,
+        file: Checksum,
+        base64: &str,
+    ) -> Result<BackupResponse, BackupError> {
         self.expect_level()?;
-        let mut contents = Contents::open(decode(base64)?, file, self.level())?;
+        let mut contents = Contents::open(decode(base64)?, tenant, file, self.level())?;
         loop {
             if let ControlFlow::Break(response) = contents.check_next()? {
                 return Ok(response);
@@ -313,7 +318,7 @@ impl Backups {
 
     /// Whether this node has the tenant, and its figures suggest that it is small.
     fn may_be_small(&self, tenant: TenantId) -> Result<bool, BackupError> {
-        if !self.has(tenant) {
+        if !self.has(tenant) || tenant.is_spread() {
             return Ok(false);
         }
         let inbox = self.parts.stores.inbox.figures(tenant)?;

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tessera_config::Config;
 use tessera_dist::{PersistentRoute, Receiver, RouteCursor};
 use tessera_frontend::Stores;
@@ -70,7 +71,9 @@ impl UnusedData {
         loop {
             let this = self.clone();
             let looking = tokio::task::spawn_blocking(move || this.unknown_tenants(after));
-            let (tenants, last) = looking.await.map_err(|_panicked| ReadError::Closed)??;
+            let (unknown, last) = looking.await.map_err(|_panicked| ReadError::Closed)??;
+            let tenants =
+                try_join_all(unknown.into_iter().map(|tenant| self.describe(tenant))).await?;
             if !tenants.is_empty() {
                 let report = Report::UnknownTenants { applied, tenants };
                 if let Err(error) = self.reporter.deliver(report).await {
@@ -90,7 +93,7 @@ impl UnusedData {
     fn unknown_tenants(
         &self,
         after: Option<TenantId>,
-    ) -> Result<(Vec<UnknownTenant>, Option<TenantId>), ReadError> {
+    ) -> Result<(BTreeSet<TenantId>, Option<TenantId>), ReadError> {
         let pages = [
             self.stores.dist.tenants(after, TENANTS_PER_STEP)?,
             self.stores.inbox.tenants(after, TENANTS_PER_STEP)?,
@@ -99,15 +102,16 @@ impl UnusedData {
         let all: BTreeSet<TenantId> = pages.into_iter().flatten().collect();
         // Each store listed its first tenants up to the same number: so this list has no gap.
         let next: Vec<TenantId> = all.into_iter().take(TENANTS_PER_STEP).collect();
-        let is_unknown = |tenant: &&TenantId| {
-            self.config.tenant(**tenant).is_none() && !self.config.is_being_erased(**tenant)
+        let is_unknown = |tenant: &TenantId| {
+            self.config.tenant(*tenant).is_none() && !self.config.is_being_erased(*tenant)
         };
-        let unknown = next.iter().filter(is_unknown);
-        let unknown = unknown.map(|tenant| self.describe(*tenant));
-        Ok((unknown.collect::<Result<_, _>>()?, next.last().copied()))
+        let unknown = next.iter().map(|id| id.whole()).filter(is_unknown);
+        Ok((unknown.collect(), next.last().copied()))
     }
 
-    fn describe(&self, tenant: TenantId) -> Result<UnknownTenant, ReadError> {
+    async fn describe(&self, tenant: TenantId) -> Result<UnknownTenant, ReadError> {
+        self.stores.inbox.refresh_figures(tenant).await;
+        self.stores.retain.refresh_figures(tenant).await;
         let inbox = self.stores.inbox.figures(tenant)?;
         Ok(UnknownTenant {
             tenant,

@@ -37,6 +37,8 @@ impl ClusterLevel {
     pub const ZONES: Self = Self(4);
     /// Ephemeral nodes can join. They use sessions and retained messages without a replica, and are forgotten after their end.
     pub const EPHEMERAL_NODES: Self = Self(4);
+    /// A tenant can be spread over all nodes.
+    pub const SPREAD_TENANTS: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

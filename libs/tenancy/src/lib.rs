@@ -56,6 +56,7 @@ mod event_cursor;
 mod hex;
 mod key_file;
 mod response_size;
+mod spread;
 
 pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
@@ -99,3 +100,4 @@ pub use report::{
 };
 pub use secret::{GeneratedSecret, KeyId, SecretDigest, SecretError, SecretKind, ServerKey};
 pub use settings::{SettingValues, UnknownValue};
+pub use spread::{PARTITIONS, Partition, SPREAD_IDS_START};

@@ -1,18 +1,21 @@
 //! Creates tenants for the run, through the API.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Context as _;
+use futures_util::future::try_join_all;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, Wait};
-use tessera_sdk::types::{CredentialCreate, TenantEnsure};
+use tessera_sdk::types::{CredentialCreate, NewTenant};
 
 use crate::target::Target;
 
 /// The owner of the tenants. `tessera dev` creates it.
 pub(crate) const ORGANIZATION: &str = "demo";
+
+/// Tenants that are created at the same time.
+const AT_ONCE: usize = 8;
 
 /// Counts the tenants of this process, so that each has its own name.
 static CREATED: AtomicUsize = AtomicUsize::new(0);
@@ -58,37 +61,53 @@ pub(crate) fn api_url_and_key(ready: &Path) -> anyhow::Result<(String, String)> 
 
 /// Creates tenants, with a credential each.
 pub(crate) async fn make(ready: &Path, name: &str, count: usize) -> anyhow::Result<Vec<Access>> {
-    let client = api(ready)?;
-    let run = std::process::id();
-    let mut found = Vec::new();
-    for left in (0..count).rev() {
+    make_with_spread(ready, name, count, 0).await
+}
+
+/// The same, but the first `spread` of them are spread.
+pub(crate) async fn make_with_spread(
+    ready: &Path,
+    name: &str,
+    count: usize,
+    spread: usize,
+) -> anyhow::Result<Vec<Access>> {
+    let (client, mut found) = (api(ready)?, Vec::new());
+    let new_tenant = |at: usize| {
         let number = CREATED.fetch_add(1, Ordering::Relaxed) + 1;
-        let slug = format!("{name}-{run}-{number}");
-        let ensure = TenantEnsure {
-            plan: "dev".to_owned(),
-            organization: Some(ORGANIZATION.to_owned()),
-            labels: BTreeMap::new(),
-        };
-        client
-            .ensure_tenant(&slug, &ensure, Wait::Committed)
-            .await?;
-        let tenant = client.tenant(slug);
-        let create = CredentialCreate {
-            username: "device".to_owned(),
-            policy: None,
-        };
-        // Nodes apply changes in order, so waiting for the last one is enough.
-        let wait = if left == 0 {
-            Wait::Applied
-        } else {
-            Wait::Committed
-        };
-        let made = tenant.create_credential(&create, wait).await?;
-        let access = Access {
-            username: made.credential.mqtt_username,
-            password: made.secret.expose().to_owned(),
-        };
-        found.push(access);
+        let mut new = NewTenant::new(format!("{name}-{}-{number}", std::process::id()), "dev");
+        (new.organization, new.spread) = (Some(ORGANIZATION.to_owned()), at < spread);
+        new
+    };
+    let tenants = Vec::from_iter((0..count).map(new_tenant));
+    let Some((last, others)) = tenants.split_last() else {
+        return Ok(found);
+    };
+    for some in others.chunks(AT_ONCE) {
+        found.extend(
+            try_join_all(
+                some.iter()
+                    .map(|new| make_one(&client, new, Wait::Committed)),
+            )
+            .await?,
+        );
     }
+    // Nodes apply changes in order, so waiting for the last one is enough.
+    found.push(make_one(&client, last, Wait::Applied).await?);
     Ok(found)
+}
+
+async fn make_one(client: &Client, new: &NewTenant, wait: Wait) -> anyhow::Result<Access> {
+    client.api().create_tenant(new).await?;
+    let create = CredentialCreate {
+        username: "device".to_owned(),
+        policy: None,
+    };
+    let made = client
+        .tenant(&new.slug)
+        .create_credential(&create, wait)
+        .await?;
+    Ok(Access {
+        username: made.credential.mqtt_username,
+        password: made.secret.expose().to_owned(),
+    })
 }

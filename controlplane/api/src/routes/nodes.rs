@@ -28,7 +28,9 @@ pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(list_nodes)))
 }
 
-/// Lists the data nodes that were ever heard from, by id.
+/// Lists the data nodes that were heard from, by id.
+///
+/// An ephemeral node is listed until a day after its end.
 #[utoipa::path(get, path = "/v1/platform/nodes", tag = "platform", params(ListParams),
     responses((status = 200, body = Page<NodeStatus>, description = "A page")))]
 async fn list_nodes(read: Read, Params(params): Params<ListParams>) -> Result<Response, ApiError> {

@@ -98,6 +98,7 @@ pub(super) struct CheckedTenant {
     organization: Option<String>,
     labels: BTreeMap<String, String>,
     deletion_protection: bool,
+    is_spread: bool,
 }
 
 impl CheckedTenant {
@@ -167,9 +168,12 @@ async fn write_new_tenant(
     wanted: CheckedTenant,
     if_taken: IfTaken,
 ) -> Result<Response, ApiError> {
-    let id = TenantId::from_bytes(random_bytes()?);
+    let id = TenantId::new(random_bytes()?, wanted.is_spread);
     let about = write.caller.about.clone();
     if write.caller.has_on_platform(Scope::TenantsCreate) {
+        if wanted.is_spread {
+            write.app.require_upgraded_nodes("a spread tenant")?;
+        }
         let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
             Box::pin(async move {
                 let new = resolved(tx, id, wanted).await?;
@@ -181,6 +185,12 @@ async fn write_new_tenant(
         return writing.await;
     }
     write.caller.require_anywhere(Scope::TenantsCreate)?;
+    if wanted.is_spread {
+        return Err(ApiError::new(
+            ErrorCode::Forbidden,
+            "only the platform creates spread tenants",
+        ));
+    }
     let required = || {
         Violation::new(
             "/organization",
@@ -562,6 +572,7 @@ fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiErro
             organization: given.organization,
             labels: given.labels,
             deletion_protection: given.deletion_protection,
+            is_spread: given.spread,
         }),
         _ => Err(ApiError::invalid(violations)),
     }

@@ -75,6 +75,11 @@ async fn a_customer_creates_tenants_only_in_its_organization_and_on_its_plans() 
             assert_eq!(refused.field("/errors/0/code"), code);
         }
     }
+    let spread = json!({"plan": "free", "organization": "corp", "spread": true});
+    own(Method::PUT, "/v1/tenants/three")
+        .json(&spread)
+        .refused(403, "forbidden")
+        .await;
     let ensure = |slug: &str| {
         let body = json!({"plan": "free", "organization": "corp"});
         own(Method::PUT, &format!("/v1/tenants/{slug}")).json(&body)

@@ -110,7 +110,7 @@ impl Background {
         let owner = OwnerEpoch::LAST;
         Some(
             self.dist
-                .remove_routes(left.tenant, &receiver, &filters, owner),
+                .remove_routes(left.tenant.whole(), &receiver, &filters, owner),
         )
     }
 }

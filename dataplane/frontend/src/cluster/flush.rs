@@ -22,7 +22,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// How long a flush may go on while the node shuts down.
 const AFTER_SHUTDOWN_MAX: Duration = Duration::from_millis(500);
 /// A replica that is removed sends its commands no more. After this time, its last call has timed out too.
-const WITHOUT_REPLICAS_MAX: Duration = Duration::from_secs(10);
+const STORES_UNUSABLE_MAX: Duration = Duration::from_secs(10);
 
 /// How waiting for a flush has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,14 +38,14 @@ impl FrontendState {
     /// Waits for everything that was submitted or sent for the tenant before the call, for as long as `is_owner`.
     pub(crate) async fn flush(&self, tenant: &Tenant, is_owner: impl Fn() -> bool) -> FlushOutcome {
         let flushing = async {
-            let mut had_replicas_at = Instant::now();
+            let mut stores_usable_at = Instant::now();
             while is_owner() {
                 if self.try_flush(tenant).await {
                     return FlushOutcome::Flushed;
                 }
                 if self.can_use_stores(tenant.id) {
-                    had_replicas_at = Instant::now();
-                } else if had_replicas_at.elapsed() >= WITHOUT_REPLICAS_MAX {
+                    stores_usable_at = Instant::now();
+                } else if stores_usable_at.elapsed() >= STORES_UNUSABLE_MAX {
                     return FlushOutcome::Flushed;
                 }
                 sleep(RETRY_PAUSE).await;

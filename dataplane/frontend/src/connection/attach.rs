@@ -9,7 +9,7 @@ use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal};
-use tessera_tenancy::{LimitCode, TenantId};
+use tessera_tenancy::{ClusterLevel, LimitCode, TenantId};
 use tokio::io::{AsyncReadExt as _, Interest};
 
 use super::admit::at_limit;
@@ -33,6 +33,10 @@ impl Connection {
         outbox: &Arc<Outbox>,
         arrived_ms: u64,
     ) -> Result<Attached, Refusal> {
+        if tenant.id.is_spread() && !self.state.level.allows(ClusterLevel::SPREAD_TENANTS) {
+            let text = "a spread tenant needs level 4 of the cluster";
+            return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
+        }
         let request = AttachRequest {
             tenant: tenant.id,
             log: self.attach_log(request, (tenant, identity), &client),

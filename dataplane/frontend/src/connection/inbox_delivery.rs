@@ -48,7 +48,7 @@ impl Session {
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
             if room == 0 || self.inbox.is_loading {
-                self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote();
+                self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote(self.tenant.id);
                 return moved;
             }
             match self.fetch(state, room) {
@@ -127,11 +127,11 @@ impl Session {
         (self.inbox.available, self.inbox.is_loading) = (false, true);
         self.completions.push(async move {
             let outcome = inbox.fetch_remote(&session, from, bounds, now_ms).await;
-            let is_repeated_at_once = match &outcome {
+            let would_spin = match &outcome {
                 Ok(fetched) => fetched.next == from && !fetched.is_last,
                 Err(error) => *error != SessionError::Stale,
             };
-            if is_repeated_at_once {
+            if would_spin {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
             Completion::Fetched(Box::new(RemoteFetch { read_at, outcome }))

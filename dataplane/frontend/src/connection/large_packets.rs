@@ -103,12 +103,12 @@ impl Connection {
 impl Session {
     /// Has the payload of the next message in the queue read on another thread.
     pub(super) fn load_payload(&mut self, state: &FrontendState, payload: PayloadRef) {
-        let (inbox, tenant) = (state.inbox.clone(), self.tenant.id);
+        let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.inbox.is_loading = true;
         self.completions.push(async move {
-            let loaded = inbox.load_payload(tenant, payload).await;
+            let loaded = inbox.load_payload(&session, payload).await;
             let loaded = loaded.unwrap_or_else(|error| {
-                tracing::debug!(%tenant, %error, "a large payload was not read");
+                tracing::debug!(tenant = %session.tenant, %error, "a large payload was not read");
                 None
             });
             if loaded.is_none() {

@@ -99,10 +99,8 @@ impl Session {
 
     /// A node without a replica knows only whether this connection was logged.
     fn has_open_log(&self, state: &FrontendState) -> bool {
-        match state.inbox.is_remote() {
-            true => self.inbox.logged.is_some(),
-            false => state.inbox.has_open_log(self.tenant.id),
-        }
+        let known = state.inbox.has_open_log_for(&self.inbox.session);
+        known.unwrap_or_else(|| self.inbox.logged.is_some())
     }
 
     fn report(&self, state: &FrontendState, event: impl FnOnce() -> ClientEvent) {

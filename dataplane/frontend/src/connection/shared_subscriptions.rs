@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use tessera_inbox::{Inbox, NewSubscription, Owner, SessionError, SessionRef};
 use tessera_mqtt::{FilterSpec, Qos};
-use tessera_shard::ReadError;
 
 use super::completions::Completion;
 use super::inbox_session::RETRY_PAUSE;
@@ -29,8 +28,7 @@ impl Session {
         self.shared_memberships.join(filter.detached(), membership);
     }
 
-    /// Takes half of the waiting messages, as far as the client has room. The other half is for other members, who may
-    /// have been notified too.
+    /// Takes waiting messages, as far as the client has room.
     pub(super) fn take_shared_messages(&mut self, state: &Arc<FrontendState>) {
         if !self.shared_memberships.should_take() {
             return;
@@ -43,11 +41,7 @@ impl Session {
         }
         self.shared_memberships.begin_look();
         let tenant = self.tenant.id;
-        // Without a replica, only a query tells.
-        let may_wait = |filter: &&FilterSpec| match state.inbox.shared_queue_len(tenant, filter) {
-            Ok(waiting) => waiting.unwrap_or_default() > 0,
-            Err(error) => error == ReadError::NoReplica,
-        };
+        let may_wait = |filter: &&FilterSpec| state.inbox.may_have_waiting(tenant, filter);
         let filters = self.shared_memberships.filters().filter(may_wait);
         let filters: Vec<_> = filters.cloned().collect();
         if filters.is_empty() {
@@ -55,8 +49,9 @@ impl Session {
         }
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.shared_memberships.begin_take();
+        let now_ms = state.environment.now_ms();
         self.completions.push(async move {
-            let taken = take_half(&inbox, &session, &filters, room).await;
+            let taken = take_first(&inbox, &session, &filters, room, now_ms).await;
             if let Err(error) = &taken {
                 tracing::debug!(%tenant, %error, "no messages of a shared subscription taken");
                 tokio::time::sleep(RETRY_PAUSE).await;
@@ -94,18 +89,15 @@ impl Session {
 }
 
 /// Takes messages of the first of these subscriptions that has any. `false`: none has.
-async fn take_half(
+async fn take_first(
     inbox: &Inbox,
     session: &SessionRef,
     filters: &[FilterSpec],
     room: usize,
+    now_ms: u64,
 ) -> Result<bool, SessionError> {
     for filter in filters {
-        let waiting = inbox.query_shared_queue_len(session.tenant, filter).await?;
-        if let Some(waiting @ 1..) = waiting {
-            let half = usize::try_from(waiting.div_ceil(2)).unwrap_or(usize::MAX);
-            let messages_max = u16::try_from(half.min(room)).unwrap_or(u16::MAX);
-            inbox.take_shared(session, filter, messages_max).await?;
+        if inbox.take_waiting(session, filter, room, now_ms).await? {
             return Ok(true);
         }
     }

@@ -283,14 +283,15 @@ impl Session {
         Ok(codes)
     }
 
-    /// All members of a shared subscription have the same location. If one is stored, or another node may have one,
+    /// All members of a shared subscription have the same location. If one is stored, or another node or partition may have one,
     /// then transient sessions are stored members too, so that their messages are not lost with this process.
     fn location_of(
         &self,
         state: &FrontendState,
         filter: &FilterSpec,
     ) -> Result<SubscriptionLocation, ReadError> {
-        if self.inbox.is_persistent() || (filter.is_shared() && state.peers.is_some()) {
+        let has_members_elsewhere = state.peers.is_some() || self.tenant.id.is_spread();
+        if self.inbox.is_persistent() || (filter.is_shared() && has_members_elsewhere) {
             return Ok(SubscriptionLocation::Inbox);
         }
         if !filter.is_shared() {

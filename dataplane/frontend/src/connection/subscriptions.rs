@@ -12,7 +12,9 @@
 use std::sync::Arc;
 
 use tessera_dist::{OwnerEpoch, Receiver, RouteError, RouteOptions};
-use tessera_inbox::{Intent, NewSubscription, SessionError, StoredSubscription, SubscriptionState};
+use tessera_inbox::{
+    Inbox, Intent, NewSubscription, SessionError, StoredSubscription, SubscriptionState,
+};
 use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_session::QUEUE_PREFIX;
 use tessera_tenancy::LimitCode;
@@ -106,10 +108,17 @@ impl Session {
             return Ok(Vec::new());
         }
         self.ensure_queue(&state.inbox).await?;
-        let (inbox, session) = (&state.inbox, &self.inbox.session);
+        let inbox = &state.inbox;
         let intents = match storing {
-            Storing::New => inbox.subscribe(session, subscriptions).await?,
-            Storing::Granted => inbox.subscribe_granted(session, subscriptions).await?,
+            Storing::New if self.tenant.id.is_spread() => {
+                Box::pin(self.subscribe_spread(inbox, subscriptions)).await?
+            }
+            Storing::New => inbox.subscribe(&self.inbox.session, subscriptions).await?,
+            Storing::Granted => {
+                inbox
+                    .subscribe_granted(&self.inbox.session, subscriptions)
+                    .await?
+            }
         };
         if intents.contains(&Intent::New) {
             state.observe(&self.tenant.limits, LimitCode::Subscriptions);
@@ -130,6 +139,38 @@ impl Session {
         let removed = self.remove_transient(state, of_node).await;
         removed.map_err(UnknownOutcome::from)?;
         Ok(refusals)
+    }
+
+    /// A partition knows only its own members of a shared subscription, so all of them are counted in the routes.
+    async fn subscribe_spread(
+        &mut self,
+        inbox: &Inbox,
+        subscriptions: &[NewSubscription],
+    ) -> Result<Vec<Intent>, SessionError> {
+        let routes = self.tenant.routes.snapshot();
+        let members_max = self
+            .tenant
+            .limits
+            .read(|values, _| values.get(LimitCode::ShareMembersMax));
+        let is_full =
+            Vec::from_iter(subscriptions.iter().map(|NewSubscription { filter, .. }| {
+                let is_new_member = filter.is_shared() && !self.subscriptions.contains(filter);
+                is_new_member && members_max.is_some_and(|max| routes.receivers(filter, max) == max)
+            }));
+        let with_room = subscriptions
+            .iter()
+            .zip(&is_full)
+            .filter(|(_, is_full)| !**is_full);
+        let with_room = Vec::from_iter(with_room.map(|(new, _)| new.clone()));
+        let mut intents = inbox
+            .subscribe(&self.inbox.session, &with_room)
+            .await?
+            .into_iter();
+        let intent = |is_full| match is_full {
+            true => Some(Intent::ShareFull),
+            false => intents.next(),
+        };
+        Ok(is_full.into_iter().map_while(intent).collect())
     }
 
     /// Adds the routes of stored subscriptions, then confirms these.

@@ -106,12 +106,22 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
 
 /// `None`: the configuration does not have the tenant.
 fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Work> {
-    let limits = state.limits.tenant(tenant)?;
+    let bounds = configured_bounds(&*state.limits.tenant(tenant.whole())?);
+    if tenant.is_partition() {
+        // Its log has bounds of its own, and only the log of its tenant reads it.
+        let (bounds, readers) = (bounds.map(|_| log.bounds), Default::default());
+        return Some(Work {
+            log,
+            bounds,
+            readers,
+        });
+    }
     let readers = state.events.log_readers();
+    let readers = readers.map(|all| all.readers(tenant)).unwrap_or_default();
     Some(Work {
         log,
-        bounds: configured_bounds(&limits),
-        readers: readers.map(|all| all.readers(tenant)).unwrap_or_default(),
+        bounds,
+        readers,
     })
 }
 
@@ -159,6 +169,9 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> Result<(), LogErr
     if !work.is_read() {
         return Ok(());
     }
+    if tenant.is_partition() {
+        return forward(state, tenant, work.log.published).await;
+    }
     let (events, next) = next_batch(state, tenant, work.log.published)?;
     // Listed after the events were read. So a reader that is older than one of them begins before it.
     if let Some(all) = state.events.log_readers() {
@@ -173,6 +186,22 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> Result<(), LogErr
     let published = event_topics::publish(state, tenant, events).await;
     published.map_err(|error| LogError::Unavailable(error.to_string()))?;
     Ok(inbox.note_published(tenant, next).await?)
+}
+
+/// Moves events from the log of a partition to that of its tenant.
+async fn forward(
+    state: &FrontendState,
+    partition: TenantId,
+    published: EventCursor,
+) -> Result<(), LogError> {
+    let limits = state.limits.tenant(partition.whole());
+    let bounds = limits
+        .and_then(|limits| configured_bounds(&limits))
+        .ok_or(LogError::Off)?;
+    Ok(state
+        .inbox
+        .forward_events(partition, published, bounds)
+        .await?)
 }
 
 /// Offers a reader its next batch until it takes it, and moves its cursor.

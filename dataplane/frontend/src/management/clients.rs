@@ -35,16 +35,14 @@ impl Frontend {
         max: usize,
     ) -> Result<ClientPage, ReadError> {
         let inbox = &self.state.inbox;
-        let mut stored = match inbox.is_remote() {
-            true => Vec::new(),
-            false => inbox.clients(tenant, after.as_ref(), max).await?,
-        };
-        let connected = self.connected_after(tenant, after.map(ListedClient::from), max);
-        if inbox.is_remote() {
+        let connected = self.connected_after(tenant, after.clone().map(ListedClient::from), max);
+        let stored = if self.state.has_replicas(tenant) {
+            inbox.clients(tenant, after.as_ref(), max).await?
+        } else {
             // The nodes with replicas list all other sessions.
             let own = connected.iter().map(|outbox| outbox.client().clone());
-            stored = inbox.query_clients(tenant, &Vec::from_iter(own)).await?;
-        }
+            inbox.query_clients(tenant, &Vec::from_iter(own)).await?
+        };
         let mut known: BTreeMap<ListedClient, KnownClient> = BTreeMap::new();
         for stored in stored {
             let client = ListedClient::from(stored.client.clone());
@@ -76,7 +74,7 @@ impl Frontend {
             .state
             .connections
             .client(tenant, &ListedClient::from(client.clone()));
-        if outbox.is_none() && self.state.inbox.is_remote() {
+        if outbox.is_none() && !self.state.has_replicas(tenant) {
             return Ok(ClientPage::default());
         }
         let stored = self

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_dist::{Receiver as RouteReceiver, Route, SessionIncarnation};
-use tessera_inbox::StoredPresence;
+use tessera_inbox::{StoredClient, StoredPresence};
 use tessera_mqtt::{ClientId, FilterSpec, Qos, TopicName};
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::TenantId;
@@ -49,8 +49,17 @@ struct Count {
     tenant: TenantId,
     /// In the order of lists.
     clients: std::vec::IntoIter<(ClientId, Vec<Subscription>)>,
+    sessions: Sessions,
     groups: BTreeSet<FilterSpec>,
     found: NodeReceivers,
+}
+
+/// Where the stored sessions of the clients are found.
+enum Sessions {
+    InReplica,
+    Queried(BTreeMap<ClientId, StoredClient>),
+    /// Other nodes name the clients that have one.
+    Ignored,
 }
 
 impl Frontend {
@@ -80,8 +89,10 @@ impl Frontend {
         };
         let walks = self.state.dist.walks();
         let mut count = walks.run(tenant, search).await.ok_or(ReadError::Closed)?;
-        if self.state.inbox.is_remote() {
+        if !self.state.has_replicas(tenant) {
             count.keep_own_transient().await?;
+        } else if self.state.inbox.is_remote(tenant) {
+            count.query_sessions().await?;
         }
         let counted = walks.run(tenant, move |budget: &mut StepBudget| count.step(budget));
         Ok(counted.await.ok_or(ReadError::Closed)??)
@@ -159,6 +170,7 @@ impl Count {
             state,
             tenant,
             clients: clients.into_iter(),
+            sessions: Sessions::InReplica,
             groups: BTreeSet::new(),
             found: NodeReceivers {
                 is_complete,
@@ -180,7 +192,24 @@ impl Count {
         let persistent = stored.filter(|stored| stored.expiry_seconds > 0);
         let persistent: BTreeSet<_> = persistent.map(|stored| stored.client).collect();
         clients.retain(|(client, _)| !persistent.contains(client));
-        self.clients = clients.into_iter();
+        (self.clients, self.sessions) = (clients.into_iter(), Sessions::Ignored);
+        Ok(())
+    }
+
+    async fn query_sessions(&mut self) -> Result<(), ReadError> {
+        let clients = Vec::from_iter(
+            self.clients
+                .as_slice()
+                .iter()
+                .map(|(client, _)| client.clone()),
+        );
+        let stored = self
+            .state
+            .inbox
+            .query_clients(self.tenant, &clients)
+            .await?
+            .into_iter();
+        self.sessions = Sessions::Queried(stored.map(|one| (one.client.clone(), one)).collect());
         Ok(())
     }
 
@@ -201,11 +230,14 @@ impl Count {
         client: ClientId,
         mut subscriptions: Vec<Subscription>,
     ) -> Result<(), ReadError> {
-        let inbox = &self.state.inbox;
-        let mut stored = None;
-        if !inbox.is_remote() && subscriptions.iter().any(|one| one.incarnation.is_some()) {
-            let current;
-            (stored, current) = inbox.client_with_incarnation(self.tenant, &client)?.unzip();
+        let has_routes = subscriptions.iter().any(|one| one.incarnation.is_some());
+        let stored = match &mut self.sessions {
+            Sessions::InReplica if has_routes => self.state.inbox.client(self.tenant, &client)?,
+            Sessions::Queried(sessions) if has_routes => sessions.remove(&client),
+            Sessions::InReplica | Sessions::Queried(_) | Sessions::Ignored => None,
+        };
+        if !matches!(self.sessions, Sessions::Ignored) {
+            let current = stored.as_ref().map(|stored| stored.incarnation);
             subscriptions.retain(|one| one.incarnation.is_none() || one.incarnation == current);
         }
         let Some(qos) = subscriptions.iter().map(|one| one.qos).max() else {

@@ -102,10 +102,11 @@ impl Frontend {
             Ok(_) | Err(SessionError::Stale) => {}
             Err(error) => return Err(error.into()),
         }
-        let has_open_log = match self.state.inbox.is_remote() {
-            true => is_logged,
-            false => self.state.inbox.has_open_log(tenant),
-        };
+        let has_open_log = self
+            .state
+            .inbox
+            .has_open_log_for(&attached.session)
+            .unwrap_or(is_logged);
         if attached.ended.is_some() && !has_open_log {
             let date_ms = self.state.environment.date_ms();
             let event = deleted_session(stored.client.as_bytes());

@@ -9,5 +9,6 @@ mod nodes;
 mod presence;
 mod refusals;
 mod routing;
+mod spread;
 mod stored;
 mod takeover;

@@ -36,6 +36,8 @@ pub(crate) fn server_key() -> ServerKey {
 /// A tenant's number in a test.
 pub(crate) const ACME: u8 = 1;
 pub(crate) const BETA: u8 = 2;
+/// A spread tenant. It exists only where a test adds it.
+pub(crate) const WIDE: u8 = 3;
 
 /// The whole data plane of one node, without a process around it.
 pub(crate) struct Harness {
@@ -467,11 +469,15 @@ fn secret(tenant: u8, name: &str) -> GeneratedSecret {
 
 /// Far apart, so that the two are in different ranges of every store.
 pub(crate) fn tenant_id(tenant: u8) -> TenantId {
-    TenantId::from_bytes([tenant.wrapping_mul(100); 16])
+    TenantId::new([tenant.wrapping_mul(100); 16], tenant == WIDE)
 }
 
 fn slug(tenant: u8) -> &'static str {
-    if tenant == ACME { "acme" } else { "beta" }
+    match tenant {
+        ACME => "acme",
+        WIDE => "wide",
+        _ => "beta",
+    }
 }
 
 pub(crate) fn unix_ms() -> u64 {

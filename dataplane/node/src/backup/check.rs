@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 
 use tessera_inbox::SessionsCheck;
 use tessera_retain::RetainedPage;
-use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::{BackupResponse, Checksum};
+use tessera_tenancy::{Partition, TenantId};
 
 use super::error::BackupError;
 use super::files::Files;
@@ -23,6 +23,9 @@ pub(super) struct Contents {
     file: Checksum,
     records: Records<Source>,
     sessions: SessionsCheck,
+    is_spread: bool,
+    /// The partition of the sessions that are being checked.
+    partition: Option<Partition>,
     /// The level of the cluster, which must allow what the file has.
     level: ClusterLevel,
 }
@@ -34,7 +37,12 @@ impl Check {
         file: Checksum,
         level: ClusterLevel,
     ) -> Result<Self, BackupError> {
-        let contents = Contents::open(Box::new(files.open_received(tenant, file)?), file, level);
+        let contents = Contents::open(
+            Box::new(files.open_received(tenant, file)?),
+            tenant,
+            file,
+            level,
+        );
         if contents.is_err() {
             files.remove(tenant, file)?;
         }
@@ -62,19 +70,36 @@ impl Check {
 impl Contents {
     pub(super) fn open(
         source: Source,
+        tenant: TenantId,
         file: Checksum,
         level: ClusterLevel,
     ) -> Result<Self, BackupError> {
+        if tenant.is_spread() && level < ClusterLevel::SPREAD_TENANTS {
+            return Err(BackupError::Level(ClusterLevel::SPREAD_TENANTS));
+        }
         Ok(Self {
             file,
             records: Records::open(source)?,
             sessions: SessionsCheck::default(),
+            is_spread: tenant.is_spread(),
+            partition: None,
             level,
         })
     }
 
     pub(super) fn check_next(&mut self) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let has_large_message = match self.records.read()? {
+            Some(Record::Partition(_)) if !self.is_spread => return Err(BackupError::OtherSpread),
+            Some(Record::Partition(next)) => {
+                std::mem::take(&mut self.sessions).finish()?;
+                if self.partition.replace(next) >= Some(next) {
+                    return Err(BackupError::UnknownForm);
+                }
+                false
+            }
+            Some(Record::Sessions(_)) if self.is_spread && self.partition.is_none() => {
+                return Err(BackupError::OtherSpread);
+            }
             Some(Record::Sessions(page)) => {
                 self.sessions.add(&page)?;
                 self.sessions.has_large_payloads()

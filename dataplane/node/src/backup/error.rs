@@ -23,6 +23,10 @@ pub(super) enum BackupError {
     File(#[from] io::Error),
     #[error("this restore needs level {level} of the cluster: run `tessera cluster raise-level {level}`", level = .0.0)]
     Level(ClusterLevel),
+    #[error(
+        "a backup of a spread tenant can be restored only into a spread tenant, and any other only into one that is not"
+    )]
+    OtherSpread,
     #[error("the data has not arrived as the backup has it")]
     Damaged,
     #[error("the data is not in a form that this version knows")]

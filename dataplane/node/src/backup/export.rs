@@ -1,5 +1,6 @@
 //! Writes the data that a tenant has at one moment into a file, or into a response if the tenant is small.
 
+use std::collections::VecDeque;
 use std::fs::File;
 use std::io::Write;
 use std::ops::ControlFlow;
@@ -9,8 +10,8 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use tessera_frontend::{Environment, Stores};
 use tessera_retain::RetainedPages;
 use tessera_store_base::Pages;
-use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::{BackupResponse, ExportedFile, SMALL_BYTES_MAX};
+use tessera_tenancy::{Partition, TenantId};
 use tracing::info;
 
 use super::error::BackupError;
@@ -30,7 +31,10 @@ pub(super) struct Export {
 
 /// Writes a tenant's data of one moment, page by page.
 struct Writer<F> {
-    sessions: Pages,
+    /// The partitions that are not written to their end.
+    sessions: VecDeque<Pages>,
+    /// The partition of the last page of sessions.
+    partition: Option<Partition>,
     retained: RetainedPages,
     records: Records<F>,
     date_ahead_ms: i64,
@@ -48,7 +52,11 @@ impl<F: Write> Writer<F> {
         let date_ms = time.date_ms();
         let records = Records::create(file, date_ms)?;
         // In this order, a QoS 2 publish that its session knows as finished is among the retained messages.
-        let (sessions, of_inbox) = stores.inbox.export(tenant).await?;
+        let (sessions, of_inbox) = stores
+            .inbox
+            .export(tenant)
+            .await
+            .map_err(BackupError::of_store)?;
         let (retained, of_retain) = stores.retain.export(tenant).await?;
         let begun = ExportedFile {
             checksum: records.checksum(),
@@ -59,7 +67,8 @@ impl<F: Write> Writer<F> {
             retained_messages: of_retain.messages,
         };
         Ok(Self {
-            sessions,
+            sessions: sessions.into(),
+            partition: None,
             retained,
             records,
             date_ahead_ms: time.date_ahead_ms(),
@@ -67,9 +76,26 @@ impl<F: Write> Writer<F> {
         })
     }
 
+    /// The next page of sessions. If it begins a partition, the record that says so is written.
+    async fn next_sessions(&mut self) -> Result<Option<Vec<u8>>, BackupError> {
+        while let Some(pages) = self.sessions.front_mut() {
+            let Some(page) = pages.next_page().await? else {
+                self.sessions.pop_front();
+                continue;
+            };
+            if let Some(partition) = pages.frozen().tenant().partition()
+                && self.partition.replace(partition) != Some(partition)
+            {
+                self.records.write(&Record::Partition(partition))?;
+            }
+            return Ok(Some(page));
+        }
+        Ok(None)
+    }
+
     /// Writes one page, or says what all pages have.
     async fn write_page(&mut self) -> Result<ControlFlow<ExportedFile>, BackupError> {
-        let record = if let Some(page) = self.sessions.next_page().await? {
+        let record = if let Some(page) = self.next_sessions().await? {
             Record::Sessions(page.into())
         } else if let Some(page) = self.retained.next_page().await? {
             Record::Retained(page.into())

@@ -26,6 +26,8 @@ const LOOK_PAUSE: Duration = Duration::from_millis(20);
 pub(super) struct Load {
     tenant: TenantId,
     records: Records<Source>,
+    /// Where the next pages of sessions belong: the tenant, or one of its partitions.
+    partition: TenantId,
     stage: Stage,
     /// How far the dates in the file are ahead of the time of the stores.
     date_ahead_ms: i64,
@@ -57,6 +59,7 @@ impl Load {
         let since = Instant::now();
         Ok(Self {
             tenant,
+            partition: tenant,
             records: Records::open(source)?,
             stage: Stage::Disconnecting { since },
             date_ahead_ms,
@@ -86,7 +89,7 @@ impl Load {
                 };
                 return Ok(ControlFlow::Continue(()));
             }
-            Stage::Storing(record) => store(stores, tenant, record, now_ms).await?,
+            Stage::Storing(record) => store(stores, &mut self.partition, record, now_ms).await?,
             Stage::Routes(from) => add_routes(stores, tenant, from.clone()).await?,
             Stage::Finishing => {
                 let finished = stores.inbox.finish_load(tenant).await;
@@ -106,6 +109,7 @@ async fn disconnect(
     tenant: TenantId,
     since: Instant,
 ) -> Result<Stage, BackupError> {
+    stores.inbox.refresh_figures(tenant).await;
     let is_in_use =
         frontend.has_connections(tenant) || stores.inbox.figures(tenant)?.connections > 0;
     if !is_in_use || since.elapsed() >= CONNECTIONS_END_MAX {
@@ -147,18 +151,19 @@ async fn erase(stores: &Stores, tenant: TenantId) -> Result<Stage, BackupError> 
 
 async fn store(
     stores: &Stores,
-    tenant: TenantId,
+    partition: &mut TenantId,
     record: &Record,
     now_ms: u64,
 ) -> Result<Stage, BackupError> {
     match record {
-        Record::Sessions(page) => match stores.inbox.load(tenant, page).await {
+        Record::Partition(next) => *partition = partition.in_partition(*next),
+        Record::Sessions(page) => match stores.inbox.load(*partition, page).await {
             Err(SessionError::Stale) => return Err(BackupError::InUse),
             loaded => loaded.map_err(BackupError::of_store)?,
         },
         Record::Retained(page) => {
             let page = RetainedPage::read(page, now_ms).ok_or(BackupError::UnknownForm)?;
-            let loaded = stores.retain.load(tenant, &page).await;
+            let loaded = stores.retain.load(partition.whole(), &page).await;
             loaded.map_err(BackupError::of_store)?;
         }
     }

@@ -167,6 +167,7 @@ impl ConnectionForwarder {
 impl Forwarder for ConnectionForwarder {
     fn is_served_here(&self, tenant: TenantId) -> bool {
         self.view.serves(Slot::of(tenant))
+            || (tenant.is_spread() && self.view.serves_spread_tenants())
     }
 
     fn connect(

@@ -55,6 +55,10 @@ impl ClusterView {
         !self.draining.is_cancelled() && self.layout().serves(self.node, slot)
     }
 
+    pub(super) fn serves_spread_tenants(&self) -> bool {
+        !self.draining.is_cancelled() && self.layout().serves_spread_tenants(self.node)
+    }
+
     fn own_placement_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {
         self.layout().placement(self.node).is_some_and(is)
     }

@@ -27,7 +27,7 @@ impl Reading {
         };
         Self {
             at: world.env.recorder.next_moment(),
-            counts: tenants::all().flat_map(figures).collect(),
+            counts: tenants::all(&world.env.plan).flat_map(figures).collect(),
         }
     }
 

@@ -120,7 +120,10 @@ impl Process {
 
     /// Whether it takes new connections of a tenant itself.
     pub(crate) fn serves(&self, tenant: TenantId) -> bool {
-        self.view.as_ref().is_none_or(|view| view.serves(tenant))
+        let has_routes = !tenant.is_spread() || self.stores.dist.holds_lease(tenant);
+        self.view
+            .as_ref()
+            .is_none_or(|view| view.serves(tenant) && has_routes)
     }
 
     /// Whether it still has connections or votes, and so cannot leave yet.
@@ -290,7 +293,7 @@ impl Node {
         };
         let (shared, id) = (Arc::clone(env), self.id);
         engine.keep_time(move || shared.members.present(id));
-        let config = tenants::config(&self.config_disk, env.plan.has_event_log)?;
+        let config = tenants::config(&self.config_disk, &env.plan)?;
         let frontend_environment = tessera_frontend::Environment {
             random: Some(self.rng(env, life, 1).into_random()),
             ..tessera_frontend::Environment::of(&clock)

@@ -64,7 +64,10 @@ impl View {
 
     /// Whether the node takes new connections of a tenant itself.
     pub(crate) fn serves(&self, tenant: TenantId) -> bool {
-        !self.draining.is_cancelled() && self.layout().serves(self.node, Slot::of(tenant))
+        let layout = self.layout();
+        let serves_spread = tenant.is_spread() && layout.serves_spread_tenants(self.node);
+        !self.draining.is_cancelled()
+            && (serves_spread || layout.serves(self.node, Slot::of(tenant)))
     }
 
     /// Gives up tenants that have moved, and tells the other members which ones the node can serve. Never returns.

@@ -62,6 +62,9 @@ impl Fault {
 /// How many of a thousand clusters have ephemeral nodes, if their level allows it.
 const EPHEMERAL_PER_MILLE: u64 = 400;
 
+/// How many of a thousand runs have a spread tenant, if their level allows it.
+const SPREAD_PER_MILLE: u64 = 300;
+
 /// Two nodes that cannot reach each other, while both reach all others.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PairCut {
@@ -94,6 +97,8 @@ pub(crate) struct Plan {
     pub(crate) raises_level_after: Option<Duration>,
     /// Whether the tenants have an event log, so that the promise of presence is checked.
     pub(crate) has_event_log: bool,
+    /// Whether one of the tenants is spread.
+    pub(crate) has_spread_tenant: bool,
     /// A cut that happens for certain, besides the random `faults`.
     pub(crate) pair_cut: Option<PairCut>,
     /// The nodes whose machines can have another wrong clock at each start.
@@ -145,6 +150,7 @@ impl Plan {
         {
             plan.topology.add_ephemeral(rng);
         }
+        plan.has_spread_tenant = plan.raises_level_after.is_none() && rng.chance(SPREAD_PER_MILLE);
         plan
     }
 
@@ -169,6 +175,7 @@ impl Plan {
             topology,
             raises_level_after: None,
             has_event_log: false,
+            has_spread_tenant: false,
             pair_cut: None,
             wrong_clocks: Vec::new(),
             ranges: rng.pick(&[1, 1, 2]),

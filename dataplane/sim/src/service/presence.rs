@@ -36,7 +36,7 @@ pub(crate) struct Watchers(Vec<(Tenant, EventCursor)>);
 impl Watchers {
     pub(crate) async fn start(world: &World) -> Result<Self, Refused> {
         let mut watchers = Self::default();
-        for tenant in tenants::all().filter(|_| world.env.plan.has_event_log) {
+        for tenant in tenants::all(&world.env.plan).filter(|_| world.env.plan.has_event_log) {
             start_watching(world, tenant).await?;
             let end = ask(world, async |frontend| {
                 let page = frontend

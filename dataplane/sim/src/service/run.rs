@@ -108,7 +108,7 @@ pub(crate) fn run(plan: Plan, is_traced: bool) -> std::io::Result<Ran> {
         world.end();
         let mut counts = judge(&world.env.recorder.take(), &journal);
         (counts.answers_timed, counts.longest_wait_percent) = world.env.recorder.timed_answers();
-        let taken = tenants::all().map(|tenant| world.env.log_reader.taken(tenants::id(tenant)).len());
+        let taken = tenants::all(&world.env.plan).map(|tenant| world.env.log_reader.taken(tenants::id(tenant)).len());
         counts.logged_events = taken.sum::<usize>() as u64;
         Ran {
             counts,
@@ -137,7 +137,7 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
         faults::cut_as_planned(world, cut);
     }
     world.start();
-    for tenant in tenants::all() {
+    for tenant in tenants::all(&world.env.plan) {
         let set = timeout(SERVE_WITHIN, devices::set_sentinel(world, tenant)).await;
         set.map_err(|_late| Refused(format!("tenant {} is not served", tenant.0)))??;
     }
@@ -174,7 +174,7 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
         settle(world, &idle_states, "after the watchers").await?;
     }
     let before = Reading::take(world);
-    for tenant in tenants::all() {
+    for tenant in tenants::all(&world.env.plan) {
         counted::publish(world, tenant).await?;
     }
     settle(world, &idle_states, "after what is counted").await?;
@@ -236,7 +236,7 @@ fn under_faults(plan: &Plan) -> Condition {
 fn start_clients(world: &Arc<World>) -> Vec<Arc<IdleState>> {
     let spawn = |task| spawn_client(world, task);
     let of_tenant = |tenant| devices::start(world, tenant, world.env.plan.clients, spawn);
-    tenants::all().flat_map(of_tenant).collect()
+    tenants::all(&world.env.plan).flat_map(of_tenant).collect()
 }
 
 fn spawn_client(world: &World, task: ClientTask) {

@@ -11,10 +11,14 @@ use tessera_tenancy::{
     ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus, TimelineId,
 };
 
+use super::plan::Plan;
 use crate::contract::Tenant;
 
-/// How many tenants there are.
+/// How many tenants a run has.
 pub(crate) const TENANTS: u16 = 2;
+/// The one that is spread. In some runs it takes the place of the last tenant.
+const SPREAD: Tenant = Tenant(255);
+
 pub(crate) fn server_key() -> ServerKey {
     ServerKey::from_bytes([1; 32])
 }
@@ -35,9 +39,14 @@ impl<E: fmt::Display> From<E> for Refused {
     }
 }
 
-/// All of them.
-pub(crate) fn all() -> impl Iterator<Item = Tenant> {
-    (1..=TENANTS).map(Tenant)
+/// The tenants of a run.
+pub(crate) fn all(plan: &Plan) -> impl Iterator<Item = Tenant> + use<> {
+    let last = if plan.has_spread_tenant {
+        SPREAD
+    } else {
+        Tenant(TENANTS)
+    };
+    (1..TENANTS).map(Tenant).chain([last])
 }
 
 /// A tenant's id. In one range of every store until that is split, or in two.
@@ -45,7 +54,7 @@ pub(crate) fn id(tenant: Tenant) -> TenantId {
     let mut bytes = [number(tenant).wrapping_mul(100); 16];
     // The other bytes are the same again after 64 tenants.
     bytes[15] ^= number(tenant) / 64;
-    TenantId::from_bytes(bytes)
+    TenantId::new(bytes, tenant == SPREAD)
 }
 
 /// The user name and password of a tenant's clients.
@@ -55,13 +64,13 @@ pub(crate) fn access(tenant: Tenant) -> (String, String) {
 }
 
 /// The configuration on a node's disk. A new disk gets all tenants.
-pub(crate) fn config(disk: &MemoryDisk, has_event_log: bool) -> Result<Config, Refused> {
+pub(crate) fn config(disk: &MemoryDisk, plan: &Plan) -> Result<Config, Refused> {
     let config = Config::open(Arc::new(disk.clone()))?;
     if config.position().0.is_some() {
         return Ok(config);
     }
     let settings = TenantSettings {
-        event_log: if has_event_log {
+        event_log: if plan.has_event_log {
             EventLog::On
         } else {
             EventLog::Off
@@ -69,7 +78,7 @@ pub(crate) fn config(disk: &MemoryDisk, has_event_log: bool) -> Result<Config, R
         ..TenantSettings::default()
     };
     let mut changes = Vec::new();
-    for tenant in all() {
+    for tenant in all(plan) {
         let record = TenantRecord {
             settings: settings.into(),
             ..record(tenant)?

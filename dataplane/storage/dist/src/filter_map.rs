@@ -77,7 +77,28 @@ impl<V> FilterMap<V> {
 
     /// Whether the filter has a value whose name begins like this.
     pub fn has_any(&self, filter: &TopicFilter, name_start: &[u8]) -> bool {
-        self.values.has_prefix(&path(filter.as_bytes(), name_start))
+        self.values
+            .with_prefix(&path(filter.as_bytes(), name_start))
+            .is_some()
+    }
+
+    /// How many such values the filter has. It stops counting at `max`.
+    pub(crate) fn count(&self, filter: &TopicFilter, name_start: &[u8], max: u64) -> u64 {
+        let mut count = 0;
+        if let Some(node) = self
+            .values
+            .with_prefix(&path(filter.as_bytes(), name_start))
+        {
+            let _stopped = for_each_leaf(node, 0, &mut Vec::new(), &mut |_, _| {
+                count += 1;
+                if count < max {
+                    ControlFlow::Continue(())
+                } else {
+                    ControlFlow::Break(())
+                }
+            });
+        }
+        count.min(max)
     }
 
     /// Calls `visit` once with each value whose filter matches the topic (MQTT 5, 4.7), in no

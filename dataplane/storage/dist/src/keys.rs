@@ -316,7 +316,7 @@ fn put_levels(out: &mut Vec<u8>, filter: &[u8]) {
     out.push(LEVELS_END);
 }
 
-fn put_share(out: &mut Vec<u8>, share: Option<&Share>) {
+pub(crate) fn put_share(out: &mut Vec<u8>, share: Option<&Share>) {
     let Some(share) = share else {
         out.push(SHARE_NONE);
         return;

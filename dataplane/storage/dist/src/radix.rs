@@ -76,28 +76,21 @@ impl<V> Radix<V> {
         }
     }
 
-    /// Whether a key begins like this.
-    pub(crate) fn has_prefix(&self, start: &[u8]) -> bool {
-        let Some(mut node) = self.root() else {
-            return false;
-        };
-        let mut rest = start;
+    /// The node below which all keys begin like this, if there are any.
+    pub(crate) fn with_prefix(&self, start: &[u8]) -> Option<&Node<V>> {
+        let (mut node, mut rest) = (self.root()?, start);
         loop {
             let shared = shared_prefix(node.label(), rest);
             rest = &rest[shared..];
             if rest.is_empty() {
-                return true;
+                return Some(node);
             }
-            let child = match node.below() {
+            node = match node.below() {
                 Below::Children(branch) if shared == node.label().len() => {
-                    branch.child(first_byte(rest))
+                    branch.child(first_byte(rest))?
                 }
-                Below::Children(_) | Below::Value(_) => None,
+                Below::Children(_) | Below::Value(_) => return None,
             };
-            let Some(child) = child else {
-                return false;
-            };
-            node = child;
         }
     }
 }

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use tessera_mqtt::{FilterSpec, TopicFilter, TopicName};
 
 use crate::filter_map::{FilterMap, path};
-use crate::keys::{Identity, parse_tail, split_levels};
+use crate::keys::{Identity, parse_tail, put_share, split_levels};
 use crate::route::{Route, RouteOptions};
 
 /// The routes of one tenant at one moment. A clone shares all memory.
@@ -32,6 +32,13 @@ impl Trie {
     /// Whether there are none.
     pub const fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// How many receivers have exactly this filter, with its share name. It stops counting at `max`.
+    pub fn receivers(&self, filter: &FilterSpec, max: u64) -> u64 {
+        let mut share = Vec::new();
+        put_share(&mut share, filter.share.as_ref());
+        self.routes.count(&filter.filter, &share, max)
     }
 
     /// Calls `visit` once with each route whose filter matches the topic, in no particular order:

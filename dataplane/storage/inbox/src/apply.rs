@@ -14,8 +14,10 @@ mod presence;
 mod publish;
 mod registration;
 mod remove;
+mod review;
 mod share;
 mod subscription;
+mod transfer;
 mod will;
 mod write_buffer;
 
@@ -30,11 +32,12 @@ use tessera_shard::{ApplyContext, NewNotices, RowError, Rows, RowsMut, Scope, St
 use tessera_store_base::{DueTenants, fences};
 use tessera_tenancy::{NodeId, TenantId};
 
-use crate::command::Command;
+use crate::command::{Command, PartitionCommand};
 use crate::handoff::{QueueChange, QueueName};
 use crate::lookup::Lookup;
 use crate::notice::leave_notices;
 use crate::owners::Owners;
+use crate::partition::is_foreign;
 use crate::reply::Reply;
 use crate::shared_members::SharedMembers;
 use crate::wake::{wake_all, wake_readers};
@@ -53,6 +56,8 @@ pub(crate) struct Machine {
     logs_due: Arc<DueTenants>,
     /// Set when a full scan of the rows is needed.
     full_scan_due: Arc<AtomicBool>,
+    /// The readers of partitions are woken by notices, so commits must not wake them too.
+    are_partitions_remote: bool,
     pending: Mutex<Pending>,
 }
 
@@ -111,8 +116,14 @@ impl Machine {
             ended,
             logs_due,
             full_scan_due,
+            are_partitions_remote: false,
             pending: Mutex::default(),
         }
+    }
+
+    pub(crate) const fn with_remote_partitions(mut self, are_remote: bool) -> Self {
+        self.are_partitions_remote = are_remote;
+        self
     }
 
     fn note(&self, tenant: TenantId, effects: Effects) {
@@ -178,12 +189,12 @@ impl StateMachine for Machine {
             self.full_scan_due.store(true, Ordering::Release);
         }
         if !pending.queue_changes.is_empty() {
-            let changes = pending
-                .queue_changes
-                .into_iter()
-                .flat_map(|(tenant, changes)| {
-                    changes.into_iter().map(move |change| (tenant, change))
-                });
+            let changes = pending.queue_changes.into_iter();
+            let changes =
+                changes.filter(|(id, _)| !(self.are_partitions_remote && id.is_partition()));
+            let changes = changes.flat_map(|(tenant, changes)| {
+                changes.into_iter().map(move |change| (tenant, change))
+            });
             wake_readers(&self.owners, &self.shared_members, changes);
         }
     }
@@ -241,6 +252,10 @@ pub(crate) fn apply_command(
             ..Effects::default()
         };
         return Ok((load::finish(rows, tenant)?, effects));
+    }
+    // The own id of a spread tenant has nothing but its event log.
+    if tenant.is_spread() && !tenant.is_partition() && !matches!(command, Command::Log(_)) {
+        return Ok((Reply::Malformed, Effects::default()));
     }
     let mut change = Change::begin(cx, rows, tenant)?;
     if change.figures.is_erased {
@@ -313,12 +328,37 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
         } => will::end_will(change, client, *number, *end),
         Command::ForgetWill { client, number } => will::forget(change, client, *number),
         Command::Log(command) => presence::apply(change, command),
+        Command::Partition(command) => dispatch_in_partition(change, *command),
         Command::Bounded(bounded) => {
             change.bounds = bounded.0;
             dispatch(change, &bounded.1)
         }
         // Handled above.
         Command::Erase | Command::Load { .. } | Command::FinishLoad => Ok(Reply::Malformed),
+    }
+}
+
+fn dispatch_in_partition(
+    change: &mut Change<'_>,
+    command: PartitionCommand<'_>,
+) -> Result<Reply, RowError> {
+    match command {
+        _ if !change.tenant().is_partition() => Ok(Reply::Malformed),
+        PartitionCommand::BeginTransfer {
+            queue,
+            to,
+            messages_max,
+        } => transfer::begin(change, queue, to, messages_max),
+        PartitionCommand::FinishTransfer { queue, transfer } => {
+            transfer::finish(change, queue, transfer)
+        }
+        PartitionCommand::PauseTransfers { for_ms } => transfer::pause(change, for_ms),
+        PartitionCommand::Review(review, finding)
+            if is_foreign(change.tenant(), review.incarnation) =>
+        {
+            review::of_publisher(change, review, finding)
+        }
+        PartitionCommand::Review(review, finding) => share::review(change, review, finding),
     }
 }
 

@@ -13,7 +13,8 @@ use crate::batch::Batch;
 use crate::body::large_payload_of;
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::event_log::keys::is_log_key;
-use crate::keys::{BlockId, Row, read_filter};
+use crate::keys::{BlockId, Row, is_shared_queue_name, read_filter};
+use crate::partition::{Review, TransferRow, is_foreign};
 use crate::query::options_from;
 use crate::rows::{
     EndedRow, Mark, Presence, PublisherRow, ReceivedRow, SessionRow, SubscriptionRow, TenantRow,
@@ -95,6 +96,8 @@ impl SessionsCheck {
                 read_filter(filter)?;
                 options_from(SubscriptionRow::decode(value)?.options).map(drop)
             }
+            Row::Transfer { .. } => TransferRow::decode(value).map(drop),
+            Row::Review(_) => Some(()),
             Row::Due { .. } | Row::Online { .. } if value.is_empty() => Some(()),
             Row::Due { .. } => decode_position(value).map(drop),
             Row::Queue { last, .. } => {
@@ -120,7 +123,8 @@ impl SessionsCheck {
             Row::Online { .. }
             | Row::Will { .. }
             | Row::WillDue { .. }
-            | Row::Registration { .. } => None,
+            | Row::Registration { .. }
+            | Row::TransferPause => None,
         }
     }
 
@@ -166,7 +170,14 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     }
     let (tenant, row) = Row::parse(key).ok_or_else(|| RowError::undecodable("key"))?;
     let converted = match row {
-        Row::Will { .. } | Row::WillDue { .. } | Row::Registration { .. } => return Ok(None),
+        Row::Will { .. } | Row::WillDue { .. } | Row::Registration { .. } | Row::TransferPause => {
+            return Ok(None);
+        }
+        // The publisher's own partition may be frozen earlier. Its session would then use these numbers again.
+        Row::Publisher {
+            client,
+            incarnation,
+        } if is_foreign(tenant, incarnation) && !is_shared_queue_name(client) => return Ok(None),
         Row::Publisher { incarnation, .. }
             if incarnation == PUBLISHER_INCARNATION || is_of_will(value) =>
         {
@@ -186,7 +197,9 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
         | Row::Due { .. }
         | Row::Online { .. }
         | Row::Publisher { .. }
-        | Row::Ended { .. } => Some((row, value.to_vec())),
+        | Row::Ended { .. }
+        | Row::Review(_)
+        | Row::Transfer { .. } => Some((row, value.to_vec())),
     };
     let (row, value) = converted.ok_or_else(|| RowError::undecodable("row of a session"))?;
     Ok(Some((row.key(tenant), value)))
@@ -216,6 +229,13 @@ fn shifted_row(key: Vec<u8>, value: &[u8], by_ms: i64) -> Option<OwnedRow> {
         Some((tenant, Row::Due { due_ms, client })) if due_ms > 0 => {
             let due_ms = shifted(due_ms);
             (Row::Due { due_ms, client }.key(tenant), value.to_vec())
+        }
+        Some((tenant, Row::Review(review))) => {
+            let due_ms = shifted(review.due_ms);
+            (
+                Row::Review(Review { due_ms, ..review }).key(tenant),
+                value.to_vec(),
+            )
         }
         Some((_, Row::Session { .. })) => {
             let mut session = SessionRow::decode(value)?;

@@ -64,3 +64,6 @@ pub(crate) const WILLS_MAX: usize = 16;
 /// If the server failed and not the client, a will waits at least so long: the client can come
 /// back.
 pub(crate) const WILL_GRACE_MS: u64 = 5_000;
+
+/// Events of a partition that one command adds to the log of its tenant. Each changes up to eight rows.
+pub(crate) const IMPORTED_EVENTS_MAX: usize = 100;

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use tessera_mqtt::ClientId;
 use tessera_shard::{RowError, Rows, StepBudget};
-use tessera_store_base::NodeSession;
+use tessera_store_base::{NodeSession, SessionIncarnation};
 use tessera_tenancy::{PrincipalId, TenantId};
 
 use crate::keys::{client_of, clients_after, is_shared_queue_name};
@@ -18,6 +18,8 @@ use crate::session::EXPIRY_NEVER;
 pub struct StoredClient {
     /// The client.
     pub client: ClientId,
+    /// Which of its sessions this is. The routes of the session name it.
+    pub incarnation: SessionIncarnation,
     /// Who owns the session.
     pub principal: PrincipalId,
     /// Whether it is connected.
@@ -58,13 +60,13 @@ pub(crate) struct ClientWalk {
 impl ClientWalk {
     pub(crate) fn new(
         tenant: TenantId,
-        after: Option<&ClientId>,
+        after: Option<&[u8]>,
         id_len_max: u16,
         clients_max: usize,
     ) -> Self {
         Self {
             tenant,
-            after: after.map(|client| client.as_bytes().to_vec()),
+            after: after.map(<[u8]>::to_vec),
             id_len_max,
             clients_max,
             found: Vec::new(),
@@ -90,6 +92,15 @@ impl ClientWalk {
             self.after = Some(name);
         }
         Ok(ControlFlow::Break(std::mem::take(&mut self.found)))
+    }
+
+    /// The arguments of a walk whose first step reads the same rows as the next step of this one.
+    pub(crate) fn rest(&self) -> (Option<&[u8]>, u16, usize) {
+        (
+            self.after.as_deref(),
+            self.id_len_max,
+            self.clients_max - self.found.len(),
+        )
     }
 
     /// Seeks, because an old session may have a million rows between two clients.
@@ -127,6 +138,7 @@ pub(crate) fn stored_client(
     };
     Ok(Some(StoredClient {
         client,
+        incarnation: SessionIncarnation(row.incarnation),
         principal: row.principal,
         presence,
         expiry_seconds: row.expiry_seconds,
@@ -193,7 +205,7 @@ mod tests {
         for rows_per_step in [1, 100] {
             let (mut names, mut after) = (Vec::new(), None);
             loop {
-                let next = ClientWalk::new(tenant(2), after.as_ref(), 8, 2);
+                let next = ClientWalk::new(tenant(2), after.as_ref().map(ClientId::as_bytes), 8, 2);
                 let page = walk(&rows, next, rows_per_step);
                 let Some(last) = page.last() else { break };
                 after = Some(last.client.clone());

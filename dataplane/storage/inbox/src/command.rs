@@ -11,6 +11,7 @@ mod drop_queued;
 mod event_log;
 mod fields;
 mod kind;
+mod partition;
 mod subscriptions;
 
 use std::borrow::Cow;
@@ -35,6 +36,7 @@ use fields::{
     read_acknowledged, read_inserts, read_will_end, write_acknowledged, write_detach,
     write_end_will, write_inserts, write_set_offline,
 };
+pub(crate) use partition::PartitionCommand;
 pub(crate) use subscriptions::NewSubscription;
 use subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
 
@@ -151,6 +153,8 @@ pub(crate) enum Command<'a> {
     FinishLoad,
     /// Changes the event log.
     Log(Box<LogCommand<'a>>),
+    /// Concerns other partitions of a spread tenant.
+    Partition(PartitionCommand<'a>),
     /// Another command, with the limits of its tenant.
     Bounded(Box<(TenantBounds, Self)>),
 }
@@ -308,6 +312,7 @@ impl<'a> Command<'a> {
             | Self::ForgetWill { .. }
             | Self::RemoveParts
             | Self::FinishLoad
+            | Self::Partition(_)
             | Self::Erase => DiskUse::Frees,
             Self::Attach(_)
             | Self::StoreSession(_)
@@ -418,11 +423,10 @@ impl<'a> Command<'a> {
                 out.u8(kind::FORGET_WILL).name(client).varint(*number);
             }
             Self::Erase => write_without_fields(out, kind::ERASE),
-            Self::Load { page } => {
-                out.u8(kind::LOAD).blob(page);
-            }
+            Self::Load { page } => write_load(out, page),
             Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
             Self::Log(command) => command.write(out),
+            Self::Partition(command) => command.write(out),
             Self::Bounded(bounded) => {
                 bounded.0.write(out.u8(kind::BOUNDED));
                 bounded.1.write(out);
@@ -439,6 +443,10 @@ impl From<&Command<'_>> for Submission {
 
 fn write_without_fields(out: &mut Writer, kind: u8) {
     out.u8(kind);
+}
+
+fn write_load(out: &mut Writer, page: &[u8]) {
+    out.u8(kind::LOAD).blob(page);
 }
 
 fn write_id(out: &mut Writer, kind: u8, fence: Fence<'_>, id: u16) {
@@ -552,6 +560,9 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         },
         kind::FINISH_LOAD => Command::FinishLoad,
         kind::INSERT_ALL => Command::InsertAll(read_inserts(reader)?),
+        kind::BEGIN_TRANSFER..=kind::REVIEW => {
+            Command::Partition(PartitionCommand::read(kind, reader)?)
+        }
         _ => Command::Log(Box::new(LogCommand::read(kind, reader)?)),
     })
 }

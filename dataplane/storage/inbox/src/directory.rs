@@ -3,24 +3,28 @@
 //! A message of QoS 0 for a stored session goes straight to the client's node, and cannot wait for a query. So a node
 //! copies the registrations of each tenant that it serves, and keeps them current with notices.
 
-use std::collections::HashMap;
-
+use indexmap::IndexMap;
 use tessera_store_base::NodeSession;
 
-/// One reading of all registrations. A later one has a larger number.
+/// Entries that are looked at while publishers wait for the directory.
+const SWEPT_PER_STEP: usize = 512;
+
+/// One scan of all registrations. A later one has a larger number.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Reading(u64);
+pub(crate) struct Scan(u64);
 
 /// The registrations of one tenant. No I/O.
 ///
-/// Pages and notices arrive in any order. A notice wins over the pages of a reading that began before it: if a page is
+/// Pages and notices arrive in any order. A notice wins over the pages of a scan that began before it: if a page is
 /// newer, another notice follows.
 #[derive(Debug, Default)]
 pub(crate) struct Directory {
-    /// `None` as the session: the client has left during a reading, whose pages may still have it.
-    clients: HashMap<Box<[u8]>, (Reading, Option<NodeSession>)>,
-    latest: Reading,
-    is_reading: bool,
+    /// `None` as the session: the client has left during a scan, whose pages may still have it.
+    clients: IndexMap<Box<[u8]>, (Scan, Option<NodeSession>)>,
+    latest: Scan,
+    is_scanning: bool,
+    /// So many of the first entries may be left over from before the last scan.
+    unswept: usize,
 }
 
 impl Directory {
@@ -30,47 +34,55 @@ impl Directory {
 
     /// A notice says where a client is.
     pub(crate) fn set(&mut self, client: &[u8], session: Option<NodeSession>) {
-        if session.is_some() || self.is_reading {
+        if session.is_some() || self.is_scanning {
             self.clients.insert(client.into(), (self.latest, session));
         } else {
-            self.clients.remove(client);
+            self.clients.swap_remove(client);
         }
     }
 
-    /// Call it before the first query of a reading. Until that ends, the former entries stay.
-    pub(crate) fn begin_reading(&mut self) -> Reading {
-        (self.latest, self.is_reading) = (Reading(self.latest.0 + 1), true);
+    /// Call it before the first query of a scan. Until that ends, the former entries stay.
+    pub(crate) fn begin_scan(&mut self) -> Scan {
+        (self.latest, self.is_scanning) = (Scan(self.latest.0 + 1), true);
         self.latest
     }
 
-    /// Whether no later reading has begun.
-    pub(crate) fn is_latest(&self, reading: Reading) -> bool {
-        reading == self.latest
+    /// Whether no later scan has begun.
+    pub(crate) fn is_latest(&self, scan: Scan) -> bool {
+        scan == self.latest
     }
 
-    pub(crate) fn add_page(&mut self, reading: Reading, page: Vec<(Box<[u8]>, NodeSession)>) {
-        // The clients that a later reading has removed must not come back.
-        if !self.is_reading {
+    pub(crate) fn add_page(&mut self, scan: Scan, page: Vec<(Box<[u8]>, NodeSession)>) {
+        // The clients that a later scan has removed must not come back.
+        if !self.is_scanning {
             return;
         }
         for (client, session) in page {
-            if self
-                .clients
-                .get(&client)
-                .is_none_or(|(of, _)| *of < reading)
-            {
-                self.clients.insert(client, (reading, Some(session)));
+            if self.clients.get(&client).is_none_or(|(of, _)| *of < scan) {
+                self.clients.insert(client, (scan, Some(session)));
             }
         }
     }
 
-    /// Removes the clients that neither a page of this reading nor a notice has named.
-    pub(crate) fn end_reading(&mut self, reading: Reading) {
-        if self.is_latest(reading) {
-            self.is_reading = false;
-            self.clients
-                .retain(|_, (of, session)| *of == reading && session.is_some());
+    /// One step of removing the clients that neither a page of this scan nor a notice has named. Returns whether more steps
+    /// are needed.
+    pub(crate) fn end_scan(&mut self, scan: Scan) -> bool {
+        if !self.is_latest(scan) {
+            return false;
         }
+        if std::mem::take(&mut self.is_scanning) {
+            self.unswept = self.clients.len();
+        }
+        // From the end, because a removal moves the last entry into the gap.
+        let end = self.unswept.min(self.clients.len());
+        self.unswept = end.saturating_sub(SWEPT_PER_STEP);
+        for at in (self.unswept..end).rev() {
+            let (of, session) = self.clients[at];
+            if of != scan || session.is_none() {
+                self.clients.swap_remove_index(at);
+            }
+        }
+        self.unswept > 0
     }
 }
 
@@ -99,26 +111,26 @@ mod tests {
     #[test]
     fn notices_win_over_the_pages_that_were_under_way() {
         let mut directory = Directory::default();
-        let reading = directory.begin_reading();
+        let scan = directory.begin_scan();
         directory.set(b"a", Some(on(2)));
         directory.set(b"b", None);
-        directory.add_page(reading, page(&["a", "b", "c"], 1));
-        directory.end_reading(reading);
+        directory.add_page(scan, page(&["a", "b", "c"], 1));
+        directory.end_scan(scan);
         assert_eq!(nodes(&directory), [Some(2), None, Some(1)]);
         directory.set(b"c", None);
         assert_eq!(directory.clients.len(), 1);
     }
 
     #[test]
-    fn a_later_reading_replaces_all_that_lost_notices_have_left_behind() {
+    fn a_later_scan_replaces_all_that_lost_notices_have_left_behind() {
         let mut directory = Directory::default();
-        let first = directory.begin_reading();
+        let first = directory.begin_scan();
         directory.add_page(first, page(&["a", "b"], 1));
-        let second = directory.begin_reading();
+        let second = directory.begin_scan();
         directory.add_page(second, page(&["b"], 2));
-        directory.end_reading(first);
+        directory.end_scan(first);
         assert_eq!(nodes(&directory), [Some(1), Some(2), None]);
-        directory.end_reading(second);
+        directory.end_scan(second);
         directory.add_page(first, page(&["c"], 1));
         assert_eq!(nodes(&directory), [None, Some(2), None]);
     }

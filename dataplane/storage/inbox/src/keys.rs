@@ -19,6 +19,9 @@
 //! tenant(16) · 0A · incarnation(8) · 02 to 05 · …             rows of a session, as above
 //! tenant(16) · 0B · incarnation(8)                            a session that has ended, with rows left
 //! tenant(16) · 0C and 0D · …                                  the event log ([`crate::event_log::keys`])
+//! tenant(16) · 0E · due ms(8) · len(2) client · incarnation(8)  a review ([`crate::partition`])
+//! tenant(16) · 0F · len(2) client                             a transfer from a shared queue
+//! tenant(16) · 10                                             until when transfers are paused
 //! tenant(16) · 20 · …                                         large payloads ([`tessera_store_base::payloads`])
 //! ```
 //! The rows of a session have its incarnation in their keys (`0A`). So the client's next session
@@ -37,6 +40,8 @@ use tessera_mqtt::{FilterSpec, MqttString};
 use tessera_store_base::{Reader, Writer, tenant_span};
 use tessera_tenancy::TenantId;
 
+use crate::partition::Review;
+
 const TENANT: u8 = 1;
 const CLIENT: u8 = 2;
 const BLOCK: u8 = 3;
@@ -48,6 +53,9 @@ const WILL_DUE: u8 = 8;
 const REGISTRATION: u8 = 9;
 const INCARNATION: u8 = 10;
 const ENDED: u8 = 11;
+const REVIEW: u8 = 14;
+const TRANSFER: u8 = 15;
+const TRANSFER_PAUSE: u8 = 16;
 
 const CLIENT_SESSION: u8 = 1;
 const CLIENT_RECEIVED: u8 = 2;
@@ -140,6 +148,11 @@ pub(crate) enum Row<'a> {
     Ended {
         incarnation: u64,
     },
+    Review(Review<'a>),
+    Transfer {
+        queue: &'a [u8],
+    },
+    TransferPause,
 }
 
 impl<'a> Row<'a> {
@@ -172,6 +185,9 @@ impl<'a> Row<'a> {
             } => key.u8(WILL_DUE).u64(due_ms).name(client).u64(number),
             Self::Registration { client } => key.u8(REGISTRATION).name(client),
             Self::Ended { incarnation } => key.u8(ENDED).u64(incarnation),
+            Self::Review(review) => review.write(key.u8(REVIEW)),
+            Self::Transfer { queue } => key.u8(TRANSFER).name(queue),
+            Self::TransferPause => key.u8(TRANSFER_PAUSE),
         };
         key.finish()
     }
@@ -212,6 +228,11 @@ impl<'a> Row<'a> {
             ENDED => Self::Ended {
                 incarnation: reader.u64()?,
             },
+            REVIEW => Self::Review(Review::read(&mut reader)?),
+            TRANSFER => Self::Transfer {
+                queue: reader.name()?,
+            },
+            TRANSFER_PAUSE => Self::TransferPause,
             _ => return None,
         };
         reader.end((tenant, row))
@@ -296,6 +317,16 @@ pub(crate) fn shared_queue_name(filter: &[u8]) -> Vec<u8> {
         *first = 0;
     }
     name
+}
+
+/// The filter that [`shared_queue_name`] was given.
+pub(crate) fn filter_of_queue(name: &[u8]) -> Option<FilterSpec> {
+    read_filter(&[b"$", name.get(1..)?].concat())
+}
+
+/// All reviews of a partition, the earliest first.
+pub(crate) fn reviews_of(tenant: TenantId) -> Span {
+    (tenant_part(tenant, REVIEW), tenant_part(tenant, REVIEW + 1))
 }
 
 /// Whether this is a name from [`shared_queue_name`].

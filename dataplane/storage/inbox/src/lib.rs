@@ -94,7 +94,8 @@
 //!   cancels it by connecting again.
 //! - **Memory knows which tenants have sessions that expire.** It learns this from commits and,
 //!   after a start, from one full scan. A tenant with nothing to expire costs nothing.
-//! - All rows of a tenant are in one shard.
+//! - All rows of a tenant are in one shard. A spread tenant has each client in the partition that its hash names, and `apply`
+//!   treats a partition like a tenant. `dataplane/SPREAD_TENANTS.md` explains what crosses partitions.
 
 mod apply;
 mod backup;
@@ -114,11 +115,14 @@ mod keys;
 mod lookup;
 mod notice;
 mod owners;
+mod partition;
 mod progress;
 mod query;
 mod queue;
+mod queue_walk;
 mod registration;
 mod reply;
+mod routes_walk;
 mod rows;
 mod scan;
 mod service;
@@ -142,11 +146,10 @@ pub use queue::{
     Fetched, InsertOutcome, InsertRequest, OverflowPolicy, QueueBound, QueueBounds, QueueUse,
     Queued, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
+pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
-pub use service::{
-    Dropped, FollowedTenant, Inbox, LiveOutcome, PendingDisconnect, QueuePage, RoutesCursor,
-    SessionRoutes,
-};
+pub use routes_walk::{RoutesCursor, SessionRoutes};
+pub use service::{Dropped, FollowedTenant, Inbox, LiveOutcome, PendingDisconnect, ShareMembers};
 pub use session::{
     AttachRequest, Attached, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
     NewSubscription, Owner, SessionKind, SessionRef, StoredSubscription, SubscriptionState,

@@ -2,14 +2,16 @@
 
 use std::ops::ControlFlow;
 
-use tessera_shard::{Query, RowError, Rows};
+use tessera_shard::{Query, RowError, Rows, StepBudget, SteppedRead};
 use tessera_store_base::{NodeSession, Reader, Writer};
 use tessera_tenancy::TenantId;
 
-use crate::clients::stored_client;
+use crate::clients::{ClientWalk, StoredClient, stored_client};
 use crate::keys::{Row, registrations_of};
 use crate::query::{self, FetchBounds};
+use crate::queue_walk::{QueuePage, QueueWalk};
 use crate::registration::RegistrationRow;
+use crate::routes_walk::{RoutesCursor, RoutesStep, SessionRoutes, read_routes};
 use crate::scan::earlier_wills;
 
 /// Subscriptions of one query. A filter can have 64 KiB.
@@ -23,6 +25,9 @@ const FETCH: u8 = 3;
 const SUBSCRIPTIONS: u8 = 4;
 const CLIENTS: u8 = 5;
 const REGISTRATIONS: u8 = 6;
+const CLIENT_WALK: u8 = 7;
+const QUEUE_WALK: u8 = 8;
+const ROUTES: u8 = 9;
 
 /// Which rows a node needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,6 +52,20 @@ pub(crate) enum Lookup<'a> {
     Clients(Vec<&'a [u8]>),
     /// The next [`registrations`].
     Registrations { after: Option<&'a [u8]> },
+    /// The first step of a [`ClientWalk`].
+    ClientWalk {
+        after: Option<&'a [u8]>,
+        id_len_max: u16,
+        clients_max: usize,
+    },
+    /// The first step of a [`QueueWalk`].
+    QueueWalk {
+        client: &'a [u8],
+        page: (u64, usize),
+        now_ms: u64,
+    },
+    /// A [`RoutesStep`].
+    Routes(RoutesCursor),
 }
 
 impl<'a> Lookup<'a> {
@@ -74,6 +93,22 @@ impl<'a> Lookup<'a> {
                 clients.iter().fold(out, |out, client| out.blob(client))
             }
             Self::Registrations { after } => write_optional(out.u8(REGISTRATIONS), *after),
+            Self::ClientWalk {
+                after,
+                id_len_max,
+                clients_max,
+            } => write_optional(out.u8(CLIENT_WALK), *after)
+                .u16(*id_len_max)
+                .varint(*clients_max as u64),
+            Self::QueueWalk {
+                client,
+                page: (from, limit),
+                now_ms,
+            } => {
+                out.u8(QUEUE_WALK).blob(client).varint(*from);
+                out.varint(*limit as u64).varint(*now_ms)
+            }
+            Self::Routes(from) => out.u8(ROUTES).blob(&from.session).blob(&from.subscription),
         };
         Query::OfStore(out.finish().into())
     }
@@ -107,6 +142,21 @@ impl<'a> Lookup<'a> {
             REGISTRATIONS => Self::Registrations {
                 after: read_optional(&mut reader)?,
             },
+            CLIENT_WALK => Self::ClientWalk {
+                after: read_optional(&mut reader)?,
+                id_len_max: reader.u16()?,
+                clients_max: reader.varint()?.try_into().ok()?,
+            },
+            QUEUE_WALK => Self::QueueWalk {
+                client: reader.blob()?,
+                page: (reader.varint()?, reader.varint()?.try_into().ok()?),
+                now_ms: reader.varint()?,
+            },
+            ROUTES => Self::Routes(RoutesCursor {
+                partitions: 0,
+                session: reader.blob()?.to_vec(),
+                subscription: reader.blob()?.to_vec(),
+            }),
             _ => return None,
         };
         reader.end(lookup)
@@ -137,7 +187,91 @@ impl<'a> Lookup<'a> {
                 .iter()
                 .try_for_each(|client| stored_client(rows, tenant, client).map(drop)),
             Self::Registrations { after } => registrations(rows, tenant, after).map(drop),
+            Self::ClientWalk {
+                after,
+                id_len_max,
+                clients_max,
+            } => first_step(
+                ClientWalk::new(tenant, after, id_len_max, clients_max),
+                rows,
+            ),
+            Self::QueueWalk {
+                client,
+                page,
+                now_ms,
+            } => first_step(QueueWalk::new(tenant, client, page, now_ms), rows),
+            Self::Routes(ref from) => first_step(
+                RoutesStep {
+                    tenant,
+                    from: from.clone(),
+                },
+                rows,
+            ),
         }
+    }
+}
+
+fn first_step(mut read: impl SteppedRead, rows: &dyn Rows) -> Result<(), RowError> {
+    read.step(rows, &mut StepBudget::untimed()).map(drop)
+}
+
+impl SteppedRead for ClientWalk {
+    type Output = Vec<StoredClient>;
+
+    fn query(&self) -> Query {
+        let (after, id_len_max, clients_max) = self.rest();
+        Lookup::ClientWalk {
+            after,
+            id_len_max,
+            clients_max,
+        }
+        .encode()
+    }
+
+    fn step(
+        &mut self,
+        rows: &dyn Rows,
+        budget: &mut StepBudget,
+    ) -> Result<ControlFlow<Self::Output>, RowError> {
+        Self::step(self, rows, budget)
+    }
+}
+
+impl SteppedRead for QueueWalk {
+    type Output = Option<QueuePage>;
+
+    fn query(&self) -> Query {
+        let (client, page, now_ms) = self.rest();
+        Lookup::QueueWalk {
+            client,
+            page,
+            now_ms,
+        }
+        .encode()
+    }
+
+    fn step(
+        &mut self,
+        rows: &dyn Rows,
+        _: &mut StepBudget,
+    ) -> Result<ControlFlow<Self::Output>, RowError> {
+        Self::step(self, rows)
+    }
+}
+
+impl SteppedRead for RoutesStep {
+    type Output = (Vec<SessionRoutes>, Option<RoutesCursor>);
+
+    fn query(&self) -> Query {
+        Lookup::Routes(self.from.clone()).encode()
+    }
+
+    fn step(
+        &mut self,
+        rows: &dyn Rows,
+        budget: &mut StepBudget,
+    ) -> Result<ControlFlow<Self::Output>, RowError> {
+        read_routes(rows, self.tenant, self.from.clone(), budget).map(ControlFlow::Break)
     }
 }
 

@@ -46,18 +46,24 @@ pub(crate) fn leave_notices(
         query::registration(rows, tenant, client).map(|row| row.map(|row| row.owner))
     };
     for (tenant, client) in registered {
+        if !notices.is_watched(*tenant) {
+            continue;
+        }
         let notice = encode_registration(*tenant, client, owner(*tenant, client)?);
         notices.add_for_all(notice);
     }
     let mut shared_queues = BTreeSet::new();
     for (tenant, changes) in queue_changes {
+        if !notices.is_watched(*tenant) {
+            continue;
+        }
         for change in changes {
             if is_shared_queue_name(&change.name) {
                 if shared_queues.insert((tenant, &change.name)) {
                     notices.add_for_all(encode_change(*tenant, &change.name, None));
                 }
             } else if let Some(NodeSession { node, .. }) = owner(*tenant, &change.name)?
-                && notices.is_watcher(node)
+                && notices.is_watcher(node, *tenant)
             {
                 let appended = change.appended.as_ref();
                 notices.add_for(node, encode_change(*tenant, &change.name, appended));

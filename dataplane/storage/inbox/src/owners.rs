@@ -29,17 +29,20 @@ pub(crate) struct SessionKey {
 
 impl SessionKey {
     pub(crate) fn new(tenant: TenantId, client: &ClientId) -> Self {
+        Self::of_bytes(tenant, client.as_bytes())
+    }
+
+    /// `tenant` may be one of its partitions.
+    pub(crate) fn of_bytes(tenant: TenantId, client: &[u8]) -> Self {
         Self {
-            tenant,
-            client: client.as_bytes().into(),
+            tenant: tenant.whole(),
+            client: client.into(),
         }
     }
 
-    pub(crate) fn of_bytes(tenant: TenantId, client: &[u8]) -> Self {
-        Self {
-            tenant,
-            client: client.into(),
-        }
+    /// The id under which the client's rows are stored.
+    pub(crate) fn partition(&self) -> TenantId {
+        self.tenant.partition_of(&self.client)
     }
 
     pub(crate) fn tenant(&self) -> TenantId {

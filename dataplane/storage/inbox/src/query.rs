@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tessera_mqtt::{Qos, RetainHandling, SubscriptionId, SubscriptionOptions};
 use tessera_shard::{RowError, Rows};
+use tessera_store_base::Figures;
 use tessera_tenancy::TenantId;
 
 use crate::batch::{Batch, Reference};
@@ -417,4 +418,14 @@ pub(crate) fn options_from(byte: u8) -> Option<SubscriptionOptions> {
 
 fn decoded<T>(value: Option<T>, what: &'static str) -> Result<T, RowError> {
     value.ok_or_else(|| RowError::undecodable(what))
+}
+
+impl Figures for TenantFigures {
+    fn key(tenant: TenantId) -> Vec<u8> {
+        Row::Tenant.key(tenant)
+    }
+
+    fn read(rows: &dyn Rows, tenant: TenantId) -> Result<Self, RowError> {
+        figures(rows, tenant)
+    }
 }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use tessera_store_base::{Erased, NodeSession, Reader, Writer};
 use tessera_tenancy::NodeId;
 
+use crate::partition::Transfer;
 use crate::queue::{InsertOutcome, QueueBound};
 use crate::rows::SessionRow;
 use crate::session::Intent;
@@ -53,6 +54,10 @@ pub(crate) enum Reply {
     Dropped { count: u32, cursor: u64, next: u64 },
     /// What one step removed of a tenant.
     Erased(Erased),
+    /// The caller is to carry out this transfer.
+    Transfer(Transfer),
+    /// Another node transfers the first messages of the shared queue, or transfers are paused.
+    Busy,
 }
 
 /// The result of an attach.
@@ -174,6 +179,10 @@ impl Reply {
                     .varint(*cursor)
                     .varint(*next);
             }
+            Self::Transfer(transfer) => transfer.write(out.u8(42)),
+            Self::Busy => {
+                out.u8(43);
+            }
             Self::Erased(erased) => {
                 out.u8(32).varint(erased.rows).flag(erased.more);
             }
@@ -212,6 +221,8 @@ impl Reply {
                 reply: Box::new(Self::decode(reader.blob()?)?),
             },
             8 => Self::Ended,
+            42 => Self::Transfer(Transfer::read(&mut reader)?),
+            43 => Self::Busy,
             11 => Self::Offline {
                 done: reader.flag()?,
             },

@@ -13,10 +13,11 @@ use tessera_tenancy::TenantId;
 use crate::body::decode_body;
 use crate::event_log::keys::head_key;
 use crate::keys::{
-    Row, SessionPrefix, Span, due_until, ended_of, online_of, registrations_of, subscriptions_of,
-    wills_due_until, wills_of,
+    Row, SessionPrefix, Span, due_until, ended_of, online_of, registrations_of, reviews_of,
+    subscriptions_of, wills_due_until, wills_of,
 };
 use crate::owners::SessionKey;
+use crate::partition::Review;
 use crate::query::registration;
 use crate::registration::RegistrationRow;
 use crate::rows::EndedRow;
@@ -119,7 +120,7 @@ pub(crate) fn full_scan(
     Ok(scanned)
 }
 
-/// When the first session of a tenant ends, or its first large payload can be removed.
+/// When the first session of a tenant ends, its first large payload can be removed, or its first review is due.
 pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>, RowError> {
     let mut first = None;
     let (from, until) = due_until(tenant, u64::MAX);
@@ -129,10 +130,62 @@ pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>
         }
         ControlFlow::Break(())
     })?;
-    Ok(first
+    let reviews = due_reviews(rows, tenant, u64::MAX, 1)?;
+    let review = reviews.first().map(|review| review.due_ms);
+    Ok([first, first_payload_due(rows, tenant)?, review]
         .into_iter()
-        .chain(first_payload_due(rows, tenant)?)
+        .flatten()
         .min())
+}
+
+/// A review that is due.
+#[derive(Debug)]
+pub(crate) struct DueReview {
+    due_ms: u64,
+    name: Vec<u8>,
+    incarnation: u64,
+}
+
+impl DueReview {
+    pub(crate) fn key(&self) -> Review<'_> {
+        Review {
+            due_ms: self.due_ms,
+            name: &self.name,
+            incarnation: self.incarnation,
+        }
+    }
+}
+
+/// The reviews of a partition that are due, the oldest time first; at most `max`.
+pub(crate) fn due_reviews(
+    rows: &dyn Rows,
+    tenant: TenantId,
+    now_ms: u64,
+    max: usize,
+) -> Result<Vec<DueReview>, RowError> {
+    let mut found = Vec::new();
+    if tenant.is_partition() {
+        let (from, until) = reviews_of(tenant);
+        rows.scan(&from, &until, &mut |key, _| match Row::parse(key) {
+            Some((
+                _,
+                Row::Review(Review {
+                    due_ms,
+                    name,
+                    incarnation,
+                }),
+            )) if due_ms <= now_ms && found.len() < max => {
+                found.push(DueReview {
+                    due_ms,
+                    name: name.to_vec(),
+                    incarnation,
+                });
+                ControlFlow::Continue(())
+            }
+            Some(_) | None => ControlFlow::Break(()),
+        })?;
+    }
+    Ok(found)
 }
 
 /// When the first will of a tenant is due.
@@ -287,7 +340,7 @@ fn due_will(
         .ok_or(DAMAGED)?;
     let body = decode_body(&row.body.into()).ok_or(DAMAGED)?;
     Ok(DueWill {
-        tenant,
+        tenant: tenant.whole(),
         client: ClientId::try_from(Bytes::copy_from_slice(client)).map_err(|_| DAMAGED)?,
         number: WillNumber(number),
         message: body.message,

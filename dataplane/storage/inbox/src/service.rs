@@ -6,6 +6,7 @@ mod attach;
 mod backup;
 mod browse;
 mod clients;
+mod detach;
 mod ended;
 mod erase;
 mod event_log;
@@ -15,9 +16,11 @@ mod insert;
 mod owner;
 mod qos2_publishes;
 mod remote;
+mod review;
 mod share;
 mod subscriptions;
 mod takeover;
+mod transfer;
 mod wills;
 
 use std::collections::BTreeMap;
@@ -34,7 +37,9 @@ use tessera_shard::{
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
-use tessera_store_base::{DueTenants, NodeSession, RecentRows, SessionIncarnation};
+use tessera_store_base::{
+    DueTenants, NodeSession, PartitionFigures, RecentRows, SessionIncarnation,
+};
 use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 
@@ -53,12 +58,13 @@ use crate::tenant_bounds::TenantBounds;
 use crate::will::WillNumber;
 
 use acknowledge::DelayedAcks;
-pub use backup::{RoutesCursor, SessionRoutes};
-pub use browse::{Dropped, QueuePage};
+
+pub use browse::Dropped;
 pub use event_log::PendingDisconnect;
 use expire::Round;
 pub use remote::FollowedTenant;
-use remote::FollowedTenants;
+use remote::{FollowedTenants, NoticeHandler};
+pub use review::ShareMembers;
 
 /// How old the figures of a tenant may be on a node without a replica.
 const FIGURES_AGE_MAX: Duration = Duration::from_secs(1);
@@ -84,6 +90,8 @@ struct Inner {
     store: Store<Machine>,
     fences: Fences,
     recent: RecentRows<Machine>,
+    spread_figures: PartitionFigures<Machine, TenantFigures>,
+    share_members: OnceLock<Box<dyn ShareMembers>>,
     followed: Arc<FollowedTenants>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
@@ -134,7 +142,8 @@ impl Inbox {
     ) -> Result<Self, OpenError> {
         debug_assert_eq!(nodes.is_some(), engine.transport().is_some());
         let memory = Memory::default();
-        let store = engine.open_or_join_store(StoreKind::Inbox, ranges, memory.maker());
+        let store =
+            engine.open_or_join_store(StoreKind::Inbox, ranges, memory.maker(nodes.is_some()));
         Ok(Self::new(engine, store.await?, memory, nodes))
     }
 
@@ -146,10 +155,16 @@ impl Inbox {
     ) -> Self {
         // Clients that were online when the last process ended are offline now.
         memory.full_scan_due.store(true, Ordering::Release);
+        store.watch_with(Arc::new(NoticeHandler::new(
+            &memory,
+            store.has_no_replicas(),
+        )));
         let inner = Inner {
             payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
             fences: Fences::new(store.clone()),
             recent: RecentRows::new(store.clone()),
+            spread_figures: PartitionFigures::new(store.clone()),
+            share_members: OnceLock::new(),
             followed: memory.followed,
             store,
             bounds_of: OnceLock::new(),
@@ -188,6 +203,11 @@ impl Inbox {
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
     pub fn accepts_more(&self, tenant: TenantId) -> bool {
         self.inner.store.has_room(tenant)
+    }
+
+    /// See [`Store::expect_spread_tenants`].
+    pub fn expect_spread_tenants(&self) {
+        self.inner.store.expect_spread_tenants();
     }
 
     /// The fences of this store.
@@ -232,7 +252,8 @@ impl Inbox {
             return Ok(None);
         }
         let client = client.as_bytes();
-        if self.is_remote() {
+        let tenant = tenant.partition_of(client);
+        if self.inner.store.is_remote(tenant) {
             return Ok(self.inner.followed.owner_node(tenant, client));
         }
         let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
@@ -251,6 +272,9 @@ impl Inbox {
 
     /// What the tenant has in this store, as far as this node knows. Without a replica, they are [recent](RecentRows).
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
+        if tenant.is_spread() {
+            return self.inner.spread_figures.total(tenant);
+        }
         let row = (|| Row::Tenant.key(tenant), FIGURES_AGE_MAX);
         let read = |rows: &dyn Rows| query::figures(rows, tenant);
         self.inner.recent.read(tenant, row, read)
@@ -258,6 +282,9 @@ impl Inbox {
 
     /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
     pub async fn refresh_figures(&self, tenant: TenantId) {
+        if tenant.is_spread() {
+            return self.inner.spread_figures.refresh(tenant).await;
+        }
         let key = Row::Tenant.key(tenant);
         self.inner.recent.refresh(tenant, key).await;
     }
@@ -289,18 +316,26 @@ impl Inbox {
         }
     }
 
-    /// All keys of a tenant are in one shard: shards are split between tenants.
+    /// All keys of a tenant or a partition are in one shard: shards are split between these.
     fn shard(&self, tenant: TenantId) -> Shard<Machine> {
         self.inner.store.shard_for(tenant, &[])
     }
 
-    /// The command with the limits of its tenant, if that has any.
-    fn bounded<'a>(&self, tenant: TenantId, command: Command<'a>) -> Command<'a> {
-        let bounds = self.inner.bounds_of.get().map(|of| of(tenant));
-        match bounds.filter(|bounds| *bounds != TenantBounds::default()) {
-            Some(bounds) => Command::Bounded(Box::new((bounds, command))),
-            None => command,
+    /// The command with the limits of its tenant, if that has any. Those of a partition follow from recent figures.
+    fn bounded<'a>(&self, partition: TenantId, command: Command<'a>) -> Command<'a> {
+        let Some(mut bounds) = self.bounds_of(partition.whole()) else {
+            return command;
+        };
+        if partition.is_partition() {
+            let (own, others) = self.inner.spread_figures.own_and_others(partition);
+            bounds = bounds.of_partition(own, others);
         }
+        Command::Bounded(Box::new((bounds, command)))
+    }
+
+    fn bounds_of(&self, tenant: TenantId) -> Option<TenantBounds> {
+        let bounds = self.inner.bounds_of.get().map(|of| of(tenant));
+        bounds.filter(|bounds| *bounds != TenantBounds::default())
     }
 
     /// Commits one command of a tenant. If the answer cannot be read, it counts as `Malformed`.
@@ -323,7 +358,7 @@ impl Inbox {
         self.inner.store.query(tenant, Freshness::Seen, query, read)
     }
 
-    /// The row of a session or a shared queue, on any node.
+    /// The row of a session or a shared queue in a partition, on any node.
     async fn session_row(
         &self,
         tenant: TenantId,
@@ -342,12 +377,13 @@ impl Inbox {
         client: &[u8],
         age_max: Duration,
     ) -> Result<Option<SessionRow>, ReadError> {
+        let tenant = tenant.partition_of(client);
         let row = (|| Row::Session { client }.key(tenant), age_max);
         let read = |rows: &dyn Rows| query::session(rows, tenant, client);
         self.inner.recent.read(tenant, row, read)
     }
 
-    /// Reads rows of a tenant from this node's replica.
+    /// Reads rows at once, unless they are remote. See [`Store::read`].
     fn read<R>(
         &self,
         tenant: TenantId,
@@ -379,7 +415,10 @@ struct Memory {
 }
 
 impl Memory {
-    fn maker(&self) -> impl Fn(ShardId) -> Machine + Send + Sync + use<> {
+    fn maker(
+        &self,
+        are_partitions_remote: bool,
+    ) -> impl Fn(ShardId) -> Machine + Send + Sync + use<> {
         let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
         let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);
@@ -390,6 +429,7 @@ impl Memory {
                 dues.clone(),
                 Arc::clone(&full_scan_due),
             )
+            .with_remote_partitions(are_partitions_remote)
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::future::Future;
+use std::ops::Add;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,6 +56,13 @@ pub struct SessionRef {
     pub will: Option<WillNumber>,
     /// The registration of this connection, if there are several nodes.
     pub registration: Option<Registration>,
+}
+
+impl SessionRef {
+    /// The id under which the client's rows are stored.
+    pub(crate) fn partition(&self) -> TenantId {
+        self.tenant.partition_of(self.client.as_bytes())
+    }
 }
 
 /// Identifies one attach to one session. The epoch alone is not enough: transient and stored
@@ -151,6 +159,13 @@ pub struct AttachRequest {
     pub log: AttachLog,
 }
 
+impl AttachRequest {
+    /// The id under which the client's rows are stored.
+    pub(crate) fn partition(&self) -> TenantId {
+        self.tenant.partition_of(self.client.as_bytes())
+    }
+}
+
 impl fmt::Debug for AttachRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("AttachRequest")
@@ -218,7 +233,7 @@ pub struct Attached {
 /// [`Inbox::remove_ended`](crate::Inbox::remove_ended).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndedSession {
-    /// The tenant.
+    /// The tenant, or the partition that has the rows.
     pub tenant: TenantId,
     /// A client identifier, or the name of a shared queue.
     pub(crate) name: Vec<u8>,
@@ -312,13 +327,27 @@ pub struct TenantFigures {
     pub queue_bytes: u64,
 }
 
+impl Add for TenantFigures {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        Self {
+            connections: self.connections + other.connections,
+            sessions: self.sessions + other.sessions,
+            subscriptions: self.subscriptions + other.subscriptions,
+            queue_messages: self.queue_messages + other.queue_messages,
+            queue_bytes: self.queue_bytes + other.queue_bytes,
+        }
+    }
+}
+
 /// The result of one step of expiry.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Expired {
     /// Sessions that have ended. [`Inbox::ended_sessions`](crate::Inbox::ended_sessions) finds what
     /// they have left.
     pub sessions: usize,
-    /// Whose sessions have expired. One step ends only a few hundred.
+    /// Whose sessions have expired, each with its tenant or partition. One step ends only a few hundred.
     pub clients: Vec<(TenantId, ClientId)>,
     /// The round over all tenants is not complete: call again.
     pub more: bool,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
+use tessera_tenancy::{Partition, TenantId};
 
 use crate::owners::SessionKey;
 use crate::session::Owner;
@@ -21,8 +22,23 @@ const ASKED_MAX: usize = 64;
 /// The members of every shared subscription, by the name of its queue.
 #[derive(Default)]
 pub(crate) struct SharedMembers {
-    members: Mutex<BTreeMap<SessionKey, Ring>>,
+    members: Mutex<BTreeMap<SessionKey, Group>>,
     next_number: AtomicU64,
+}
+
+struct Group {
+    ring: Ring,
+    /// Of a spread tenant, the partitions whose queues may have messages and that no member here is looking at.
+    unchecked: VecDeque<Partition>,
+}
+
+/// A partition whose shared queue a member is looking at. When this is dropped, members are notified of it again.
+pub(crate) struct Checking<'a> {
+    all: &'a SharedMembers,
+    share: &'a SessionKey,
+    pub(crate) partition: Partition,
+    /// The queue was empty at some moment since this was made.
+    pub(crate) was_empty: bool,
 }
 
 /// In the order in which they are notified.
@@ -43,8 +59,11 @@ impl SharedMembers {
     ) -> SharedMembership {
         let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let mut members = self.members.lock();
-        let ring = members.entry(share.clone()).or_default();
-        ring.push_back((number, owner));
+        let group = members.entry(share.clone()).or_insert_with(|| Group {
+            ring: Ring::new(),
+            unchecked: partitions_of(&share),
+        });
+        group.ring.push_back((number, owner));
         SharedMembership {
             all: Arc::clone(self),
             share,
@@ -52,18 +71,58 @@ impl SharedMembers {
         }
     }
 
-    /// The shared queue has messages: notifies the next members until some have room.
-    pub(crate) fn notify(&self, share: &SessionKey) {
+    /// The shared queue has messages, in this partition if its tenant is spread. Notifies the next members until some have room.
+    pub(crate) fn notify(&self, share: &SessionKey, partition: Option<Partition>) {
         let mut members = self.members.lock();
-        if let Some(ring) = members.get_mut(share) {
-            notify_some(ring);
+        if let Some(group) = members.get_mut(share) {
+            let new = partition.filter(|partition| !group.unchecked.contains(partition));
+            group.unchecked.extend(new);
+            notify_some(&mut group.ring);
         }
     }
 
     /// Any shared queue may have messages.
     pub(crate) fn notify_all(&self) {
-        self.members.lock().values_mut().for_each(notify_some);
+        for (share, group) in &mut *self.members.lock() {
+            group.unchecked = partitions_of(share);
+            notify_some(&mut group.ring);
+        }
     }
+
+    /// Whether the shared queue of any partition may have messages.
+    pub(crate) fn has_unchecked(&self, share: &SessionKey) -> bool {
+        let members = self.members.lock();
+        members
+            .get(share)
+            .is_some_and(|group| !group.unchecked.is_empty())
+    }
+
+    /// The one of those partitions that has waited longest.
+    pub(crate) fn check_next<'a>(&'a self, share: &'a SessionKey) -> Option<Checking<'a>> {
+        let partition = self.members.lock().get_mut(share)?.unchecked.pop_front()?;
+        Some(Checking {
+            all: self,
+            share,
+            partition,
+            was_empty: false,
+        })
+    }
+}
+
+impl Drop for Checking<'_> {
+    fn drop(&mut self) {
+        if !self.was_empty {
+            self.all.notify(self.share, Some(self.partition));
+        }
+    }
+}
+
+fn partitions_of(share: &SessionKey) -> VecDeque<Partition> {
+    share
+        .tenant()
+        .partitions()
+        .filter_map(TenantId::partition)
+        .collect()
 }
 
 fn notify_some(ring: &mut Ring) {
@@ -82,7 +141,7 @@ impl Drop for SharedMembership {
     /// Notifies another member: this one may have been notified, and may not have taken anything.
     fn drop(&mut self) {
         let mut members = self.all.members.lock();
-        let Some(ring) = members.get_mut(&self.share) else {
+        let Some(Group { ring, .. }) = members.get_mut(&self.share) else {
             return;
         };
         ring.retain(|(number, _)| *number != self.number);

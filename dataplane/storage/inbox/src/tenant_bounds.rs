@@ -2,6 +2,9 @@
 //! shard applies one command after another, so no race and no crash lets one too many pass.
 
 use tessera_store_base::{Reader, Writer};
+use tessera_tenancy::PARTITIONS;
+
+use crate::session::TenantFigures;
 
 /// What a tenant may have. `None` is unlimited. What it has above a limit stays.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -19,6 +22,32 @@ pub struct TenantBounds {
 }
 
 impl TenantBounds {
+    /// The limits of one partition, if it and the others had so much a moment ago.
+    ///
+    /// Clients come one by one and evenly, so it gets only its share of the free connections and sessions. One command can
+    /// need any part of the other limits, so it may use all that is free. Members of shared subscriptions are counted elsewhere.
+    pub(crate) fn of_partition(self, own: TenantFigures, others: TenantFigures) -> Self {
+        let rest = |bound: u64, of_others| bound.saturating_sub(of_others);
+        let share = |rest: u64, own: u64| {
+            rest.min(own + rest.saturating_sub(own).div_ceil(PARTITIONS as u64))
+        };
+        Self {
+            connections: self
+                .connections
+                .map(|bound| share(rest(bound, others.connections), own.connections)),
+            sessions: self
+                .sessions
+                .map(|bound| share(rest(bound, others.sessions), own.sessions)),
+            subscriptions: self
+                .subscriptions
+                .map(|bound| rest(bound, others.subscriptions)),
+            share_members: self.share_members,
+            queue_bytes: self
+                .queue_bytes
+                .map(|bound| rest(bound, others.queue_bytes)),
+        }
+    }
+
     pub(crate) fn write(&self, out: &mut Writer) {
         out.optional_varint(self.connections)
             .optional_varint(self.sessions)
@@ -41,4 +70,32 @@ impl TenantBounds {
 /// Whether there is no room for one more.
 pub(crate) fn is_full(count: u64, bound: Option<u64>) -> bool {
     bound.is_some_and(|bound| count >= bound)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_partition_gets_its_share_of_free_sessions_and_all_free_subscriptions() {
+        let bounds = TenantBounds {
+            sessions: Some(1_000),
+            subscriptions: Some(1_000),
+            ..TenantBounds::default()
+        };
+        let with = |count| TenantFigures {
+            sessions: count,
+            subscriptions: count,
+            ..TenantFigures::default()
+        };
+        for (others, sessions, subscriptions) in
+            [(350, 30, 650), (989, 11, 11), (990, 10, 10), (2_000, 0, 0)]
+        {
+            let own = bounds.of_partition(with(10), with(others));
+            assert_eq!(
+                (own.sessions, own.subscriptions, own.connections),
+                (Some(sessions), Some(subscriptions), None)
+            );
+        }
+    }
 }

@@ -25,16 +25,16 @@ pub(crate) fn wake_readers(
     let (mut to_wake, mut shared_queues) = (Vec::new(), BTreeSet::new());
     for (tenant, QueueChange { name, appended }) in changes {
         if is_shared_queue_name(&name) {
-            shared_queues.insert(SessionKey::of_bytes(tenant, &name));
+            shared_queues.insert((SessionKey::of_bytes(tenant, &name), tenant.partition()));
         } else {
             let note = |registered: &Registered| registered.note_change(commit, appended);
-            to_wake.extend(owners.with(tenant, &name, note).flatten());
+            to_wake.extend(owners.with(tenant.whole(), &name, note).flatten());
         }
     }
     // Only now, so that each owner writes all of its messages at once.
     to_wake.iter().for_each(|owner| owner.available());
-    for share in &shared_queues {
-        shared_members.notify(share);
+    for (share, partition) in &shared_queues {
+        shared_members.notify(share, *partition);
     }
 }
 

@@ -16,10 +16,10 @@ use tessera_tenancy::{NodeId, TenantId};
 use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
 use crate::command::{Command, Reply};
 use crate::keys::{Row, due_until, everything_but_figures};
+use crate::lookup::Lookup;
 use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
 use crate::path::is_path;
 use crate::publisher::{Origin, PublisherRow};
-use crate::search::PageQuery;
 
 /// Rows that one expire command handles. Each touches three rows, so the command stays below 1,000.
 const EXPIRED_MAX: usize = 300;
@@ -69,8 +69,8 @@ impl StateMachine for Machine {
     }
 
     fn query(&self, rows: &dyn Rows, tenant: TenantId, query: &[u8]) -> Result<(), RowError> {
-        let query = PageQuery::decode(query).ok_or(RowError::undecodable("query"))?;
-        query.run(rows, tenant).map(drop)
+        let lookup = Lookup::decode(query).ok_or(RowError::undecodable("query"))?;
+        lookup.read(rows, tenant)
     }
 
     fn forget_node(&self, rows: &mut dyn RowsMut, node: NodeId) -> Result<bool, RowError> {

@@ -33,15 +33,19 @@
 //! - **The figures count stored bytes**: keys and values, so that limits match the use of the disk.
 //! - If a limit is lowered, no message is removed. Messages that would need more than before are
 //!   refused.
-//! - All topics of a tenant are in one shard.
+//! - All topics of a tenant are in one shard. A spread tenant has each topic in the partition that its hash names, so a filter
+//!   with a wildcard reads all partitions (`service/partitions.rs`).
 
 mod apply;
 mod body;
+mod browse;
 mod command;
 mod error;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod keys;
+mod levels;
+mod lookup;
 mod message;
 mod path;
 mod publisher;
@@ -50,12 +54,12 @@ mod search;
 mod seek;
 mod service;
 
+pub use browse::{BrowseRequest, BrowsedPage};
 pub use error::{ExpireError, PutError};
+pub use levels::LevelPage;
 pub use message::{
     Expired, MatchCursor, Matches, PUTS_MAX, PutOutcome, PutRequest, RetainBounds, RetainedMessage,
     TenantFigures,
 };
-pub use service::{
-    BrowseRequest, BrowsedPage, LevelPage, Retain, RetainedPage, RetainedPages, with_times_shifted,
-};
+pub use service::{Retain, RetainedPage, RetainedPages, with_times_shifted};
 pub use tessera_store_base::{PublishOrigin, SessionIncarnation};

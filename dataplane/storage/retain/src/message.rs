@@ -1,5 +1,6 @@
 //! Types of this crate's API.
 
+use std::ops::Add;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,6 +46,16 @@ pub struct RetainBounds {
     pub messages_max: u64,
     /// Bytes of topics, payloads and properties.
     pub bytes_max: u64,
+}
+
+impl RetainBounds {
+    /// What is left for one partition, if the others have so much.
+    pub(crate) const fn without(self, others: TenantFigures) -> Self {
+        Self {
+            messages_max: self.messages_max.saturating_sub(others.messages),
+            bytes_max: self.bytes_max.saturating_sub(others.bytes),
+        }
+    }
 }
 
 impl Default for RetainBounds {
@@ -118,6 +129,17 @@ pub struct TenantFigures {
     pub messages: u64,
     /// Bytes of topics, payloads and properties.
     pub bytes: u64,
+}
+
+impl Add for TenantFigures {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        Self {
+            messages: self.messages + other.messages,
+            bytes: self.bytes + other.bytes,
+        }
+    }
 }
 
 /// The result of one step of expiry.

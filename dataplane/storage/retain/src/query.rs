@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use tessera_shard::{RowError, Rows};
 use tessera_store_base::payloads::first_payload_due;
-use tessera_store_base::{first_tenant, next_tenant};
+use tessera_store_base::{Figures, first_tenant, next_tenant};
 use tessera_tenancy::TenantId;
 
 use crate::apply::read_figures;
@@ -66,3 +66,13 @@ pub(crate) fn full_scan(rows: &dyn Rows, from: [u8; 16]) -> Result<Scanned, RowE
 }
 
 const BREAK: ControlFlow<()> = ControlFlow::Break(());
+
+impl Figures for TenantFigures {
+    fn key(tenant: TenantId) -> Vec<u8> {
+        Row::Figures.key(tenant)
+    }
+
+    fn read(rows: &dyn Rows, tenant: TenantId) -> Result<Self, RowError> {
+        figures(rows, tenant)
+    }
+}

@@ -5,8 +5,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use tessera_mqtt::TopicFilter;
 use tessera_shard::{RowError, Rows, StepBudget};
-use tessera_store_base::{Reader, Writer};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{PARTITIONS, TenantId};
 
 use crate::body::{DAMAGED, decode_value, large_payload_in};
 use crate::keys::{MESSAGE_PREFIX_LEN, Row, messages_end};
@@ -27,6 +26,14 @@ const SKIPS_MAX: usize = 8;
 /// Bytes of the rows that one [`PageQuery`] reads, whether they match or not. The first row is read whatever its size.
 const QUERY_BYTES_MAX: usize = 1024 * 1024;
 
+/// How many bytes one query reads. All partitions of a tenant are asked at once, so each gets a part.
+pub(crate) fn query_bytes_max(tenant: TenantId) -> usize {
+    match tenant.is_partition() {
+        true => PAGE_BYTES_MAX / PARTITIONS,
+        false => QUERY_BYTES_MAX,
+    }
+}
+
 /// The search for one page in a single step, which reads the same rows on every node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PageQuery {
@@ -37,40 +44,11 @@ pub(crate) struct PageQuery {
 }
 
 impl PageQuery {
-    const KIND: u8 = 1;
-
-    /// `kind | limit | now | filter | 1 and the cursor, or 0`
-    pub(crate) fn encode(&self) -> Bytes {
-        let mut out = Writer::with_capacity(32);
-        out.u8(Self::KIND)
-            .varint(self.limit as u64)
-            .u64(self.now_ms);
-        out.blob(self.filter.as_bytes()).flag(self.after.is_some());
-        if let Some(MatchCursor(path)) = &self.after {
-            out.blob(path);
-        }
-        out.finish().into()
-    }
-
-    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut reader = Reader::new(bytes.strip_prefix(&[Self::KIND])?);
-        let query = Self {
-            limit: reader.varint()?.try_into().ok()?,
-            now_ms: reader.u64()?,
-            filter: TopicFilter::try_from(str::from_utf8(reader.blob()?).ok()?).ok()?,
-            after: match reader.flag()? {
-                true => Some(MatchCursor(reader.blob()?.to_vec())),
-                false => None,
-            },
-        };
-        reader.end(query)
-    }
-
     /// The page may be empty and yet not the last.
     pub(crate) fn run(&self, rows: &dyn Rows, tenant: TenantId) -> Result<Matches, RowError> {
         let after = self.after.clone();
         let mut search = Search::new(tenant, &self.filter, after, self.limit, self.now_ms);
-        search.page.bytes_to_read = QUERY_BYTES_MAX;
+        search.page.bytes_to_read = query_bytes_max(tenant);
         Ok(match search.step(rows, &mut StepBudget::untimed())? {
             ControlFlow::Break(page) => page,
             ControlFlow::Continue(()) => Matches {

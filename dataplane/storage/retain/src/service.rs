@@ -4,7 +4,7 @@ mod backup;
 mod browse;
 mod erase;
 mod expire;
-mod levels;
+mod partitions;
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use tessera_shard::{
 };
 use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::payloads::{Payloads, Upload};
-use tessera_store_base::{DueTenants, ExpiryRound, RecentRows};
+use tessera_store_base::{DueTenants, ExpiryRound, PartitionFigures, RecentRows, by_partition};
 use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
 use tokio::sync::watch;
 
@@ -26,6 +26,7 @@ use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body};
 use crate::command::{Command, PUT_PART_PREFIX, Reply};
 use crate::error::PutError;
 use crate::keys::Row;
+use crate::lookup::Lookup;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
 use crate::path::path_of;
 use crate::publisher::Origin;
@@ -33,8 +34,6 @@ use crate::query;
 use crate::search::{PageQuery, Search};
 
 pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
-pub use browse::{BrowseRequest, BrowsedPage};
-pub use levels::LevelPage;
 
 /// How old the figures of a tenant may be on a node without a replica.
 const FIGURES_AGE_MAX: Duration = Duration::from_secs(1);
@@ -48,6 +47,7 @@ pub struct Retain {
     store: Store<Machine>,
     fences: Fences,
     recent: RecentRows<Machine>,
+    spread_figures: PartitionFigures<Machine, TenantFigures>,
     payloads: Arc<Payloads<Machine>>,
     due: Arc<DueTenants>,
     round: Arc<tokio::sync::Mutex<Round>>,
@@ -81,6 +81,7 @@ impl Retain {
             payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
             fences: Fences::new(store.clone()),
             recent: RecentRows::new(store.clone()),
+            spread_figures: PartitionFigures::new(store.clone()),
             store,
             due,
             round: Arc::new(tokio::sync::Mutex::new(Round::with_scan())),
@@ -121,7 +122,11 @@ impl Retain {
 
     /// Returns when this node's reads show everything that was committed for the tenant before the call.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<(), ReadError> {
-        self.store.until_current(tenant).await
+        match tenant.is_spread() {
+            // Each read of a partition sees that anyway.
+            true => Ok(()),
+            false => self.store.until_current(tenant).await,
+        }
     }
 
     /// Sets the message of a topic, or clears the topic if the payload is empty. Messages keep the
@@ -131,7 +136,8 @@ impl Retain {
         tenant: TenantId,
         request: &PutRequest,
     ) -> impl Future<Output = Result<PutOutcome, PutError>> + Send + use<> {
-        let reply = self.submit_one(tenant, request);
+        let partition = tenant.partition_of(request.message.topic.as_bytes());
+        let reply = self.submit_one(partition, request);
         async move {
             match reply.reply().await? {
                 Some(Reply::Put(outcome)) => Ok(outcome),
@@ -151,21 +157,37 @@ impl Retain {
         tenant: TenantId,
         requests: &[PutRequest],
     ) -> impl Future<Output = Result<Vec<PutOutcome>, PutError>> + Send + use<> {
-        let reply = match requests {
-            [request] => self.submit_one(tenant, request),
-            _ => Submitted {
-                proposal: self.submit_all(tenant, requests),
-                upload: None,
-            },
+        let partition_at = |at: usize| tenant.partition_of(requests[at].message.topic.as_bytes());
+        let submit = |(partition, positions): (TenantId, Vec<usize>)| {
+            let submitted = match positions[..] {
+                [at] => self.submit_one(partition, &requests[at]),
+                _ => Submitted {
+                    proposal: self.submit_all(
+                        partition,
+                        &Vec::from_iter(positions.iter().map(|at| &requests[*at])),
+                    ),
+                    upload: None,
+                },
+            };
+            (submitted, positions)
         };
+        let submitted: Vec<_> = by_partition(tenant, requests.len(), partition_at)
+            .map(submit)
+            .collect();
+        let mut outcomes = vec![PutOutcome::Known; requests.len()];
         async move {
-            match reply.reply().await? {
-                Some(Reply::Put(outcome)) => Ok(vec![outcome]),
-                Some(Reply::PutAll(outcomes)) => Ok(outcomes),
-                Some(Reply::Malformed | Reply::Expired { .. } | Reply::Erased(_)) | None => {
-                    Err(PutError::UnexpectedReply)
-                }
+            for (submitted, positions) in submitted {
+                let some = match submitted.reply().await? {
+                    Some(Reply::Put(outcome)) => vec![outcome],
+                    Some(Reply::PutAll(some)) if some.len() == positions.len() => some,
+                    Some(_) | None => return Err(PutError::UnexpectedReply),
+                };
+                positions
+                    .into_iter()
+                    .zip(some)
+                    .for_each(|(at, outcome)| outcomes[at] = outcome);
             }
+            Ok(outcomes)
         }
     }
 
@@ -203,16 +225,16 @@ impl Retain {
             };
             Command::Put {
                 path: &path,
-                bounds: request.bounds,
+                bounds: self.bounds_in(tenant, request.bounds),
                 body: &body,
                 origin,
             }
         };
-        let proposal = self.submit(tenant, command, std::slice::from_ref(request));
+        let proposal = self.submit(tenant, command, &[request]);
         Submitted { proposal, upload }
     }
 
-    fn submit_all(&self, tenant: TenantId, requests: &[PutRequest]) -> StampedProposal {
+    fn submit_all(&self, tenant: TenantId, requests: &[&PutRequest]) -> StampedProposal {
         let encoded = requests.iter().map(|request| {
             let body = encode_body(&request.message, request.writer, request.waited);
             (path_of(&request.message.topic), body)
@@ -222,10 +244,20 @@ impl Retain {
         let command = Command::PutAll {
             bounds: requests
                 .first()
-                .map_or_else(RetainBounds::default, |first| first.bounds),
+                .map_or_else(RetainBounds::default, |first| {
+                    self.bounds_in(tenant, first.bounds)
+                }),
             messages: messages.collect(),
         };
         self.submit(tenant, command, requests)
+    }
+
+    /// A partition may use all that the others had left free a moment ago.
+    fn bounds_in(&self, partition: TenantId, bounds: RetainBounds) -> RetainBounds {
+        match partition.is_partition() {
+            true => bounds.without(self.spread_figures.own_and_others(partition).1),
+            false => bounds,
+        }
     }
 
     /// Submits the command for these requests. If one of their messages expires, it says when it was sent.
@@ -233,7 +265,7 @@ impl Retain {
         &self,
         tenant: TenantId,
         command: Command<'_>,
-        requests: &[PutRequest],
+        requests: &[&PutRequest],
     ) -> StampedProposal {
         let expiring = requests.iter().filter(|request| {
             request.message.expiry_seconds.is_some() && !request.message.payload.is_empty()
@@ -272,7 +304,8 @@ impl Retain {
                 return Ok(page);
             };
             // Otherwise the topic got another message while this one waited for memory.
-            if let Some(payload) = self.payloads.load(tenant, payload).await? {
+            let partition = tenant.partition_of(last.message.topic.as_bytes());
+            if let Some(payload) = self.payloads.load(partition, payload).await? {
                 last.message.payload = payload;
                 return Ok(page);
             }
@@ -280,8 +313,11 @@ impl Retain {
     }
 
     async fn search(&self, tenant: TenantId, query: PageQuery) -> Result<Matches, ReadError> {
-        if self.store.is_remote() {
-            let encoded = Query::OfStore(query.encode());
+        if tenant.is_spread() {
+            return self.search_partitions(tenant, &query).await;
+        }
+        if self.store.is_remote(tenant) {
+            let encoded = Lookup::Matches(query.clone()).encode();
             let rows = self.store.extract(tenant, Freshness::Seen, encoded).await?;
             return Ok(query.run(&rows, tenant)?);
         }
@@ -303,7 +339,7 @@ impl Retain {
         topic: &TopicName,
         now_ms: u64,
     ) -> Result<Option<PrincipalId>, ReadError> {
-        let path = path_of(topic);
+        let (tenant, path) = (tenant.partition_of(topic.as_bytes()), path_of(topic));
         let key = Row::Message { path: &path }.key(tenant);
         let read = |rows: &dyn Rows| {
             let Some(value) = rows.get(&key)? else {
@@ -326,6 +362,9 @@ impl Retain {
         now_ms: u64,
         budget: &mut StepBudget,
     ) -> Result<Option<Matches>, ReadError> {
+        if tenant.is_spread() {
+            return Ok(None);
+        }
         let mut search = Search::new(tenant, filter, None, limit, now_ms);
         let step = self.store.read(tenant, |rows| search.step(rows, budget))?;
         Ok(step.break_value().filter(|page| page.unloaded.is_none()))
@@ -333,6 +372,9 @@ impl Retain {
 
     /// What the tenant has in this store, as far as this node knows. Without a replica, they are [recent](RecentRows).
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
+        if tenant.is_spread() {
+            return self.spread_figures.total(tenant);
+        }
         let row = (|| Row::Figures.key(tenant), FIGURES_AGE_MAX);
         self.recent
             .read(tenant, row, |rows| query::figures(rows, tenant))
@@ -340,10 +382,13 @@ impl Retain {
 
     /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
     pub async fn refresh_figures(&self, tenant: TenantId) {
-        self.recent.refresh(tenant, Row::Figures.key(tenant)).await;
+        match tenant.is_spread() {
+            true => self.spread_figures.refresh(tenant).await,
+            false => self.recent.refresh(tenant, Row::Figures.key(tenant)).await,
+        }
     }
 
-    /// All keys of a tenant are in one shard: shards are split between tenants.
+    /// All keys of a tenant or a partition are in one shard: shards are split between these.
     fn shard(&self, tenant: TenantId) -> Shard<Machine> {
         self.store.shard_for(tenant, &[])
     }

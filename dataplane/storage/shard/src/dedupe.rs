@@ -85,6 +85,12 @@ pub(crate) struct OutcomeRow {
     pub(crate) value: Vec<u8>,
 }
 
+/// The name under which a node sends the batches of spread tenants. A group knows one proposer for each name, and the
+/// node's replica may have one too. Applied twice, it gives the node again.
+pub(crate) const fn second_sender(node: NodeId) -> NodeId {
+    NodeId(!node.0)
+}
+
 /// The command with which a group forgets a node that has left the cluster. Its scope is the group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ForgetNode(pub(crate) NodeId);

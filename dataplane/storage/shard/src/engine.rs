@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,7 +19,7 @@ use crate::figures::{Figures, StoreFigures};
 use crate::folder::Folder;
 use crate::layout::Layout;
 use crate::level::KnownLevel;
-use crate::link::NodeLink;
+use crate::link::{Loopback, NodeLink};
 use crate::local::{LocalStore, LocalStoreError};
 use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
@@ -28,7 +28,7 @@ use crate::open_engine::{OpenEngine, keep_measuring};
 use crate::options::EngineOptions;
 use crate::placement::{hand_over_all, keep_placed};
 use crate::range::{ShardId, StoreKind};
-use crate::remote::RemoteStore;
+use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::ReplicaSetup;
 use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
@@ -91,6 +91,7 @@ impl Engine {
             transfers: AtomicU64::new(0),
             send_permits: Arc::new(Semaphore::new(TRANSFERS_MAX)),
             receive_permits: Arc::new(Semaphore::new(TRANSFERS_MAX)),
+            loopback: OnceLock::new(),
         });
         let setup = ReplicaSetup {
             options,
@@ -103,6 +104,7 @@ impl Engine {
             // Batches of an older format have generation 0.
             generations: Arc::new(AtomicU64::new(1)),
             is_placed: Arc::default(),
+            spread: Arc::default(),
         };
         let engine = OpenEngine {
             setup,
@@ -114,7 +116,12 @@ impl Engine {
             stores: Mutex::default(),
         };
         match engine.claim() {
-            Ok(()) => Ok(Self(Arc::new(engine))),
+            Ok(()) => {
+                let engine = Self(Arc::new(engine));
+                let loopback = &engine.0.setup.link.loopback;
+                loopback.get_or_init(|| Box::new(engine.downgrade()));
+                Ok(engine)
+            }
             Err(error) => {
                 engine.abandon_log();
                 Err(error)
@@ -205,7 +212,10 @@ impl Engine {
         if !recorded(&self.0.setup, kind)?.is_empty() {
             return Err(OpenError::HasRanges { kind });
         }
-        let remote = RemoteStore::open(self.0.setup.clone(), kind, layout, watcher);
+        let remote = RemoteStore::open(self.0.setup.clone(), kind, RemoteUse::All(layout));
+        if let Some(watcher) = watcher {
+            remote.watch_with(watcher);
+        }
         Ok(self.open_recorded(kind, make, Some(remote)).await?.1)
     }
 
@@ -224,7 +234,12 @@ impl Engine {
         let machines = Machines::new();
         let make = machines.maker(make);
         let open = OpenStore::open(self.0.setup.clone(), kind, records, make, remote).await?;
-        let store = Store::new(Arc::clone(&self.0), Arc::clone(open.replicas()), machines);
+        let store = Store::new(
+            kind,
+            Arc::clone(&self.0),
+            Arc::clone(open.replicas()),
+            machines,
+        );
         let is_shut_down = {
             let mut stores = self.0.stores.lock();
             stores.open.push(Arc::clone(&open));
@@ -242,6 +257,7 @@ impl Engine {
     /// by [`Shard`](crate::Shard) at the same time.
     pub fn keep_placed(&self, layout: watch::Receiver<Arc<Layout>>) {
         self.0.setup.is_placed.store(true, Ordering::Relaxed);
+        self.0.setup.spread.set_layouts(layout.clone());
         tokio::spawn(keep_placed(Arc::downgrade(&self.0), layout));
     }
 
@@ -419,5 +435,17 @@ impl WeakEngine {
     /// The engine, if it still exists.
     pub fn upgrade(&self) -> Option<Engine> {
         self.0.upgrade().map(Engine)
+    }
+}
+
+impl Loopback for WeakEngine {
+    fn call(&self, request: Bytes) -> BoxFuture<'static, Bytes> {
+        let engine = self.upgrade();
+        Box::pin(async move {
+            match engine {
+                Some(engine) => engine.handle_request(engine.node(), request).await,
+                None => refuse(Refusal::Unavailable),
+            }
+        })
     }
 }

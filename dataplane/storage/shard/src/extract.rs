@@ -24,12 +24,50 @@ pub enum Query {
     Keys(Vec<Bytes>),
     /// Those that [`StateMachine::query`](crate::StateMachine::query) reads for these bytes.
     OfStore(Bytes),
+    /// The first rows of the keys `from..until`: as many as stay within both bounds but at least one, and one more.
+    First {
+        /// The first key.
+        from: Bytes,
+        /// The key after the last one.
+        until: Bytes,
+        /// Bounds the rows.
+        rows_max: usize,
+        /// Bounds the bytes of their keys and values.
+        bytes_max: usize,
+    },
 }
 
 impl Query {
     /// The row with this key.
     pub fn key(key: Vec<u8>) -> Self {
         Self::Keys(vec![key.into()])
+    }
+
+    /// Reads the rows that it names. `of_store` does so for the bytes of [`Self::OfStore`].
+    pub(crate) fn read(
+        &self,
+        rows: &dyn Rows,
+        of_store: impl FnOnce(&[u8]) -> Result<(), RowError>,
+    ) -> Result<(), RowError> {
+        match self {
+            Self::Keys(keys) => keys.iter().try_for_each(|key| rows.get(key).map(drop)),
+            Self::OfStore(query) => of_store(query),
+            Self::First {
+                from,
+                until,
+                rows_max,
+                bytes_max,
+            } => {
+                let (mut count, mut bytes) = (0, 0);
+                rows.scan(from, until, &mut |key, value| {
+                    (count, bytes) = (count + 1, bytes + key.len() + value.len());
+                    match count > 1 && (count > *rows_max || bytes > *bytes_max) {
+                        true => ControlFlow::Break(()),
+                        false => ControlFlow::Continue(()),
+                    }
+                })
+            }
+        }
     }
 }
 

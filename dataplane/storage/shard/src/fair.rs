@@ -27,6 +27,7 @@ pub(crate) struct FairQueue<T> {
 
 #[derive(Debug)]
 struct Item<T> {
+    scope: Scope,
     bytes: usize,
     /// The same without its attachment.
     held_bytes: usize,
@@ -67,8 +68,8 @@ impl<T> FairQueue<T> {
         value: T,
     ) {
         let bytes = held_bytes + attached;
-        let flow = self.flows.entry(scope).or_insert_with(|| {
-            self.ring.push_back(scope);
+        let flow = self.flows.entry(scope.turn_taker()).or_insert_with(|| {
+            self.ring.push_back(scope.turn_taker());
             Flow {
                 waiting: VecDeque::new(),
                 held_bytes: 0,
@@ -77,6 +78,7 @@ impl<T> FairQueue<T> {
             }
         });
         flow.waiting.push_back(Item {
+            scope,
             bytes,
             held_bytes,
             value,
@@ -94,7 +96,10 @@ impl<T> FairQueue<T> {
     /// Whether `scope` may queue an item that costs `bytes`. No scope gets more than would be left of `bytes_max`, so
     /// one alone gets half. An empty queue takes any item.
     pub(crate) fn has_room(&self, scope: Scope, bytes: usize, bytes_max: usize) -> bool {
-        let own = self.flows.get(&scope).map_or(0, |flow| flow.held_bytes);
+        let own = self
+            .flows
+            .get(&scope.turn_taker())
+            .map_or(0, |flow| flow.held_bytes);
         self.is_empty() || self.held_bytes + own + bytes <= bytes_max
     }
 
@@ -102,15 +107,15 @@ impl<T> FairQueue<T> {
         self.ring.is_empty()
     }
 
-    /// Whether an item of this scope is queued.
+    /// Whether an item of this scope is queued, or one of another partition of its tenant.
     pub(crate) fn has(&self, scope: Scope) -> bool {
-        self.flows.contains_key(&scope)
+        self.flows.contains_key(&scope.turn_taker())
     }
 
     /// All queued items, in no particular order of the scopes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Scope, &T)> {
-        let flows = self.flows.iter();
-        flows.flat_map(|(scope, flow)| flow.waiting.iter().map(|item| (*scope, &item.value)))
+        let items = self.flows.values().flat_map(|flow| &flow.waiting);
+        items.map(|item| (item.scope, &item.value))
     }
 
     /// Takes the items of the next batch: at most `count_max` items and `bytes_max` bytes, but at
@@ -127,7 +132,7 @@ impl<T> FairQueue<T> {
                 continue;
             };
             let before = flow.held_bytes;
-            let turn = flow.serve(scope, &mut batch);
+            let turn = flow.serve(&mut batch);
             self.held_bytes -= before - flow.held_bytes;
             match turn {
                 TurnEnd::Empty => {
@@ -181,7 +186,7 @@ enum TurnEnd {
 }
 
 impl<T> Flow<T> {
-    fn serve(&mut self, scope: Scope, batch: &mut Batch<T>) -> TurnEnd {
+    fn serve(&mut self, batch: &mut Batch<T>) -> TurnEnd {
         if !self.mid_turn {
             self.deficit += QUANTUM_BYTES;
         }
@@ -200,9 +205,11 @@ impl<T> Flow<T> {
             self.deficit -= bytes;
             self.held_bytes -= held_bytes;
             batch.bytes += bytes;
-            batch
-                .items
-                .extend(self.waiting.pop_front().map(|item| (scope, item.value)));
+            batch.items.extend(
+                self.waiting
+                    .pop_front()
+                    .map(|item| (item.scope, item.value)),
+            );
         }
         TurnEnd::Empty
     }

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use tessera_tenancy::TenantId;
 
 use crate::error::{ReadError, RowError};
+use crate::extract::{Extract, Query};
 use crate::machine::Rows;
+use crate::remote::RemoteView;
 use crate::state::View;
 use crate::walks::{StepBudget, Walks};
 
@@ -17,25 +19,33 @@ use crate::walks::{StepBudget, Walks};
 /// waiting for anything slow, then drop it.
 pub struct Frozen {
     pub(crate) tenant: TenantId,
-    pub(crate) view: Arc<View>,
-    pub(crate) walks: Walks,
+    pub(crate) source: Source,
+}
+
+/// Where frozen rows are.
+pub(crate) enum Source {
+    Replica(Arc<View>, Walks),
+    Remote(RemoteView),
 }
 
 impl Frozen {
-    /// As [`Store::walk`](crate::Store::walk), but every step sees the same rows.
-    pub async fn walk<T: Send + 'static>(
-        &self,
-        mut step: impl FnMut(&dyn Rows, &mut StepBudget) -> Result<ControlFlow<T>, RowError>
-        + Send
-        + 'static,
-    ) -> Result<T, ReadError> {
-        let view = Arc::clone(&self.view);
-        let walk = move |budget: &mut StepBudget| match step(view.as_ref(), budget) {
-            Ok(stepped) => stepped.map_break(Ok),
-            Err(error) => ControlFlow::Break(Err(error)),
+    /// Whose rows they are.
+    pub const fn tenant(&self) -> TenantId {
+        self.tenant
+    }
+
+    /// Copies some of the rows, in turns with other tenants. Not for a [`Query::OfStore`].
+    pub async fn extract(&self, query: Query) -> Result<Extract, ReadError> {
+        let (view, walks) = match &self.source {
+            Source::Replica(view, walks) => (Arc::clone(view), walks),
+            Source::Remote(view) => return view.extract(query).await,
         };
-        let walked = self.walks.run(self.tenant, walk).await;
-        Ok(walked.ok_or(ReadError::Closed)??)
+        let tenant = self.tenant;
+        let step = move |_: &mut StepBudget| {
+            let read = |rows: &dyn Rows| query.read(rows, |_| Err(RowError::undecodable("query")));
+            ControlFlow::Break(Extract::record(view.as_ref(), tenant, read))
+        };
+        Ok(walks.run(tenant, step).await.ok_or(ReadError::Closed)??)
     }
 }
 

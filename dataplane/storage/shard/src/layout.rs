@@ -223,6 +223,13 @@ impl Layout {
         self.placement(node).is_some_and(serves_all_it_can) || self.servers(slot).contains(&node)
     }
 
+    /// Whether a node takes the connections of spread tenants, once it has their routes.
+    pub fn serves_spread_tenants(&self, node: NodeId) -> bool {
+        self.placement(node).is_some_and(|own| {
+            own.state != PlacementState::Removed && own.roles.contains(&Role::Devices)
+        })
+    }
+
     /// The nodes that should serve the devices of a slot, besides the ephemeral ones.
     pub fn wanted_servers(&self, slot: Slot) -> &[NodeId] {
         match self.replication {

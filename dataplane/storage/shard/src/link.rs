@@ -1,9 +1,12 @@
 //! How a node sends requests to other nodes.
 
-use std::sync::Arc;
+use std::fmt;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, NodeId};
 use tokio::sync::Semaphore;
@@ -30,6 +33,13 @@ pub(crate) struct NodeLink {
     pub(crate) send_permits: Arc<Semaphore>,
     /// Bounds those that it receives.
     pub(crate) receive_permits: Arc<Semaphore>,
+    /// Handles the requests that this node sends to itself.
+    pub(crate) loopback: OnceLock<Box<dyn Loopback>>,
+}
+
+/// The engine of this node, as the receiver of a request.
+pub(crate) trait Loopback: fmt::Debug + Send + Sync {
+    fn call(&self, request: Bytes) -> BoxFuture<'static, Bytes>;
 }
 
 /// Why a request to another node failed.
@@ -55,7 +65,13 @@ impl NodeLink {
         let lane = request.lane();
         let request = request.encode(envelope);
         let request = request.ok_or(CallError::Refused(Refusal::Malformed))?;
-        let answered = tokio::time::timeout(within, transport.call(to, lane, request)).await;
+        let called = async {
+            match self.loopback.get().filter(|_| to == self.node) {
+                Some(loopback) => Ok(loopback.call(request).await),
+                None => transport.call(to, lane, request).await,
+            }
+        };
+        let answered = tokio::time::timeout(within, called).await;
         let answer = answered.map_err(|_elapsed| TransportError::Timeout { to })??;
         read_answer(&answer).map_err(CallError::Refused)
     }

@@ -22,6 +22,16 @@ pub enum Scope {
     Group,
 }
 
+impl Scope {
+    /// Whose turns its commands use. All partitions of a tenant share theirs.
+    pub(crate) fn turn_taker(self) -> Self {
+        match self {
+            Self::Tenant(tenant) => Self::Tenant(tenant.whole()),
+            Self::Group => self,
+        }
+    }
+}
+
 /// Where and when a command is applied. Equal on all replicas.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ApplyContext {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 
 /// Bytes of the notices that one replica keeps.
@@ -28,17 +28,31 @@ pub trait Watcher: Send + Sync + 'static {
     fn note_lost(&self, start: &[u8], end: Option<&[u8]>);
 }
 
+/// For whom a replica keeps notices.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Audience {
+    /// These nodes need only the notices of partitions.
+    pub(crate) permanent: Arc<BTreeSet<NodeId>>,
+    /// There are other nodes, which need those of all tenants.
+    pub(crate) has_others: bool,
+}
+
 /// The notices of one commit.
 #[derive(Debug)]
 pub struct NewNotices {
-    with_replicas: Arc<BTreeSet<NodeId>>,
+    audience: Audience,
     notices: Vec<(Option<NodeId>, Bytes)>,
 }
 
 impl NewNotices {
-    /// Whether a node may want notices. Nodes with replicas do not.
-    pub fn is_watcher(&self, node: NodeId) -> bool {
-        !self.with_replicas.contains(&node)
+    /// Whether any node may want the notices of a tenant or a partition.
+    pub fn is_watched(&self, tenant: TenantId) -> bool {
+        self.audience.has_others || tenant.is_partition()
+    }
+
+    /// Whether this node may want them.
+    pub fn is_watcher(&self, node: NodeId, tenant: TenantId) -> bool {
+        tenant.is_partition() || !self.audience.permanent.contains(&node)
     }
 
     /// Leaves a notice for one node.
@@ -61,8 +75,8 @@ pub(crate) struct Notices {
 
 #[derive(Debug)]
 struct Kept {
-    /// The nodes that need no notices. `None`: nobody needs any.
-    with_replicas: Option<Arc<BTreeSet<NodeId>>>,
+    /// `None`: nobody needs any.
+    audience: Option<Audience>,
     /// Readers see the log up to this index.
     visible: u64,
     /// All notices after this index are kept.
@@ -90,7 +104,7 @@ impl Notices {
     /// For a replica whose readers see the log up to this index.
     pub(crate) fn new(visible: u64) -> Self {
         let kept = Kept {
-            with_replicas: None,
+            audience: None,
             visible,
             complete_after: visible,
             notices: VecDeque::new(),
@@ -102,15 +116,15 @@ impl Notices {
         }
     }
 
-    /// Keeps notices for all nodes but these. `None`: for no node.
-    pub(crate) fn keep_for_all_but(&self, with_replicas: Option<Arc<BTreeSet<NodeId>>>) {
-        self.kept.lock().with_replicas = with_replicas;
+    /// Keeps notices for these nodes. `None`: for no node.
+    pub(crate) fn keep_for(&self, audience: Option<Audience>) {
+        self.kept.lock().set_audience(audience);
     }
 
     /// Begins the notices of a commit. `None`: nobody needs them.
     pub(crate) fn begin(&self) -> Option<NewNotices> {
         Some(NewNotices {
-            with_replicas: self.kept.lock().with_replicas.clone()?,
+            audience: self.kept.lock().audience.clone()?,
             notices: Vec::new(),
         })
     }
@@ -119,7 +133,8 @@ impl Notices {
     pub(crate) fn publish(&self, index: u64, new: Option<NewNotices>) {
         let mut kept = self.kept.lock();
         kept.visible = index;
-        match new {
+        let has_others = kept.audience.as_ref().is_some_and(|all| all.has_others);
+        match new.filter(|new| new.audience.has_others || !has_others) {
             Some(new) => kept.add(new),
             None => (kept.complete_after, kept.notices, kept.bytes) = (index, VecDeque::new(), 0),
         }
@@ -146,7 +161,14 @@ impl Notices {
     /// The notices for a node after an index. `None` as `after`: it has had none. From now on, notices are kept.
     pub(crate) fn page(&self, node: NodeId, after: Option<u64>) -> NoticePage {
         let mut kept = self.kept.lock();
-        kept.with_replicas.get_or_insert_default();
+        let known = kept.audience.as_ref();
+        if known.is_none_or(|known| !known.has_others && !known.permanent.contains(&node)) {
+            let permanent = known.map(|known| Arc::clone(&known.permanent));
+            kept.set_audience(Some(Audience {
+                permanent: permanent.unwrap_or_default(),
+                has_others: true,
+            }));
+        }
         let index = kept.visible.max(after.unwrap_or(0));
         let notices = after.filter(|after| *after >= kept.complete_after);
         let notices = notices.map(|after| {
@@ -160,6 +182,15 @@ impl Notices {
 }
 
 impl Kept {
+    fn set_audience(&mut self, audience: Option<Audience>) {
+        let has_others = |audience: &Option<Audience>| audience.as_ref().map(|all| all.has_others);
+        if has_others(&self.audience) == Some(false) && has_others(&audience) == Some(true) {
+            // Only the notices of partitions were kept so far.
+            self.complete_after = self.visible;
+        }
+        self.audience = audience;
+    }
+
     fn add(&mut self, new: NewNotices) {
         let index = self.visible;
         for (to, notice) in new.notices {
@@ -170,7 +201,7 @@ impl Kept {
             && let Some(oldest) = self.notices.pop_front()
         {
             self.bytes -= oldest.notice.len() + NOTICE_OVERHEAD;
-            self.complete_after = oldest.index;
+            self.complete_after = self.complete_after.max(oldest.index);
         }
     }
 }

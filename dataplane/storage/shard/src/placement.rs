@@ -17,7 +17,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, SPREAD_IDS_START};
 
 pub(crate) use self::keep::keep_placed;
 pub(crate) use self::leave::hand_over_all;
@@ -34,6 +34,8 @@ const LEADS_MORE_MIN: usize = 2;
 pub(crate) enum Step {
     /// A new range begins with this slot.
     Split(Slot),
+    /// A new range of dist begins with the spread tenants.
+    SplitOffSpread,
     AddLearner(NodeId),
     /// Makes these nodes the voters, in one change. The former voters become learners.
     SetVoters(BTreeSet<NodeId>),
@@ -54,6 +56,13 @@ pub(crate) fn next_step(shard: &ShardStatus, all: &[ShardStatus], layout: &Layou
         .or_else(|| range.change_of_voters(leader))
         .or_else(|| range.unused_learner(leader))
         .or_else(|| range.better_leader(leader))
+}
+
+/// Every node needs the routes of spread tenants. They get a range of their own, so that other tenants do not pay for that.
+fn spread_split(shard: &ShardStatus) -> Option<Step> {
+    let first = &SPREAD_IDS_START[..];
+    let is_inside = shard.start < first && shard.end.as_ref().is_none_or(|end| *end > first);
+    (shard.is_leader && shard.kind == StoreKind::Dist && is_inside).then_some(Step::SplitOffSpread)
 }
 
 impl Layout {
@@ -143,6 +152,11 @@ impl<'a> Range<'a> {
         let keeps_store = !placement.is_ephemeral || self.shard.kind == StoreKind::Dist;
         (keeps_store && self.layout.should_have(placement, self.first_slot))
             || self.wanted_voters.contains(&placement.node)
+            || (self.has_routes_of_spread_tenants() && placement.state == PlacementState::Active)
+    }
+
+    fn has_routes_of_spread_tenants(&self) -> bool {
+        self.shard.kind == StoreKind::Dist && self.shard.start >= SPREAD_IDS_START[..]
     }
 
     fn better_leader(&self, leader: NodeId) -> Option<Step> {

@@ -23,6 +23,11 @@ impl StoreKind {
     /// The number of stores.
     pub(crate) const COUNT: usize = Self::ALL.len();
 
+    /// Whether spread tenants have their rows of this store in partitions.
+    pub const fn has_partitions(self) -> bool {
+        !matches!(self, Self::Dist)
+    }
+
     /// The byte that stands for the store in keys and ids.
     pub(crate) const fn code(self) -> u8 {
         match self {

@@ -1,4 +1,6 @@
-//! A store on a node that has no replica of it. The node proposes, queries and watches instead.
+//! A store as a node uses it without replicas: it proposes, queries and watches instead. An ephemeral node does so for all
+//! tenants. Every node does so for spread tenants, even where it has a replica, so that no command or read depends on where
+//! replicas are at the moment.
 //!
 //! - `map` knows which ranges there are and who leads them. Each has a proposer of the same kind as that of a replica, so
 //!   commands are applied once and in order, also when a range is split or gets another leader.
@@ -6,6 +8,7 @@
 //!   So the node reads its own writes and never goes back in time, as with a replica.
 //! - `watch` keeps one call open for each range, with which the leader sends its notices.
 
+mod frozen;
 mod map;
 mod query;
 mod watch;
@@ -13,13 +16,14 @@ mod watch;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use parking_lot::{Mutex, RwLock};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
+use crate::dedupe::second_sender;
 use crate::error::ProposeError;
 use crate::notices::Watcher;
 use crate::proposer::{Proposer, ProposerContext};
@@ -28,15 +32,25 @@ use crate::remote_range::{RemoteRange, StoreLink};
 use crate::replica::ReplicaSetup;
 use crate::rerouting::Rerouting;
 use crate::space::DiskState;
+use crate::spread::Layouts;
 
-pub(crate) use map::Layouts;
+pub(crate) use frozen::RemoteView;
+
+/// For which tenants a node uses a store without replicas.
+#[derive(Debug)]
+pub(crate) enum RemoteUse {
+    All(Layouts),
+    SpreadTenants,
+}
 
 /// All ranges of one store.
 pub(crate) struct RemoteStore {
     setup: ReplicaSetup,
     link: StoreLink,
     pub(crate) rerouting: Arc<Rerouting>,
-    watcher: Option<Arc<dyn Watcher>>,
+    watcher: OnceLock<Arc<dyn Watcher>>,
+    /// The name under which groups remember the batches of these proposers.
+    sender: NodeId,
     /// In the order of their first keys. Ranges never end, so none is removed.
     ranges: RwLock<Vec<UsedRange>>,
     /// Increased when the keys of a range have changed, before `ranges` is unlocked.
@@ -65,31 +79,55 @@ impl fmt::Debug for RemoteStore {
 }
 
 impl RemoteStore {
-    /// Begins to ask the nodes of the layout for their ranges.
-    pub(crate) fn open(
-        setup: ReplicaSetup,
-        kind: StoreKind,
-        layouts: Layouts,
-        watcher: Option<Arc<dyn Watcher>>,
-    ) -> Arc<Self> {
+    /// Begins to ask the nodes of the layout for their ranges, as soon as these are needed.
+    pub(crate) fn open(setup: ReplicaSetup, kind: StoreKind, used_for: RemoteUse) -> Arc<Self> {
         let link = StoreLink {
             node_link: Arc::clone(&setup.link),
             kind,
             map_outdated: Arc::default(),
         };
+        let spread = Arc::clone(&setup.spread);
         let store = Arc::new(Self {
+            sender: match used_for {
+                RemoteUse::All(_) => setup.options.node,
+                RemoteUse::SpreadTenants => second_sender(setup.options.node),
+            },
             setup,
             link: link.clone(),
             rerouting: Arc::default(),
-            watcher,
+            watcher: OnceLock::new(),
             ranges: RwLock::default(),
             version: AtomicU64::new(0),
             disk: tokio::sync::watch::Sender::default(),
             query_permits: Mutex::default(),
             tasks: Mutex::new(Some(JoinSet::new())),
         });
-        store.spawn(map::keep_current(Arc::downgrade(&store), link, layouts));
+        let weak = Arc::downgrade(&store);
+        store.spawn(async move {
+            let layouts = match used_for {
+                RemoteUse::All(layouts) => Some(layouts),
+                RemoteUse::SpreadTenants => spread.until_needed().await,
+            };
+            if let Some(layouts) = layouts {
+                map::keep_current(weak, link, layouts).await;
+            }
+        });
         store
+    }
+
+    /// Gives the notices of all ranges to the watcher. The first call counts.
+    pub(crate) fn watch_with(&self, watcher: Arc<dyn Watcher>) {
+        // While this is held, no range is added.
+        let ranges = self.ranges.read();
+        if self.watcher.set(watcher).is_ok() {
+            ranges.iter().for_each(|used| self.start_watch(&used.range));
+        }
+    }
+
+    fn start_watch(&self, range: &Arc<RemoteRange>) {
+        if let Some(watcher) = self.watcher.get() {
+            self.spawn(watch::watch(Arc::clone(range), Arc::clone(watcher)));
+        }
     }
 
     pub(crate) fn proposers(&self) -> Vec<Arc<Proposer>> {
@@ -115,12 +153,13 @@ impl RemoteStore {
     fn start_range(&self, shard: ShardId) -> UsedRange {
         let range = Arc::new(RemoteRange::new(self.link.clone(), shard));
         let rerouting = Arc::clone(&self.rerouting);
-        let setup = self.setup.next_proposer(self.link.kind, rerouting);
+        let mut setup = self.setup.next_proposer(self.link.kind, rerouting);
+        setup.id.node = self.sender;
         let proposer = Arc::new(Proposer::of_remote(setup, Arc::clone(&range)));
-        self.spawn(Arc::clone(&proposer).run(ProposerContext::new(&self.setup.options)));
-        if let Some(watcher) = &self.watcher {
-            self.spawn(watch::watch(Arc::clone(&range), Arc::clone(watcher)));
-        }
+        self.spawn(
+            Arc::clone(&proposer).run(ProposerContext::without_replica(&self.setup.options)),
+        );
+        self.start_watch(&range);
         UsedRange { range, proposer }
     }
 

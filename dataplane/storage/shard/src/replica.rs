@@ -32,6 +32,7 @@ use crate::rerouting::Rerouting;
 use crate::runtime::with_random;
 use crate::snapshot::Receiver;
 use crate::space::SharedDiskGauge;
+use crate::spread::SpreadTenants;
 use crate::state::{Extent, StateHandle, Stripe, View};
 use crate::wire::{ForwardOutcome, Request};
 use crate::workers::Workers;
@@ -52,6 +53,7 @@ pub(crate) struct ReplicaSetup {
     pub(crate) generations: Arc<AtomicU64>,
     /// The engine changes the members of groups by itself.
     pub(crate) is_placed: Arc<AtomicBool>,
+    pub(crate) spread: Arc<SpreadTenants>,
 }
 
 impl ReplicaSetup {

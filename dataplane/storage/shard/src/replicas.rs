@@ -16,13 +16,15 @@ use tokio::task::JoinHandle;
 
 use crate::error::{OpenError, ProposeError, RowError};
 use crate::fence::Fence;
+use crate::frozen_views::FrozenViews;
 use crate::log::{self, NodeLog};
 use crate::machine::StateMachine;
 use crate::measure::MeasuredFile;
+use crate::options::EngineOptions;
 use crate::proposer::{Proposer, ProposerContext};
 use crate::raft_types::LogId;
 use crate::range::{RangeRecord, ShardId, StoreKind};
-use crate::remote::RemoteStore;
+use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::{Replica, ReplicaSetup};
 use crate::rerouting::Rerouting;
 use crate::space::SharedDiskGauge;
@@ -47,6 +49,7 @@ pub(crate) struct OpenStore {
     tasks: Mutex<Tasks>,
     /// Notified after each checkpoint.
     checkpointed: Arc<Notify>,
+    pub(crate) frozen: FrozenViews,
 }
 
 /// Replicas by shard. `version` is increased when a replica or its range has changed.
@@ -60,6 +63,8 @@ pub(crate) struct Replicas {
     fence: Fence,
     /// Set if this node uses the store without replicas. Then it never gets any.
     remote: Option<Arc<RemoteStore>>,
+    /// The same store without replicas, through which a node that has some uses it for spread tenants.
+    for_spread: Option<Arc<Self>>,
 }
 
 #[derive(Debug, Default)]
@@ -86,7 +91,26 @@ impl Replicas {
             rerouting: rerouting.unwrap_or_default(),
             fence,
             remote,
+            for_spread: None,
         }
+    }
+
+    /// Dist has no partitions, and a node that is alone has all of them.
+    fn open(setup: &ReplicaSetup, kind: StoreKind, remote: Option<Arc<RemoteStore>>) -> Self {
+        let needs_other_nodes = kind.has_partitions() && setup.options.transport.is_some();
+        let for_spread = (needs_other_nodes && remote.is_none()).then(|| {
+            let remote = RemoteStore::open(setup.clone(), kind, RemoteUse::SpreadTenants);
+            Arc::new(Self::new(setup.fence.clone(), Some(remote)))
+        });
+        Self {
+            for_spread,
+            ..Self::new(setup.fence.clone(), remote)
+        }
+    }
+
+    /// What the node uses for spread tenants.
+    pub(crate) fn for_spread(&self) -> &Self {
+        self.for_spread.as_deref().unwrap_or(self)
     }
 
     pub(crate) const fn remote(&self) -> Option<&Arc<RemoteStore>> {
@@ -162,7 +186,8 @@ impl OpenStore {
         let store = Arc::new(Self {
             kind,
             make,
-            replicas: Arc::new(Replicas::new(setup.fence.clone(), remote)),
+            replicas: Arc::new(Replicas::open(&setup, kind, remote)),
+            frozen: FrozenViews::default(),
             setup,
             creating: tokio::sync::Mutex::default(),
             stripes: Mutex::default(),
@@ -181,6 +206,10 @@ impl OpenStore {
 
     pub(crate) const fn kind(&self) -> StoreKind {
         self.kind
+    }
+
+    pub(crate) const fn options(&self) -> &EngineOptions {
+        &self.setup.options
     }
 
     pub(crate) const fn gauge(&self) -> &SharedDiskGauge {
@@ -428,9 +457,10 @@ impl OpenStore {
     pub(crate) async fn shutdown(&self) {
         // No replica may be created during and after the shutdown.
         let _creating = self.creating.lock().await;
-        if let Some(remote) = &self.replicas.remote {
+        if let Some(remote) = self.replicas.for_spread().remote() {
             remote.close();
         }
+        self.frozen.clear();
         let replicas = self.replicas.all();
         for replica in &replicas {
             replica.proposer.close();
@@ -445,6 +475,10 @@ impl OpenStore {
         }
         background.iter().for_each(JoinHandle::abort);
         self.replicas.rerouting().end(&ProposeError::Closed);
+        self.replicas
+            .for_spread()
+            .rerouting()
+            .end(&ProposeError::Closed);
         for replica in &replicas {
             replica.stop().await;
         }

@@ -129,6 +129,8 @@ impl Walks {
         tenant: TenantId,
         step: impl FnMut(&mut StepBudget) -> ControlFlow<T> + Send + 'static,
     ) -> Option<T> {
+        // All partitions of a tenant share its turns.
+        let tenant = tenant.whole();
         let _permit = self.permit(tenant).await?;
         let (answer, answered) = oneshot::channel();
         let mut state = Some((answer, step));

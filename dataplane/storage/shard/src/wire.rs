@@ -16,7 +16,9 @@ mod golden;
 mod remote;
 mod request;
 
-pub(crate) use remote::{Extracted, Proposed, RangeReport, RangeReports, RemoteRequest, Watched};
+pub(crate) use remote::{
+    Extracted, FrozenView, Proposed, RangeReport, RangeReports, RemoteRequest, Watched,
+};
 pub(crate) use request::{
     Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,
     refuse,

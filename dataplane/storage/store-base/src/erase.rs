@@ -1,6 +1,6 @@
 //! Finds the tenants that have rows, and removes all rows of one in bounded steps.
 
-use std::ops::ControlFlow;
+use std::ops::{Add, ControlFlow};
 
 use tessera_shard::{RowError, Rows, RowsMut};
 use tessera_tenancy::TenantId;
@@ -19,6 +19,17 @@ pub struct Erased {
     pub rows: u64,
     /// Whether there are more.
     pub more: bool,
+}
+
+impl Add for Erased {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        Self {
+            rows: self.rows + other.rows,
+            more: self.more || other.more,
+        }
+    }
 }
 
 /// The keys of a tenant, from this kind of rows on: `from` and `until` of a scan.

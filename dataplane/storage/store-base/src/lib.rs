@@ -22,6 +22,7 @@ mod erase;
 mod memory_rows;
 mod names;
 mod pages;
+mod partitions;
 mod recent;
 mod round;
 mod transit;
@@ -38,6 +39,7 @@ pub use erase::{
 pub use memory_rows::MemoryRows;
 pub use names::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
 pub use pages::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
+pub use partitions::{Figures, PartitionFigures, by_partition, frozen_figures};
 pub use recent::RecentRows;
 pub use round::{ExpiryRound, NOT_LEADER_PAUSE_MS};
 pub use transit::transit_ms;

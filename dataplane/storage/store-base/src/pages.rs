@@ -7,7 +7,7 @@
 
 use std::ops::ControlFlow;
 
-use tessera_shard::{Frozen, KEY_BYTES_MAX, ReadError, RowError, Rows, StepBudget};
+use tessera_shard::{Frozen, KEY_BYTES_MAX, Query, ReadError, RowError, Rows};
 
 use crate::encoding::{Reader, Writer};
 
@@ -52,17 +52,19 @@ impl Pages {
 
     /// The next page, which may be empty; `None` after the last one. It is read in turns with other tenants.
     pub async fn next_page(&mut self) -> Result<Option<Vec<u8>>, ReadError> {
-        let Some(from) = self.from.clone() else {
+        let Some(from) = &self.from else {
             return Ok(None);
         };
-        let (mut page, until, to_backup) = (NewPage::at(from), self.until.clone(), self.to_backup);
-        let step = move |rows: &dyn Rows, budget: &mut StepBudget| {
-            let filled = page.fill(rows, &until, to_backup, budget)?;
-            Ok(filled.map_break(|next| (std::mem::take(&mut page.bytes), next)))
+        let query = Query::First {
+            from: from.clone().into(),
+            until: self.until.clone().into(),
+            rows_max: PAGE_ROWS_MAX,
+            bytes_max: PAGE_BYTES_MAX,
         };
-        let (bytes, next) = self.frozen.walk(step).await?;
-        self.from = next;
-        Ok(Some(bytes))
+        let rows = self.frozen.extract(query).await?;
+        let page = NewPage::read(&rows, (from, &self.until), self.to_backup)?;
+        self.from = page.next_key;
+        Ok(Some(page.bytes))
     }
 }
 
@@ -88,55 +90,40 @@ pub fn row_in_page((key, value): &OwnedRow) -> Vec<u8> {
 }
 
 /// A page that is being filled.
+#[derive(Default)]
 struct NewPage {
     bytes: Vec<u8>,
-    /// Rows that were read for it, with those that were left out.
+    /// The rows that were read for it, with those that were left out.
     rows: usize,
-    next_key: Vec<u8>,
+    /// The bytes of their keys and values.
+    read_bytes: usize,
+    /// Where the next page begins.
+    next_key: Option<Vec<u8>>,
 }
 
 impl NewPage {
-    const fn at(next_key: Vec<u8>) -> Self {
-        Self {
-            bytes: Vec::new(),
-            rows: 0,
-            next_key,
-        }
-    }
-
-    /// One step. `Break`: the page is finished, and the next one begins at this key.
-    fn fill(
-        &mut self,
+    /// The page with the first rows of a span.
+    fn read(
         rows: &dyn Rows,
-        until: &[u8],
+        (from, until): (&[u8], &[u8]),
         to_backup: ToBackup,
-        budget: &mut StepBudget,
-    ) -> Result<ControlFlow<Option<Vec<u8>>>, RowError> {
-        let mut outcome = Ok(ControlFlow::Break(None));
-        rows.scan(&self.next_key.clone(), until, &mut |key, value| {
-            if !self.has_room(key.len() + value.len()) {
-                outcome = Ok(ControlFlow::Break(Some(key.to_vec())));
-            } else if !budget.take_row() {
-                self.next_key = key.to_vec();
-                outcome = Ok(ControlFlow::Continue(()));
-            } else if let Err(error) = self.add(to_backup(key, value)) {
-                outcome = Err(error);
-            } else {
-                return ControlFlow::Continue(());
+    ) -> Result<Self, RowError> {
+        let (mut page, mut outcome) = (Self::default(), Ok(()));
+        rows.scan(from, until, &mut |key, value| {
+            page.read_bytes += key.len() + value.len();
+            if page.rows > 0 && (page.rows == PAGE_ROWS_MAX || page.read_bytes > PAGE_BYTES_MAX) {
+                page.next_key = Some(key.to_vec());
+                return ControlFlow::Break(());
             }
-            ControlFlow::Break(())
+            page.rows += 1;
+            outcome = to_backup(key, value)
+                .map(|row| page.bytes.extend(row.iter().flat_map(row_in_page)));
+            match outcome {
+                Ok(()) => ControlFlow::Continue(()),
+                Err(_) => ControlFlow::Break(()),
+            }
         })?;
-        outcome
-    }
-
-    const fn has_room(&self, bytes: usize) -> bool {
-        self.rows == 0 || (self.rows < PAGE_ROWS_MAX && self.bytes.len() + bytes <= PAGE_BYTES_MAX)
-    }
-
-    fn add(&mut self, row: Result<Option<OwnedRow>, RowError>) -> Result<(), RowError> {
-        self.rows += 1;
-        self.bytes.extend(row?.iter().flat_map(row_in_page));
-        Ok(())
+        outcome.map(|()| page)
     }
 }
 
@@ -154,15 +141,13 @@ mod tests {
             rows.0.insert(key, vec![7; *length]);
         }
         let same: ToBackup = |key, value| Ok(Some((key.to_vec(), value.to_vec())));
-        let (mut counts, mut page) = (Vec::new(), NewPage::at(Vec::new()));
-        loop {
-            let step = page.fill(&rows, &[], same, &mut StepBudget::of_rows(10));
-            if let ControlFlow::Break(next) = step.unwrap() {
-                counts.push(read_page(&page.bytes).unwrap().len());
-                let Some(next) = next else { return counts };
-                page = NewPage::at(next);
-            }
+        let (mut counts, mut from) = (Vec::new(), Some(Vec::new()));
+        while let Some(first) = from {
+            let page = NewPage::read(&rows, (&first, &[]), same).unwrap();
+            counts.push(read_page(&page.bytes).unwrap().len());
+            from = page.next_key;
         }
+        counts
     }
 
     #[test]

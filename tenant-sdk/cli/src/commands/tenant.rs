@@ -157,6 +157,9 @@ struct CreateArgs {
     /// Refuses requests to delete the tenant until `tessera tenant unprotect`.
     #[arg(long)]
     deletion_protection: bool,
+    /// Spreads its connections, sessions and retained messages over all nodes. This cannot be changed later.
+    #[arg(long)]
+    spread: bool,
     /// If a tenant with this slug exists, shows it and changes nothing.
     #[arg(long)]
     if_missing: bool,
@@ -306,6 +309,7 @@ async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Re
         labels: args.labels.into_iter().collect(),
     });
     new.deletion_protection = args.deletion_protection;
+    new.spread = args.spread;
     let made = if args.if_missing {
         let (slug, definition) = new.into_parts();
         client

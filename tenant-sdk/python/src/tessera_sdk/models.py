@@ -2747,6 +2747,8 @@ class Tenant(TypedDict):
     """How it behaves."""
     slug: str
     """Its name in paths and in MQTT user names, unique in the installation."""
+    spread: NotRequired[bool]
+    """Whether its connections, sessions and retained messages are spread over all nodes."""
     status: TenantStatus
     """Whether it serves devices."""
     suspended_for: NotRequired[SuspensionCause | None]
@@ -2770,6 +2772,10 @@ class TenantCreate(TypedDict):
     """The slug of a plan."""
     slug: Slug
     """A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last."""
+    spread: NotRequired[bool]
+    """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
+    it cannot be changed later.
+    """
 
 
 class TenantEnsure(TypedDict):
@@ -2783,6 +2789,10 @@ class TenantEnsure(TypedDict):
     """The id or slug of the organization that owns it. Only the platform may leave it out."""
     plan: PlanName
     """The slug of a plan."""
+    spread: NotRequired[bool]
+    """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
+    it cannot be changed later.
+    """
 
 
 class TenantOrganizationPut(TypedDict):

@@ -2521,6 +2521,8 @@ export interface Tenant {
   settings?: TenantSettings | undefined;
   /** Its name in paths and in MQTT user names, unique in the installation. */
   slug: string;
+  /** Whether its connections, sessions and retained messages are spread over all nodes. */
+  spread?: boolean | undefined;
   /** Whether it serves devices. */
   status: TenantStatus;
   /**
@@ -2544,6 +2546,11 @@ export interface TenantCreate {
   plan: PlanName;
   /** A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last. */
   slug: Slug;
+  /**
+   * Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it
+   * cannot be changed later.
+   */
+  spread?: boolean | undefined;
 }
 
 /** `PUT /v1/tenants/{slug}`: creates the tenant, or returns the one that has the slug, unchanged. */
@@ -2556,6 +2563,11 @@ export interface TenantEnsure {
   organization?: OrganizationName | null | undefined;
   /** The slug of a plan. */
   plan: PlanName;
+  /**
+   * Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it
+   * cannot be changed later.
+   */
+  spread?: boolean | undefined;
 }
 
 /** `PUT /v1/platform/tenants/{tenant}/organization` */

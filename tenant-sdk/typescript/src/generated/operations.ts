@@ -1440,7 +1440,9 @@ export class Operations {
   }
 
   /**
-   * Lists the data nodes that were ever heard from, by id.
+   * Lists the data nodes that were heard from, by id.
+   *
+   * An ephemeral node is listed until a day after its end.
    *
    * `GET /v1/platform/nodes`
    */

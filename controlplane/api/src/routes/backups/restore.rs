@@ -260,6 +260,13 @@ async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, Ap
 }
 
 async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<TenantRow, ApiError> {
+    if id.is_partition() {
+        // It would share its keys with a spread tenant.
+        return Err(ApiError::new(
+            ErrorCode::Forbidden,
+            format!("{id} is the id of a partition, not of a tenant"),
+        ));
+    }
     let organization = match saved.organization {
         Some(id) => tx.organization(&OrganizationRef::Id(id)).await?,
         None => None,

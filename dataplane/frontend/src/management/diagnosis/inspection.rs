@@ -133,7 +133,7 @@ impl Frontend {
             state,
             rights: match outbox {
                 Some(outbox) => self.rights_of_connection(outbox),
-                None => self.rights_of_session(tenant, client)?,
+                None => self.rights_of_session(tenant, client).await?,
             },
             matching: self
                 .describe(tenant, outbox, compared.matching, topic)
@@ -267,12 +267,16 @@ impl Frontend {
     }
 
     /// `None`: the session does not belong to a credential that exists.
-    fn rights_of_session(
+    async fn rights_of_session(
         &self,
         tenant: TenantId,
         client: &ClientId,
     ) -> Result<Option<ClientRights>, ReadError> {
-        let Some(session) = self.state.inbox.client(tenant, client)? else {
+        let stored = self
+            .state
+            .inbox
+            .query_clients(tenant, std::slice::from_ref(client));
+        let Some(session) = stored.await?.pop() else {
             return Ok(None);
         };
         let config = &self.state.config;

@@ -19,13 +19,16 @@ use tessera_shard::{
     Replication, StoreKind, Transport, TransportError,
 };
 use tessera_tenancy::{
-    ChangeBody, ClusterId, ClusterLevel, Incarnation, LimitCode, NodeId, TenantId,
+    ChangeBody, ClusterId, ClusterLevel, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START,
+    TenantId,
 };
 use tokio::sync::watch;
 
 use crate::client::{Device, Hello, TIMEOUT};
 use crate::events::Told;
-use crate::harness::{ACME, Port, Push, free_but, remove_left, server_key, set_tenant, unix_ms};
+use crate::harness::{
+    ACME, Port, Push, WIDE, credential, free_but, remove_left, server_key, set_tenant, unix_ms,
+};
 
 /// Fast, so that elections do not take long.
 const TIMING: RaftTiming = RaftTiming {
@@ -105,17 +108,7 @@ impl Cluster {
     /// The same, with two ephemeral nodes.
     pub(super) async fn with_ephemeral() -> Self {
         let mut cluster = Self::start().await;
-        // No leader is changed for the sake of balance, so that no request meets a hand-over.
-        let permanent = NODES.map(|node| NodePlacement {
-            may_lead: false,
-            ..NodePlacement::active(NodeId(node))
-        });
-        let ephemeral = EPHEMERAL.map(NodeId).map(NodePlacement::ephemeral);
-        let all = permanent.into_iter().chain(ephemeral).collect();
-        let (_, layout) = watch::channel(Arc::new(Layout::new(all, Replication::BySlice)));
-        for node in cluster.nodes.values() {
-            node.engine.keep_placed(layout.clone());
-        }
+        let layout = cluster.keep_placed(&EPHEMERAL);
         let level = KnownLevel::new(ClusterLevel::LATEST);
         for node in EPHEMERAL {
             let transport = cluster.peers.transport_of(NodeId(node), &cluster.engines);
@@ -129,6 +122,42 @@ impl Cluster {
             cluster.connected(node, &Hello::new(ACME, "first")).await;
         }
         cluster
+    }
+
+    /// The same, with the spread tenant `wide`.
+    pub(super) async fn with_spread_tenant() -> Self {
+        let cluster = Self::with_ephemeral().await;
+        cluster.change(&set_tenant(
+            WIDE,
+            free_but(LimitCode::PublishesPerSecond, 1_000_000),
+        ));
+        cluster.change(&credential(WIDE, "one", Policy::AllowAll));
+        // Its routes get a range of their own. Until each node has its lease there, a SUBACK may take long.
+        let is_ready = |node: &Node| {
+            let last = node.stores.dist.leased_shards().pop();
+            last.is_some_and(|shard| *shard.start == SPREAD_IDS_START)
+        };
+        cluster.until(|| cluster.nodes.values().all(is_ready)).await;
+        cluster
+    }
+
+    fn keep_placed(&self, ephemeral: &[u64]) -> watch::Receiver<Arc<Layout>> {
+        // No leader is changed for the sake of balance, so that no request meets a hand-over.
+        let permanent = NODES.map(|node| NodePlacement {
+            may_lead: false,
+            ..NodePlacement::active(NodeId(node))
+        });
+        let ephemeral = ephemeral
+            .iter()
+            .copied()
+            .map(NodeId)
+            .map(NodePlacement::ephemeral);
+        let all = permanent.into_iter().chain(ephemeral).collect();
+        let (_, layout) = watch::channel(Arc::new(Layout::new(all, Replication::BySlice)));
+        for node in self.nodes.values() {
+            node.engine.keep_placed(layout.clone());
+        }
+        layout
     }
 
     /// A connection to a node, as soon as that takes any.

@@ -96,7 +96,7 @@ pub(super) fn mark(
 }
 
 /// Removes the acknowledged messages from the queue. Returns whether there are more.
-fn acknowledge_batches(
+pub(super) fn acknowledge_batches(
     change: &mut Change<'_>,
     client: &[u8],
     row: &mut SessionRow,

@@ -18,6 +18,7 @@ use crate::bounds::{BLOCK_BYTES_MAX, MOVED_MAX, REMOVED_BLOCKS_MAX};
 use crate::command::Fence;
 use crate::handoff::{Appended, QueueChange, QueueName};
 use crate::keys::{BlockId, Row, SessionPrefix, Span};
+use crate::partition::numbers_start;
 use crate::queue::QueueUse;
 use crate::rows::{
     Presence, SessionRow, SubscriptionRow, TenantRow, decode_refs, empty_block, encode_refs,
@@ -79,7 +80,10 @@ impl<'a> Change<'a> {
             cx,
             rows,
             tenant,
-            figures,
+            figures: TenantRow {
+                last_incarnation: figures.last_incarnation.max(numbers_start(tenant)),
+                ..figures
+            },
             figures_before: figures,
             bounds: TenantBounds::default(),
             references: BTreeMap::new(),

@@ -9,7 +9,8 @@ use tessera_shard::RowError;
 use super::change::{BodyLocation, Change};
 use super::overflow::{Room, make_room};
 use super::publish::{advance, follows, progress_of, publisher_of};
-use super::share::shared_queue;
+use super::review::{PUBLISHER_GRACE_MS, schedule};
+use super::share::{ensure_queue, shared_queue};
 use super::will::is_forgotten;
 use crate::batch::{Delivery, Reference};
 use crate::body::{has_expired, large_payload_of, queued_len};
@@ -18,6 +19,7 @@ use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::handoff::Appended;
 use crate::keys::{Row, shared_queue_name};
+use crate::partition::{Review, is_foreign};
 use crate::queue::{InsertOutcome, OverflowPolicy};
 use crate::reply::Reply;
 use crate::rows::{Presence, Progress, SessionRow};
@@ -42,6 +44,15 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Rep
         && !change.payloads().renew(payload)?
     {
         return Ok(Reply::Unknown);
+    }
+    if change.tenant().is_partition() {
+        for share in insert
+            .targets
+            .iter()
+            .filter_map(|target| target.delivery.share.as_ref())
+        {
+            ensure_queue(change, &share.filter)?;
+        }
     }
     match &insert.origin {
         None => {
@@ -117,18 +128,26 @@ fn insert_once(
         incarnation,
         ..
     } = *origin;
-    change.put(
-        Row::Publisher {
-            client,
-            incarnation,
-        },
-        &publisher.encode(),
-    )?;
+    let record = Row::Publisher {
+        client,
+        incarnation,
+    };
+    // The end of the publisher removes its record only in its own partition.
+    if is_foreign(change.tenant(), incarnation) && change.get(record)?.is_none() {
+        schedule(
+            change,
+            (client, incarnation),
+            PUBLISHER_GRACE_MS,
+            Review::FIRST,
+        )?;
+    }
+    change.put(record, &publisher.encode())?;
     Ok(Reply::Inserted(outcomes))
 }
 
 /// Whether the record of what was stored of this publish is gone. Then the publish is late: its
-/// session has ended, it is a will that every receiver has, or it is an event of a log that is closed.
+/// session has ended, it is a will that every receiver has, or it is an event of a log that is closed. The record of a
+/// publisher in another partition outlives it instead.
 fn is_over(change: &Change<'_>, origin: &Origin<'_>) -> Result<bool, RowError> {
     let Origin {
         client,
@@ -136,11 +155,14 @@ fn is_over(change: &Change<'_>, origin: &Origin<'_>) -> Result<bool, RowError> {
         number,
         ..
     } = *origin;
+    if is_foreign(change.tenant(), incarnation) {
+        return Ok(false);
+    }
     if number == WILL_PUBLISH {
         return is_forgotten(change, client, incarnation);
     }
     if incarnation == PUBLISHER_INCARNATION {
-        return Ok(!change.figures.has_log);
+        return Ok(!change.figures.has_log && !change.tenant().is_partition());
     }
     let session = change.session(client)?;
     Ok(session.is_none_or(|row| row.incarnation != incarnation || row.presence == Presence::Ended))

@@ -5,6 +5,7 @@ use tessera_store_base::erase_span;
 use tessera_tenancy::{EventCursor, ObjectId};
 
 use super::change::{Change, decoded};
+use crate::bounds::IMPORTED_EVENTS_MAX;
 use crate::event_log::keys::{LogKeys, head_key};
 use crate::event_log::rows::{HeadRow, decode_offline, encode_offline};
 use crate::event_log::{
@@ -20,6 +21,12 @@ const REMOVED_IN_PASSING_MAX: usize = 4;
 const TRIMMED_MAX: usize = 100;
 /// Events that expire within this time are removed together, so that each does not need a command of its own.
 const EXPIRED_TOGETHER_MS: u64 = 60_000;
+
+/// The log of a partition only holds events until that of its tenant has them, whatever the tenant's bounds are.
+const PARTITION_BOUNDS: LogBounds = LogBounds {
+    events: 100_000,
+    clients: 0,
+};
 
 /// A tenant's log while one command changes it. [`finish`](Self::finish) writes its head.
 pub(super) struct Log<'c, 'a> {
@@ -40,6 +47,11 @@ impl<'c, 'a> Log<'c, 'a> {
     pub(super) fn open(change: &'c mut Change<'a>, bounds: LogBounds) -> Result<Self, RowError> {
         let (tenant, now_ms) = (change.tenant(), change.now_ms());
         let stored = query::head(change.rows(), tenant)?;
+        let bounds = if tenant.is_partition() {
+            PARTITION_BOUNDS
+        } else {
+            bounds
+        };
         // The time in microseconds is beyond the numbers of any earlier log, also if a restore has erased that.
         let begun = now_ms.saturating_mul(1_000);
         let mut head = match stored {
@@ -124,7 +136,7 @@ impl<'c, 'a> Log<'c, 'a> {
         self.head.keys(self.change.tenant())
     }
 
-    fn remove_excess(&mut self, max: usize) -> Result<(), RowError> {
+    pub(super) fn remove_excess(&mut self, max: usize) -> Result<(), RowError> {
         for _ in 0..max {
             if self.head.has_too_many_events() {
                 self.remove_oldest_event()?;
@@ -209,6 +221,11 @@ pub(super) fn note_published(
         return Ok(Reply::Stale);
     };
     log.head.published = log.head.published.max(until.last_sequence());
+    if log.change.tenant().is_partition() {
+        for _ in (log.head.first..=log.head.published).take(IMPORTED_EVENTS_MAX) {
+            log.remove_oldest_event()?;
+        }
+    }
     log.finish().map(|()| Reply::Done)
 }
 

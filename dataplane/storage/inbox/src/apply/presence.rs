@@ -5,19 +5,27 @@
 //! lost or late (`dataplane/PROTOCOLS.md, The event log`).
 
 use tessera_shard::RowError;
-use tessera_tenancy::is_http_client;
+use tessera_tenancy::{Partition, is_http_client};
 
-use super::change::Change;
+use super::change::{Change, decoded};
 use super::log_rows::{self, Log};
 use super::{attach, registration, will};
+use crate::bounds::IMPORTED_EVENTS_MAX;
 use crate::command::{Attach, Command, LogCommand};
 use crate::event_log::{
-    ClientEvent, ConnectionEnd, EventContent, NewConnection, SeenClient, query,
+    ClientEvent, ConnectionEnd, EventContent, LogBounds, LoggedEvent, NewConnection, Note,
+    SeenClient, query,
 };
 use crate::keys::{Row, is_shared_queue_name};
 use crate::reply::{AttachOutcome, Reply};
-use crate::rows::Presence;
+use crate::rows::{Presence, PublisherRow};
 use crate::session_end::SessionEnd;
+
+/// The type of a note in the log of a partition: the client in its data is not to be remembered. It is no event.
+const FORGET_CLIENT: &str = "forget_client";
+
+/// The name under which the log of a spread tenant records how far it has imported each partition.
+const IMPORTER: &[u8] = b"\0import";
 
 pub(super) fn apply(change: &mut Change<'_>, command: &LogCommand<'_>) -> Result<Reply, RowError> {
     match command {
@@ -37,6 +45,7 @@ pub(super) fn apply(change: &mut Change<'_>, command: &LogCommand<'_>) -> Result
             log.append(EventContent::Note(note.clone()))?;
             log.finish().map(|()| Reply::Done)
         }
+        LogCommand::Import(bounds, from, events) => import(change, *bounds, *from, events),
         LogCommand::Published(until) => log_rows::note_published(change, *until),
         LogCommand::SetCursor {
             reader,
@@ -221,6 +230,71 @@ fn disconnect(
     Ok(reply)
 }
 
+/// Adds the events of a partition that the tenant's log does not have yet.
+fn import(
+    change: &mut Change<'_>,
+    bounds: LogBounds,
+    from: Partition,
+    events: &[LoggedEvent],
+) -> Result<Reply, RowError> {
+    if events.len() > IMPORTED_EVENTS_MAX {
+        return Ok(Reply::Malformed);
+    }
+    let record = Row::Publisher {
+        client: IMPORTER,
+        incarnation: from.index().into(),
+    };
+    let mut imported = match change.get(record)? {
+        None => PublisherRow::default(),
+        Some(value) => decoded(PublisherRow::decode(&value), "publisher")?,
+    };
+    let mut log = Log::open(change, bounds)?;
+    for event in events {
+        if event.sequence >= imported.floor {
+            import_one(&mut log, &event.content, bounds)?;
+            imported.floor = event.sequence.saturating_add(1);
+        }
+    }
+    log.remove_excess(events.len())?;
+    log.finish()?;
+    change.put(record, &imported.encode()).map(|()| Reply::Done)
+}
+
+/// Connections alternate here too, also if the partition has lost events, or its log has begun earlier.
+fn import_one(
+    log: &mut Log<'_, '_>,
+    content: &EventContent,
+    bounds: LogBounds,
+) -> Result<(), RowError> {
+    let (client, event) = match content {
+        EventContent::Client { client, event } => (client.as_bytes(), event),
+        EventContent::Note(Note { data: client, .. }) => {
+            let offline = log.seen(client.as_bytes())?.filter(|seen| !seen.is_online);
+            return offline.map_or(Ok(()), |seen| {
+                log.replace_seen(client.as_bytes(), Some(&seen), None)
+            });
+        }
+    };
+    match event {
+        ClientEvent::Connected {
+            device,
+            session_present,
+        } => {
+            log_end(log, client, ConnectionEnd::server_failed())?;
+            let new = NewConnection {
+                device: device.clone(),
+                is_assigned: false,
+                bounds,
+            };
+            log_start(log, client, &new, *session_present).map(drop)
+        }
+        ClientEvent::Disconnected { end, .. } => log_end(log, client, end.clone()),
+        ClientEvent::SessionBegun { .. }
+        | ClientEvent::SessionEnded(_)
+        | ClientEvent::SessionDeleted => append(log, client, event.clone()).map(drop),
+    }
+}
+
 /// Logs the end of the connection that an attach replaces, and then that of its session.
 fn log_replaced(
     log: &mut Log<'_, '_>,
@@ -278,7 +352,16 @@ fn log_end(log: &mut Log<'_, '_>, client: &[u8], end: ConnectionEnd) -> Result<(
         last_end: Some(end),
         ..before.clone()
     };
-    let after = Some(&after).filter(|seen| !seen.is_assigned);
+    // The log of a spread tenant remembers the offline clients of all its partitions.
+    let is_partition = log.change.tenant().is_partition();
+    if is_partition && after.is_assigned {
+        let data = String::from_utf8_lossy(client).into_owned();
+        log.append(EventContent::Note(Note {
+            type_name: FORGET_CLIENT.into(),
+            data,
+        }))?;
+    }
+    let after = Some(&after).filter(|seen| !seen.is_assigned && !is_partition);
     log.replace_seen(client, Some(&before), after)
 }
 

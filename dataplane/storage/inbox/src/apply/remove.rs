@@ -110,7 +110,10 @@ fn remove_step(
             | Row::WillDue { .. }
             | Row::Publisher { .. }
             | Row::Registration { .. }
-            | Row::Ended { .. } => return Err(RowError::undecodable("key")),
+            | Row::Ended { .. }
+            | Row::Review(_)
+            | Row::Transfer { .. }
+            | Row::TransferPause => return Err(RowError::undecodable("key")),
         }
         change.delete_key(key)?;
     }

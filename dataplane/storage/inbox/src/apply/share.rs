@@ -13,10 +13,15 @@ use tessera_tenancy::PrincipalId;
 
 use super::change::{Change, Entry, decoded};
 use super::ended::{keep_ended, remove_session};
+use super::review::schedule;
+use super::transfer::open_transfer;
 use crate::batch::{Batch, Delivery, Reference, Share};
 use crate::bounds::{MOVED_MAX, REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
 use crate::command::TakeShared;
-use crate::keys::{Row, SessionPrefix, is_shared, queue_from, shared_queue_name};
+use crate::keys::{
+    Row, SessionPrefix, is_shared, is_shared_queue_name, queue_from, shared_queue_name,
+};
+use crate::partition::{Finding, Review};
 use crate::query::{options_from, read_batch};
 use crate::reply::Reply;
 use crate::rows::{Mark, Presence, SessionRow, Stage, decode_position, encode_position};
@@ -32,6 +37,55 @@ pub(super) fn shared_queue(
 ) -> Result<Option<SessionRow>, RowError> {
     let row = change.session(&shared_queue_name(filter))?;
     Ok(row.filter(|row| row.presence != Presence::Ended))
+}
+
+/// The same for a message. A partition makes a queue if it has none, because the members may be in other partitions.
+pub(super) fn ensure_queue(
+    change: &mut Change<'_>,
+    filter: &[u8],
+) -> Result<Option<SessionRow>, RowError> {
+    let queue = shared_queue(change, filter)?;
+    if queue.is_some() || !change.tenant().is_partition() {
+        return Ok(queue);
+    }
+    let (name, queue) = (shared_queue_name(filter), new_row(change));
+    keep_without_members(change, &name, &queue)?;
+    Ok(Some(queue))
+}
+
+/// A queue of a partition stays without members until a review finds that it is empty, or that no partition has any.
+fn keep_without_members(
+    change: &mut Change<'_>,
+    name: &[u8],
+    queue: &SessionRow,
+) -> Result<(), RowError> {
+    change.put_session(name, queue);
+    schedule(change, (name, queue.incarnation), 0, Review::FIRST)
+}
+
+pub(super) fn review(
+    change: &mut Change<'_>,
+    review: Review<'_>,
+    finding: Finding,
+) -> Result<Reply, RowError> {
+    change.delete(Row::Review(review))?;
+    let is_meant = |queue: &SessionRow| {
+        is_shared_queue_name(review.name)
+            && queue.incarnation == review.incarnation
+            && queue.subscriptions == 0
+    };
+    match change.session(review.name)?.filter(is_meant) {
+        Some(queue)
+            if queue.queue_messages() == 0
+                || finding == (Finding::Unneeded { next: queue.next }) =>
+        {
+            change.delete(Row::Transfer { queue: review.name })?;
+            end_queue(change, review.name, queue)?;
+        }
+        Some(queue) => keep_without_members(change, review.name, &queue)?,
+        None => {}
+    }
+    Ok(Reply::Done)
 }
 
 /// A stored session gets a subscription that it did not have.
@@ -68,11 +122,14 @@ pub(super) fn leave(change: &mut Change<'_>, filter: &[u8]) -> Result<(), RowErr
         return Ok(());
     };
     row.subscriptions = row.subscriptions.saturating_sub(1);
-    if row.subscriptions == 0 {
-        return end_queue(change, &name, row);
+    match row.subscriptions {
+        0 if change.tenant().is_partition() => keep_without_members(change, &name, &row),
+        0 => end_queue(change, &name, row),
+        _ => {
+            change.put_session(&name, &row);
+            Ok(())
+        }
     }
-    change.put_session(&name, &row);
-    Ok(())
 }
 
 /// Ends a shared queue. One session may end many of them, so messages are removed later, in steps.
@@ -106,6 +163,9 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Rep
     };
     let mut left = usize::from(messages_max).min(MOVED_MAX);
     let name = shared_queue_name(filter);
+    if open_transfer(change, &name, &queue)?.is_some() {
+        return Ok(Reply::Busy);
+    }
     let span = queue_from(change.tenant(), queue.prefix(&name), queue.cursor);
     let page = change.page(&span, left, REMOVED_BYTES_MAX)?;
     for (key, value) in &page.rows {
@@ -245,7 +305,7 @@ fn return_message(
     if is_begun || change.get(Row::Mark { of, sequence })?.is_some() {
         return Ok(false);
     }
-    let Some(mut queue) = shared_queue(change, &share.filter)? else {
+    let Some(mut queue) = ensure_queue(change, &share.filter)? else {
         return Ok(false);
     };
     let name = shared_queue_name(&share.filter);

@@ -6,6 +6,7 @@ mod event_log;
 mod invariants;
 mod messages;
 mod model;
+mod partitions;
 mod refusals;
 mod refused_publishes;
 mod registrations;

@@ -2,10 +2,10 @@
 
 use tessera_shard::DiskUse;
 use tessera_store_base::{Reader, Writer};
-use tessera_tenancy::{EventCursor, ObjectId};
+use tessera_tenancy::{EventCursor, ObjectId, Partition};
 
 use super::{Attach, kind};
-use crate::event_log::{ConnectionEnd, LogBounds, LoggedDevice, NewConnection, Note};
+use crate::event_log::{ConnectionEnd, LogBounds, LoggedDevice, LoggedEvent, NewConnection, Note};
 
 /// A change of one tenant's event log.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,7 +22,9 @@ pub(crate) enum LogCommand<'a> {
     },
     /// Adds an event that is about no client. The log begins with these bounds, if there is none.
     Note(LogBounds, Note),
-    /// The events up to here have reached the subscribers of their topics.
+    /// Adds events from the log of a partition to that of its tenant, each once. The log begins with these bounds, if there is none.
+    Import(LogBounds, Partition, Vec<LoggedEvent>),
+    /// The events up to here have reached the subscribers of their topics, or from a partition the log of its tenant.
     Published(EventCursor),
     /// Sets the cursor of a reader, if it is as `expected`. [`EventCursor::START`] stands for a reader without a cursor.
     SetCursor {
@@ -42,6 +44,7 @@ impl<'a> LogCommand<'a> {
         match self {
             Self::Connect(..) | Self::DeleteSession(_) | Self::Note(..) => DiskUse::Serves,
             Self::Disconnect { .. }
+            | Self::Import(..)
             | Self::Published(_)
             | Self::SetCursor { .. }
             | Self::Trim(_)
@@ -65,6 +68,13 @@ impl<'a> LogCommand<'a> {
             Self::Note(bounds, note) => {
                 bounds.write(out.u8(kind::LOG_NOTE));
                 note.write(out);
+            }
+            Self::Import(bounds, from, events) => {
+                bounds.write(out.u8(kind::LOG_IMPORT));
+                out.u8(from.index()).count(events.len());
+                for event in events {
+                    out.u64(event.sequence).blob(&event.encode());
+                }
             }
             Self::Published(cursor) => {
                 out.u8(kind::LOG_PUBLISHED).u64(cursor.last_sequence());
@@ -102,6 +112,11 @@ impl<'a> LogCommand<'a> {
                 end: ConnectionEnd::read(reader)?,
             },
             kind::LOG_NOTE => Self::Note(LogBounds::read(reader)?, Note::read(reader)?),
+            kind::LOG_IMPORT => Self::Import(
+                LogBounds::read(reader)?,
+                Partition::new(reader.u8()?)?,
+                read_events(reader)?,
+            ),
             kind::LOG_PUBLISHED => Self::Published(EventCursor::after(reader.u64()?)),
             kind::LOG_SET_CURSOR => Self::SetCursor {
                 reader: ObjectId::from_bytes(reader.id()?),
@@ -113,4 +128,9 @@ impl<'a> LogCommand<'a> {
             _ => return None,
         })
     }
+}
+
+fn read_events(reader: &mut Reader<'_>) -> Option<Vec<LoggedEvent>> {
+    let events = (0..reader.count()?).map(|_| LoggedEvent::decode(reader.u64()?, reader.blob()?));
+    events.collect()
 }

@@ -129,7 +129,7 @@ impl Inbox {
         expired: &mut Expired,
     ) -> Result<(), SessionError> {
         let step = self.take_abandoned();
-        let tenants: BTreeSet<_> = step.iter().map(SessionKey::tenant).collect();
+        let tenants: BTreeSet<_> = step.iter().map(SessionKey::partition).collect();
         let shown = tenants.into_iter().map(async |tenant| {
             let showing = timeout(WAIT_MAX, self.show_attaches(tenant));
             (showing.await == Ok(true)).then_some(tenant)
@@ -137,7 +137,7 @@ impl Inbox {
         let shown: BTreeSet<_> = join_all(shown).await.into_iter().flatten().collect();
         let looked_up = step.iter().map(async |key| {
             let finding = shown
-                .contains(&key.tenant())
+                .contains(&key.partition())
                 .then(|| self.find_online(key))?;
             timeout(WAIT_MAX, finding).await.ok()
         });
@@ -146,7 +146,9 @@ impl Inbox {
         for (key, online) in step.into_iter().zip(looked_up) {
             match online {
                 Some(Ok(online)) => found.extend(online),
-                Some(Err(_)) | None if self.is_remote() || self.has(key.tenant()) => kept.push(key),
+                Some(Err(_)) | None if self.is_remote(key.tenant()) || self.has(key.tenant()) => {
+                    kept.push(key);
+                }
                 // The tenant has moved. The leader sets the client offline when the session of this node ends.
                 Some(Err(_)) | None => {}
             }
@@ -184,17 +186,17 @@ impl Inbox {
         self.inner.nodes.is_none()
             || (store.flush(tenant).await.is_ok()
                 && store.until_current(tenant).await.is_ok()
-                && self.fence_former_sessions(tenant).await)
+                && self.fence_former_sessions(tenant.whole()).await)
     }
 
     /// A client that may be online without an owner here. `None`: it is offline, or another node has it.
     async fn find_online(&self, key: &SessionKey) -> Result<Option<FoundOnline>, ReadError> {
-        let (tenant, client) = (key.tenant(), key.client());
+        let (tenant, client) = (key.partition(), key.client());
         let online = |registered| FoundOnline {
             key: key.clone(),
             registered,
         };
-        let Some(own) = self.own_session(tenant) else {
+        let Some(own) = self.own_session(key.tenant()) else {
             return Ok(Some(online(None)));
         };
         let row = || Query::key(Row::Registration { client }.key(tenant));

@@ -28,7 +28,7 @@ const SUBMITTED_MAX: usize = 1_024;
 /// The sessions with delayed acknowledgements. Each is listed once.
 #[derive(Debug)]
 pub(super) struct DelayedAcks {
-    /// A task runs for each of these tenants, so that a slow shard delays no others.
+    /// A task runs for each of these tenants or partitions, so that a slow shard delays no others.
     by_tenant: Mutex<BTreeMap<TenantId, Vec<Delayed>>>,
     /// Intervals count from here for all tenants, so that they share a commit.
     started: Instant,
@@ -54,7 +54,7 @@ impl DelayedAcks {
     /// Returns whether a task has to be started for the tenant.
     fn add(&self, delayed: Delayed) -> bool {
         let mut by_tenant = self.by_tenant.lock();
-        let entry = by_tenant.entry(delayed.session.tenant);
+        let entry = by_tenant.entry(delayed.session.partition());
         let is_new = matches!(entry, Entry::Vacant(_));
         entry.or_default().push(delayed);
         is_new
@@ -126,7 +126,7 @@ impl Inbox {
         if !progress.delay_ack(below) {
             return;
         }
-        let (tenant, session) = (session.tenant, session.clone());
+        let (tenant, session) = (session.partition(), session.clone());
         if self.inner.delayed_acks.add(Delayed { session, progress }) {
             let inbox = WeakInbox(Arc::downgrade(&self.inner));
             tokio::spawn(store_delayed(inbox, tenant));
@@ -151,7 +151,10 @@ impl Inbox {
                 incarnation: ownership.incarnation.0,
                 epoch: ownership.epoch.0,
             };
-            drop(self.submit(tenant, &Command::Acknowledge { fence, below }));
+            drop(self.submit(
+                tenant.partition_of(client),
+                &Command::Acknowledge { fence, below },
+            ));
         }
     }
 

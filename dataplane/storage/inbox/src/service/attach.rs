@@ -1,4 +1,4 @@
-//! Connections take sessions, and leave them.
+//! Connections take sessions.
 
 use std::num::NonZeroU64;
 use std::sync::Arc;
@@ -6,17 +6,16 @@ use std::sync::atomic::Ordering;
 
 use tessera_shard::{Freshness, ReadError, Rows};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::PrincipalId;
+use tessera_tenancy::{PrincipalId, TenantId};
 use tokio::time::Instant;
 
+use super::Inbox;
 use super::abandoned::Abandoned;
-use super::owner::done;
 use super::takeover::CLOSE_TIMEOUT;
-use super::{Inbox, key_of};
 use crate::body::encode_body;
 use crate::client_lock::Contended;
-use crate::command::{Attach, Command, Fence, LogCommand, NewWill};
-use crate::error::{AttachError, SessionError};
+use crate::command::{Attach, Command, LogCommand, NewWill};
+use crate::error::AttachError;
 use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
 use crate::lookup::Lookup;
 use crate::owners::{Registered, SessionKey};
@@ -29,6 +28,7 @@ use crate::session::{
     AttachRequest, Attached, FormerOwner, Ownership, SessionKind, SessionRef, WillEnd,
 };
 use crate::session_end::SessionEnd;
+use crate::tenant_bounds::is_full;
 use crate::will::WillNumber;
 
 /// What the shard answered to an attach.
@@ -123,129 +123,13 @@ impl Inbox {
         Ok(Attached { former, ..attached })
     }
 
-    /// Ends the ownership of a session. `expiry_seconds` replaces its expiry: DISCONNECT may have
-    /// one. A session without expiry ends now; then the result says why. `will` says what happens to
-    /// the will. For a former owner the result is `Stale`, and nothing changes.
-    ///
-    /// Among several nodes the owner must be [flushed](crate::Owner::flushed): from now on the client
-    /// can attach anywhere without a question to this node.
-    pub async fn detach(
-        &self,
-        session: &SessionRef,
-        expiry_seconds: Option<u32>,
-        will: WillEnd,
-    ) -> Result<Option<SessionEnd>, SessionError> {
-        let key = key_of(session);
-        let ownership = Ownership {
-            incarnation: session.incarnation,
-            epoch: session.epoch,
-        };
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
-        let progress = self
-            .inner
-            .owners
-            .with(tenant, client, |found| found.progress.clone())
-            .flatten();
-        // It outlives `abandoned`, so that the end is known without a gap.
-        let _detaching = self.note_detaching(session, will);
-        if !self.inner.owners.remove(&key, ownership) {
-            return Err(SessionError::Stale);
-        }
-        let is_unknown = session.will.is_none() && session.registration.is_none();
-        if session.kind == SessionKind::Transient && is_unknown {
-            return Ok(None);
-        }
-        let mut abandoned = Abandoned {
-            inbox: self,
-            key: Some(key),
-            will: Some(will),
-            has_lock: false,
-        };
-        if session.kind == SessionKind::Transient {
-            self.end_will(session, will).await?;
-            self.unregister(session).await?;
-            abandoned.key = None;
-            return Ok(None);
-        }
-        let sent_below = progress.map_or(0, |progress| progress.sent_below());
-        let command = Command::Detach {
-            fence: Fence::of(session),
-            expiry_seconds,
-            sent_below,
-            will,
-        };
-        let mut reply = self.propose(tenant, command).await?;
-        abandoned.key = None;
-        if reply == Reply::Stale {
-            self.note_superseded(session);
-            // Other nodes thought that this node had failed, and that the client might come back.
-            self.end_will(session, will).await?;
-        }
-        let mut end = SessionEnd::Disconnected;
-        while reply == (Reply::Offline { done: false }) {
-            reply = self.propose(tenant, Command::Expire { client }).await?;
-            end = SessionEnd::Expired;
-        }
-        Ok((reply == Reply::Ended).then_some(end))
-    }
-
-    /// Whether no later connection on this node has replaced the caller.
-    pub fn is_owner(&self, session: &SessionRef) -> bool {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
-        let ownership = self
-            .inner
-            .owners
-            .with(tenant, client, |found| found.ownership);
-        ownership
-            .is_some_and(|own| (own.incarnation, own.epoch) == (session.incarnation, session.epoch))
-    }
-
-    /// Decides about the will of a connection that has ended, and changes nothing else.
-    pub async fn end_will(&self, session: &SessionRef, end: WillEnd) -> Result<(), SessionError> {
-        let Some(number) = session.will else {
-            return Ok(());
-        };
-        let client = session.client.as_bytes();
-        let command = Command::EndWill {
-            client,
-            number: number.0,
-            end,
-        };
-        let reply = self.propose(session.tenant, command).await?;
-        // Another connection may have taken the client identifier. Then the will is published
-        // already.
-        if reply == Reply::Unknown {
-            return Ok(());
-        }
-        done(&reply)
-    }
-
-    /// Removes the registration of a transient session.
-    async fn unregister(&self, session: &SessionRef) -> Result<(), SessionError> {
-        let Some(Registration(registration)) = session.registration else {
-            return Ok(());
-        };
-        let client = session.client.as_bytes();
-        let command = Command::Unregister {
-            client,
-            registration,
-        };
-        let reply = self.propose(session.tenant, command).await?;
-        // Another connection may have registered the client since.
-        if reply == Reply::Stale {
-            self.note_superseded(session);
-            return Ok(());
-        }
-        done(&reply)
-    }
-
     /// Whether the shard has nothing to do for the attach of a transient session.
     fn needs_no_command(&self, request: &AttachRequest) -> Result<bool, ReadError> {
         if self.inner.nodes.is_some() || request.will.is_some() || request.log != AttachLog::Nothing
         {
             return Ok(false);
         }
-        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let (tenant, client) = (request.partition(), request.client.as_bytes());
         let is_known = self.read(tenant, |rows| query::is_known(rows, tenant, client))?;
         Ok(!is_known)
     }
@@ -317,7 +201,7 @@ impl Inbox {
         if self.inner.nodes.is_none() {
             return Ok(None);
         }
-        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let (tenant, client) = (request.partition(), request.client.as_bytes());
         let row = self.session_row(tenant, client, Freshness::Seen).await?;
         Ok(Some(Attachment::of(row.as_ref())))
     }
@@ -329,12 +213,15 @@ impl Inbox {
         request: &AttachRequest,
         mut attach: Attach<'_>,
     ) -> Result<Stored, AttachError> {
-        let tenant = request.tenant;
+        let (tenant, partition) = (request.tenant, request.partition());
+        if tenant.is_spread() && self.bounds_of(tenant).is_some() {
+            Box::pin(self.inner.spread_figures.until_recent(tenant)).await;
+        }
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
             self.submit_unstored_acks(tenant, attach.client);
-            let command = self.bounded(tenant, attach_command(attach, &request.log));
-            let (reply, logged) = without_log(self.propose(tenant, command).await?);
+            let command = self.bounded(partition, attach_command(attach, &request.log));
+            let (reply, logged) = without_log(self.propose(partition, command).await?);
             let Reply::Attach {
                 outcome,
                 ended,
@@ -344,6 +231,12 @@ impl Inbox {
             else {
                 return Err(AttachError::UnexpectedReply);
             };
+            if partition.is_partition()
+                && Instant::now() < deadline
+                && Box::pin(self.renew_share(tenant, outcome)).await
+            {
+                continue;
+            }
             let owned = match outcome {
                 AttachOutcome::OtherPrincipal => return Err(AttachError::OtherPrincipal),
                 AttachOutcome::TooManyConnections => return Err(AttachError::TooManyConnections),
@@ -390,10 +283,29 @@ impl Inbox {
         }
     }
 
+    /// Gets newer figures if a partition has used up its share of a limit, and the tenant seems to have room. Returns whether it has.
+    async fn renew_share(&self, tenant: TenantId, outcome: AttachOutcome) -> bool {
+        let figures = &self.inner.spread_figures;
+        let (Some(bounds), total) = (
+            self.bounds_of(tenant),
+            figures.total(tenant).unwrap_or_default(),
+        ) else {
+            return false;
+        };
+        let has_room = (outcome == AttachOutcome::TooManyConnections
+            && !is_full(total.connections, bounds.connections))
+            || (outcome == AttachOutcome::TooManySessions
+                && !is_full(total.sessions, bounds.sessions));
+        if has_room {
+            figures.refresh(tenant).await;
+        }
+        has_room
+    }
+
     /// Another node may have applied the attach first. Waits for this one if the client may have a session or wills from
     /// before: the new owner reads them here. Without a replica nothing is to be done, because queries show the attach.
     async fn catch_up(&self, request: &AttachRequest, stored: &Stored) -> Result<(), ReadError> {
-        let (tenant, client) = (request.tenant, request.client.as_bytes());
+        let (tenant, client) = (request.partition(), request.client.as_bytes());
         let is_resumed = matches!(stored.owned, Some((_, true)));
         // Each earlier will has a smaller number than those of this attach. A replica that does not show all of these
         // numbers yet cannot tell that the client has none.
@@ -403,7 +315,7 @@ impl Inbox {
                 Ok(is_behind || query::is_known(rows, tenant, client)?)
             })
         };
-        let has_replica = self.inner.nodes.is_some() && !self.is_remote();
+        let has_replica = self.inner.nodes.is_some() && !self.is_remote(tenant);
         if has_replica && (is_resumed || stored.took_over || may_be_known()?) {
             self.inner.store.catch_up(tenant).await?;
         }
@@ -415,7 +327,10 @@ impl Inbox {
         if !attached.session_present {
             return Ok(ReceivedRow::default());
         }
-        let (tenant, client) = (attached.session.tenant, attached.session.client.as_bytes());
+        let (tenant, client) = (
+            attached.session.partition(),
+            attached.session.client.as_bytes(),
+        );
         let read = |rows: &dyn Rows| {
             let Some(row) = query::session(rows, tenant, client)? else {
                 return Ok(ReceivedRow::default());
@@ -464,7 +379,7 @@ impl Inbox {
     ) -> Option<FormerOwner> {
         let progress = match session.kind {
             SessionKind::Transient => None,
-            SessionKind::Persistent { .. } if self.is_remote() => {
+            SessionKind::Persistent { .. } if self.is_remote(request.tenant) => {
                 Some(Arc::new(OwnerProgress::with_earlier_publishes(publishes)))
             }
             SessionKind::Persistent { .. } => Some(Arc::default()),

@@ -3,10 +3,11 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_shard::{Freshness, ReadError, Rows, StepBudget};
-use tessera_store_base::SessionIncarnation;
-use tessera_tenancy::{CLIENT_ID_LEN_MAX, PrincipalId, TenantId};
+use tessera_store_base::{SessionIncarnation, by_partition};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, PARTITIONS, PrincipalId, TenantId};
 
 use super::Inbox;
 use crate::clients::{ClientWalk, StoredClient, stored_client};
@@ -35,7 +36,7 @@ impl Inbox {
     /// The sequence number of the next message that a session's queue gets. All messages that were queued before the call,
     /// through any node, have smaller ones.
     pub async fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let (tenant, client) = (session.partition(), session.client.as_bytes());
         let row = self
             .session_row(tenant, client, Freshness::Committed)
             .await?;
@@ -52,10 +53,38 @@ impl Inbox {
         after: Option<&ClientId>,
         max: usize,
     ) -> Result<Vec<StoredClient>, ReadError> {
+        if !tenant.is_spread() {
+            return self.clients_of(tenant, after, max).await;
+        }
+        // Clients are evenly spread, so twice its share from each partition nearly always is enough.
+        let (mut found, each) = (Vec::<StoredClient>::new(), 2 * max.div_ceil(PARTITIONS));
+        while found.len() < max {
+            let after = found.last().map(|last| &last.client).or(after);
+            let pages = tenant
+                .partitions()
+                .map(|id| self.clients_of(id, after, each));
+            let (merged, has_more) = merge_clients(try_join_all(pages).await?, each);
+            found.extend(merged);
+            if !has_more {
+                break;
+            }
+        }
+        found.truncate(max);
+        Ok(found)
+    }
+
+    async fn clients_of(
+        &self,
+        partition: TenantId,
+        after: Option<&ClientId>,
+        max: usize,
+    ) -> Result<Vec<StoredClient>, ReadError> {
         let id_len_max = u16::try_from(CLIENT_ID_LEN_MAX).unwrap_or(u16::MAX);
-        let mut walk = ClientWalk::new(tenant, after, id_len_max, max);
-        let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
-        self.inner.store.walk(tenant, step).await
+        let walk = ClientWalk::new(partition, after.map(ClientId::as_bytes), id_len_max, max);
+        self.inner
+            .store
+            .read_in_steps(partition, Freshness::Seen, walk)
+            .await
     }
 
     /// The next subscriptions of a client's stored session after the filter `after`, shorter ones first; at most `max`.
@@ -67,7 +96,8 @@ impl Inbox {
         after: Option<&str>,
         max: usize,
     ) -> Result<Option<Vec<StoredSubscription>>, ReadError> {
-        if self.is_remote() {
+        let tenant = tenant.partition_of(client.as_bytes());
+        if self.is_remote(tenant) {
             return self
                 .query_stored_subscriptions(tenant, client, after, max)
                 .await;
@@ -114,28 +144,53 @@ impl Inbox {
         tenant: TenantId,
         clients: &[ClientId],
     ) -> Result<Vec<StoredClient>, ReadError> {
-        let mut found = Vec::new();
-        for some in clients.chunks(CLIENTS_PER_QUERY) {
-            let read = |rows: &dyn Rows| {
-                for client in some {
-                    found.extend(stored_client(rows, tenant, client.as_bytes())?);
-                }
-                Ok(())
-            };
-            let lookup = || Lookup::Clients(some.iter().map(ClientId::as_bytes).collect()).encode();
-            self.query(tenant, lookup, read).await?;
+        let (mut found, name_at) = (Vec::new(), |at: &usize| clients[*at].as_bytes());
+        let partitions = by_partition(tenant, clients.len(), |at| {
+            tenant.partition_of(name_at(&at))
+        });
+        for (partition, positions) in Vec::from_iter(partitions) {
+            for some in positions.chunks(CLIENTS_PER_QUERY) {
+                let read = |rows: &dyn Rows| {
+                    for at in some {
+                        found.extend(stored_client(rows, partition, name_at(at))?);
+                    }
+                    Ok(())
+                };
+                let lookup = || Lookup::Clients(some.iter().map(name_at).collect()).encode();
+                self.query(partition, lookup, read).await?;
+            }
         }
         Ok(found)
     }
 
-    /// The stored session of a client, as far as this node has applied the log.
+    /// The stored session of a client, as far as this node has applied the log. Not if it is [remote](Self::is_remote).
     pub fn client(
         &self,
         tenant: TenantId,
         client: &ClientId,
     ) -> Result<Option<StoredClient>, ReadError> {
+        let tenant = tenant.partition_of(client.as_bytes());
         self.read(tenant, |rows| {
             stored_client(rows, tenant, client.as_bytes())
         })
     }
+}
+
+/// The clients of several pages in the order of lists, as far as no page may have left one out. A page with `page_len` clients
+/// may have more, which the second value tells.
+fn merge_clients(pages: Vec<Vec<StoredClient>>, page_len: usize) -> (Vec<StoredClient>, bool) {
+    let order = |a: &ClientId, b: &ClientId| {
+        (a.as_bytes().len(), a.as_bytes()).cmp(&(b.as_bytes().len(), b.as_bytes()))
+    };
+    let full = pages.iter().filter(|page| page.len() == page_len);
+    let end = full
+        .filter_map(|page| Some(page.last()?.client.clone()))
+        .min_by(order);
+    let mut merged = Vec::from_iter(pages.into_iter().flatten());
+    merged.retain(|one| {
+        end.as_ref()
+            .is_none_or(|end| order(&one.client, end).is_le())
+    });
+    merged.sort_by(|a, b| order(&a.client, &b.client));
+    (merged, end.is_some())
 }

@@ -16,6 +16,7 @@ use crate::bounds::REMOVED_ROWS_MAX;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::keys::Row;
+use crate::partition::partition_of_number;
 use crate::reply::Reply;
 use crate::scan;
 use crate::session::EndedSession;
@@ -83,6 +84,7 @@ impl Inbox {
         tenant: TenantId,
         SessionIncarnation(incarnation): SessionIncarnation,
     ) -> Result<bool, ReadError> {
+        let tenant = partition_of_number(tenant, incarnation);
         let key = Row::Ended { incarnation }.key(tenant);
         self.read(tenant, |rows| Ok(rows.get(&key)?.is_some()))
     }

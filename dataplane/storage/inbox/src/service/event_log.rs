@@ -9,6 +9,7 @@ use tessera_tenancy::{EventCursor, ObjectId, TenantId};
 
 use super::owner::done;
 use super::{Inbox, key_of};
+use crate::bounds::IMPORTED_EVENTS_MAX;
 use crate::command::{Command, LogCommand};
 use crate::error::SessionError;
 use crate::event_log::query::{self, EventWalk, SeenWalk};
@@ -44,7 +45,7 @@ impl Inbox {
         };
         PendingDisconnect {
             key: key_of(session),
-            proposal: self.submit_to_log(session.tenant, command),
+            proposal: self.submit_to_log(session.partition(), command),
         }
     }
 
@@ -75,7 +76,7 @@ impl Inbox {
         search: EventSearch,
         pick: impl Fn(LoggedEvent) -> Option<T> + Send + 'static,
     ) -> Result<FoundEvents<T>, ReadError> {
-        self.catch_up_tenant(tenant).await?;
+        self.inner.store.until_replica_is_current(tenant).await?;
         let mut walk = EventWalk::new(tenant, search, pick);
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
         self.inner.store.walk(tenant, step).await
@@ -94,7 +95,7 @@ impl Inbox {
             limit: usize::try_from(max).unwrap_or(usize::MAX),
         };
         let mut walk = EventWalk::new(tenant, search, Some);
-        self.read(tenant, |rows| {
+        self.inner.store.read_replica(tenant, |rows| {
             loop {
                 if let ControlFlow::Break(found) = walk.step(rows, &mut StepBudget::of_rows(max))? {
                     return Ok(found);
@@ -110,8 +111,10 @@ impl Inbox {
         tenant: TenantId,
         at_ms: u64,
     ) -> Result<Option<EventCursor>, ReadError> {
-        self.catch_up_tenant(tenant).await?;
-        self.read(tenant, |rows| query::cursor_at(rows, tenant, at_ms))
+        self.inner.store.until_replica_is_current(tenant).await?;
+        self.inner
+            .store
+            .read_replica(tenant, |rows| query::cursor_at(rows, tenant, at_ms))
     }
 
     /// When a client was last seen. It sees all that was committed before the call.
@@ -120,8 +123,10 @@ impl Inbox {
         tenant: TenantId,
         client: &[u8],
     ) -> Result<Option<SeenClient>, ReadError> {
-        self.catch_up_tenant(tenant).await?;
-        self.read(tenant, |rows| query::last_seen(rows, tenant, client))
+        self.inner.store.until_replica_is_current(tenant).await?;
+        self.inner
+            .store
+            .read_replica(tenant, |rows| query::last_seen(rows, tenant, client))
     }
 
     /// The same for the clients after one, or only for those that are online or not. It reads in steps, on another thread.
@@ -132,7 +137,7 @@ impl Inbox {
         online: Option<bool>,
         limit: usize,
     ) -> Result<SeenPage, ReadError> {
-        self.catch_up_tenant(tenant).await?;
+        self.inner.store.until_replica_is_current(tenant).await?;
         let mut walk = SeenWalk::new(tenant, after, online, limit);
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
         self.inner.store.walk(tenant, step).await
@@ -140,19 +145,29 @@ impl Inbox {
 
     /// The tenant's log, as far as this node has applied the commands.
     pub fn log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
-        self.read(tenant, |rows| query::state(rows, tenant))
+        self.inner
+            .store
+            .read_replica(tenant, |rows| query::state(rows, tenant))
     }
 
     /// The same with all that was committed before the call.
     pub async fn current_log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
-        self.catch_up_tenant(tenant).await?;
+        self.inner.store.until_replica_is_current(tenant).await?;
         self.log_state(tenant)
     }
 
     /// Whether the tenant's log is open, as far as this node has applied the commands.
     pub fn has_open_log(&self, tenant: TenantId) -> bool {
-        let head = self.read(tenant, |rows| query::open_head(rows, tenant));
+        let head = self
+            .inner
+            .store
+            .read_replica(tenant, |rows| query::open_head(rows, tenant));
         head.is_ok_and(|head| head.is_some())
+    }
+
+    /// The same for the log that gets the events of a session. `None`: only a query could tell.
+    pub fn has_open_log_for(&self, session: &SessionRef) -> Option<bool> {
+        (!self.is_remote(session.tenant)).then(|| self.has_open_log(session.partition()))
     }
 
     /// The events up to here have reached the subscribers of their topics.
@@ -162,6 +177,27 @@ impl Inbox {
         until: EventCursor,
     ) -> Result<(), SessionError> {
         self.change_log(tenant, LogCommand::Published(until)).await
+    }
+
+    /// Moves the next events after `published` from the log of a partition to that of its tenant, which begins with `bounds` if
+    /// there is none. Only on a node with a replica of the partition.
+    pub async fn forward_events(
+        &self,
+        partition: TenantId,
+        published: EventCursor,
+        bounds: LogBounds,
+    ) -> Result<(), SessionError> {
+        let found = self.next_events(
+            partition,
+            published,
+            u32::try_from(IMPORTED_EVENTS_MAX).unwrap_or(u32::MAX),
+        )?;
+        let Some(from) = partition.partition().filter(|_| found.next != published) else {
+            return Ok(());
+        };
+        let import = LogCommand::Import(bounds, from, found.events);
+        self.change_log(partition.whole(), import).await?;
+        self.note_published(partition, found.next).await
     }
 
     /// Sets the cursor of a reader. [`EventCursor::START`] stands for a reader without one, so it adds and removes
@@ -192,6 +228,12 @@ impl Inbox {
         &self,
         tenant: TenantId,
     ) -> impl Future<Output = Result<(), SessionError>> + use<> {
+        if !tenant.is_partition() {
+            // A partition whose command is lost closes its log when nobody has used it for a while.
+            for partition in tenant.with_partitions().skip(1) {
+                drop(self.submit_to_log(partition, LogCommand::Close));
+            }
+        }
         let proposal = self.submit_to_log(tenant, LogCommand::Close);
         async move { done(&reply_to(proposal).await?) }
     }

@@ -109,6 +109,9 @@ impl Inbox {
         if payload_due.is_some_and(|due_ms| due_ms <= now_ms) {
             progress |= self.propose(tenant, Command::RemoveParts).await? == Reply::More;
         }
+        if tenant.is_partition() {
+            progress |= Box::pin(self.review(tenant, now_ms)).await?;
+        }
         let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? else {
             return Ok(false);
         };
@@ -216,7 +219,7 @@ impl Inbox {
                 registration,
                 will: self.will_end_of(online),
             };
-            proposals.push((lock, self.submit(key.tenant(), &command)));
+            proposals.push((lock, self.submit(key.partition(), &command)));
         }
         for (lock, proposal) in proposals {
             let reply = proposal.await?;

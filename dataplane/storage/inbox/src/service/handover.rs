@@ -47,6 +47,7 @@ impl Inbox {
         if let Some(principal) = owners.with(tenant, client, |live| live.principal) {
             return Ok(Some(principal));
         }
+        let tenant = request.partition();
         let keys = [Row::Registration { client }, Row::Session { client }];
         let keys = || Query::Keys(keys.map(|row| row.key(tenant).into()).into());
         let read = |rows: &dyn Rows| match query::registration(rows, tenant, client)? {

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use bytes::Bytes;
 use tessera_mqtt::Qos;
 use tessera_shard::{ProposeError, Submission};
+use tessera_store_base::by_partition;
 use tessera_store_base::payloads::Upload;
 use tessera_tenancy::{ClusterLevel, TenantId};
 
@@ -14,9 +15,10 @@ use crate::body::{Age, encode_body, encode_large_body};
 use crate::bounds::{PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
+use crate::event_log::PUBLISHER_INCARNATION;
 use crate::keys::shared_queue_name;
 use crate::progress::Reservation;
-use crate::queue::{InsertOutcome, InsertRequest, SUBSCRIPTION_IDS_MAX, Target};
+use crate::queue::{InsertOutcome, InsertRequest, SUBSCRIPTION_IDS_MAX, SharedTarget, Target};
 use crate::reply::Reply;
 use crate::will::WillNumber;
 
@@ -37,7 +39,7 @@ impl Inbox {
     /// future resolves when the message is on disk in all queues. It returns an outcome for each
     /// target, in their order.
     ///
-    /// A message for more than 240 queues needs several commands. Each of them has the message, and
+    /// A message for more than 240 queues, or for several partitions, needs several commands. Each of them has the message, and
     /// stores it once. A large payload is stored once for all of them.
     pub fn submit_insert(
         &self,
@@ -49,19 +51,22 @@ impl Inbox {
     > {
         check(&request.targets)?;
         let (message, payloads) = (&request.message, &self.inner.payloads);
-        let upload = message
-            .is_large()
-            .then(|| payloads.upload(tenant, &message.payload));
-        let body = body_of(request, upload.as_ref());
-        let (mut submitted, mut reservations) = (Vec::new(), Vec::new());
-        for part in parts(request) {
-            let command = self.encode_part(tenant, request, &body, &part, &mut reservations);
-            let reply = self.inner.fences.submit(tenant, command);
-            submitted.push((reply, part.positions));
+        let (mut submitted, mut uploads, mut reservations) = (Vec::new(), Vec::new(), Vec::new());
+        let partition_at = |at: usize| partition_of(tenant, request, &request.targets[at]);
+        for (partition, positions) in by_partition(tenant, request.targets.len(), partition_at) {
+            let upload = message
+                .is_large()
+                .then(|| payloads.upload(partition, &message.payload));
+            let body = body_of(request, upload.as_ref());
+            uploads.extend(upload);
+            for part in parts(request, positions) {
+                let command = self.encode_part(partition, request, &body, &part, &mut reservations);
+                submitted.push((self.inner.fences.submit(partition, command), part.positions));
+            }
         }
         let outcomes = outcomes(submitted, request.targets.len());
         Ok(async move {
-            if let Some(upload) = &upload {
+            for upload in &uploads {
                 upload.stored().await?;
             }
             let outcomes = outcomes.await;
@@ -79,24 +84,40 @@ impl Inbox {
         tenant: TenantId,
         requests: &[InsertRequest],
     ) -> impl Future<Output = Result<Vec<InsertOutcome>, InsertError>> + Send + use<> {
-        let targets = requests.iter().map(|request| request.targets.len()).sum();
-        let bodies: Vec<Vec<u8>> = requests
-            .iter()
-            .map(|request| body_of(request, None))
-            .collect();
-        let inserts = requests.iter().zip(&bodies).map(|(request, body)| {
-            let target = |target| self.target(tenant, request, target, &mut Vec::new());
-            Insert {
-                body,
-                bounds: request.bounds,
-                origin: None,
-                targets: request.targets.iter().map(target).collect(),
-            }
-        });
-        let command = self.bounded(tenant, Command::InsertAll(inserts.collect()));
-        let reply = self.inner.fences.submit(tenant, (&command).into());
-        let submitted = vec![(reply, (0..targets).collect())];
-        outcomes(submitted, targets)
+        let bodies = Vec::from_iter(requests.iter().map(|request| body_of(request, None)));
+        // Each target, with the position of its request.
+        let mut targets = Vec::with_capacity(requests.len());
+        for (of, request) in requests.iter().enumerate() {
+            targets.extend(request.targets.iter().map(|target| (of, target)));
+        }
+        let partition_at = |at: usize| tenant.partition_of(targets[at].1.client.as_bytes());
+        let submit = |(partition, positions): (TenantId, Vec<usize>)| {
+            let insert = |of_one_request: &[usize]| {
+                let (of, _) = targets[of_one_request[0]];
+                let target = |at: &usize| {
+                    self.target(partition, &requests[of], targets[*at].1, &mut Vec::new())
+                };
+                Insert {
+                    body: &bodies[of],
+                    bounds: requests[of].bounds,
+                    origin: None,
+                    targets: of_one_request.iter().map(target).collect(),
+                }
+            };
+            let mut inserts = Vec::with_capacity(requests.len().min(positions.len()));
+            inserts.extend(
+                positions
+                    .chunk_by(|a, b| targets[*a].0 == targets[*b].0)
+                    .map(insert),
+            );
+            let command = self.bounded(partition, Command::InsertAll(inserts));
+            (
+                self.inner.fences.submit(partition, (&command).into()),
+                positions,
+            )
+        };
+        let submitted = by_partition(tenant, targets.len(), partition_at).map(submit);
+        outcomes(submitted.collect(), targets.len())
     }
 
     fn encode_part(
@@ -141,19 +162,23 @@ impl Inbox {
             None => 0,
             Some(_) => SENT_UNKNOWN,
         };
-        let has_room = target.share.as_ref().is_some_and(|turn| turn.has_room);
-        let no_member_has_room = target.share.is_some() && !has_room;
         let client = target.client.as_bytes();
-        let sent_below = self.inner.owners.with(tenant, client, |registered| {
-            let ours = registered.ownership.incarnation == target.incarnation;
-            let progress = registered.progress.as_ref().filter(|_| ours)?;
-            if has_room {
-                reservations.push(Reservation::new(progress));
-            }
-            Some(progress.sent_below())
-        });
+        let is_free = |turn: &SharedTarget| turn.has_room && tenant.partition_of(client) == tenant;
+        let has_room = target.share.as_ref().is_some_and(is_free);
+        let no_member_has_room = target.share.is_some() && !has_room;
+        let sent_below = self
+            .inner
+            .owners
+            .with(tenant.whole(), client, |registered| {
+                let ours = registered.ownership.incarnation == target.incarnation;
+                let progress = registered.progress.as_ref().filter(|_| ours)?;
+                if has_room {
+                    reservations.push(Reservation::new(progress));
+                }
+                Some(progress.sent_below())
+            });
         // Without a replica, a fetch may be under way, whose messages are sent later.
-        let sent_below = sent_below.filter(|_| !self.is_remote());
+        let sent_below = sent_below.filter(|_| !self.inner.store.is_remote(tenant));
         let sent_below = sent_below.map(Option::unwrap_or_default);
         let share = target.share.as_ref().map(|turn| Share {
             filter: turn.filter.to_string().into_bytes(),
@@ -189,6 +214,27 @@ impl Inbox {
             sent_below: sent_below.unwrap_or(unowned),
         }
     }
+}
+
+/// Where a target's copy is stored. A publish that may come again may choose another member of a shared subscription then.
+/// So its copy goes to the partition of the publisher, which has the record of the first attempt.
+///
+/// An event for an ordered group goes to its member all the same. That is chosen by the event's client, so another attempt
+/// chooses the same one unless the members have changed.
+fn partition_of(tenant: TenantId, request: &InsertRequest, target: &Target) -> TenantId {
+    let share = target
+        .share
+        .as_ref()
+        .and_then(|turn| turn.filter.share.as_ref());
+    let client = match share.zip(request.origin.as_ref()) {
+        Some((share, origin))
+            if !(share.ordered && origin.incarnation.0 == PUBLISHER_INCARNATION) =>
+        {
+            &origin.client
+        }
+        Some(_) | None => &target.client,
+    };
+    tenant.partition_of(client.as_bytes())
 }
 
 fn body_of(request: &InsertRequest, upload: Option<&Upload>) -> Vec<u8> {
@@ -228,8 +274,7 @@ fn check(targets: &[Target]) -> Result<(), InsertError> {
 /// Splits the targets into commands. The targets of a QoS 2 publish are sorted by client, and a
 /// client's copies stay together: the progress of such a publish is remembered as one client
 /// identifier.
-fn parts(request: &InsertRequest) -> Vec<Part> {
-    let mut positions: Vec<usize> = (0..request.targets.len()).collect();
+fn parts(request: &InsertRequest, mut positions: Vec<usize>) -> Vec<Part> {
     if request.origin.is_some() {
         positions.sort_by_cached_key(|at| progress_key(&request.targets[*at]));
     }

@@ -48,9 +48,9 @@ impl Inbox {
         } else {
             let read = |rows: &dyn Rows| fetch_from_rows(rows, session, from, bounds, now_ms);
             let mut fetched = self
-                .read(session.tenant, read)?
+                .read(session.partition(), read)?
                 .ok_or(SessionError::Stale)?;
-            self.complete_last_message(session.tenant, &mut fetched);
+            self.complete_last_message(session.partition(), &mut fetched);
             progress.handoff().open_after(&fetched, bounds);
             fetched
         };
@@ -67,7 +67,7 @@ impl Inbox {
         (messages_max, bytes_max): (usize, usize),
         now_ms: u64,
     ) -> Result<Fetched, SessionError> {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let (tenant, client) = (session.partition(), session.client.as_bytes());
         let bounds = FetchBounds {
             messages_max,
             bytes_max,
@@ -81,13 +81,7 @@ impl Inbox {
         let read = |rows: &dyn Rows| fetch_from_rows(rows, session, from, bounds, now_ms);
         let fetched = self.query(tenant, || lookup.encode(), read).await?;
         let mut fetched = fetched.ok_or(SessionError::Stale)?;
-        // Messages before the large one do not wait for its payload.
-        let _loaded = match fetched.to_load.filter(|_| fetched.messages.len() == 1) {
-            Some(payload) => self.load_payload(tenant, payload).await?,
-            None => None,
-        };
-        self.complete_last_message(tenant, &mut fetched);
-        fetched.to_load = None;
+        self.load_last_message(tenant, &mut fetched).await?;
         let progress = self.progress(session)?;
         progress.handoff().open_after(&fetched, bounds);
         progress.note_sent(fetched.next);
@@ -99,6 +93,22 @@ impl Inbox {
         if let Ok(progress) = self.progress(session) {
             progress.note_taken(below);
         }
+    }
+
+    /// The same as [`complete_last_message`](Self::complete_last_message), but it loads the payload of the only message.
+    pub(super) async fn load_last_message(
+        &self,
+        tenant: TenantId,
+        fetched: &mut Fetched,
+    ) -> Result<(), ReadError> {
+        // Messages before the large one do not wait for its payload.
+        let _loaded = match fetched.to_load.filter(|_| fetched.messages.len() == 1) {
+            Some(payload) => self.inner.payloads.load(tenant, payload).await?,
+            None => None,
+        };
+        self.complete_last_message(tenant, fetched);
+        fetched.to_load = None;
+        Ok(())
     }
 
     /// Gives a large message its payload if that is in memory, and leaves the message for a later fetch otherwise.
@@ -119,10 +129,10 @@ impl Inbox {
     /// are in memory. `None`: its message has left the queue meanwhile.
     pub async fn load_payload(
         &self,
-        tenant: TenantId,
+        session: &SessionRef,
         payload: PayloadRef,
     ) -> Result<Option<Bytes>, ReadError> {
-        self.inner.payloads.load(tenant, payload).await
+        self.inner.payloads.load(session.partition(), payload).await
     }
 
     /// PUBREC arrived for a QoS 2 message. When this returns, PUBREL may be sent.
@@ -156,7 +166,7 @@ impl Inbox {
         session: &SessionRef,
         command: Command<'_>,
     ) -> Result<Reply, SessionError> {
-        Ok(self.propose(session.tenant, command).await?)
+        Ok(self.propose(session.partition(), command).await?)
     }
 
     /// The fence of a session that the caller still owns, as far as this process knows. The shard
@@ -198,7 +208,7 @@ fn fetch_from_rows(
     bounds: FetchBounds,
     now_ms: u64,
 ) -> Result<Option<Fetched>, RowError> {
-    let (tenant, client) = (session.tenant, session.client.as_bytes());
+    let (tenant, client) = (session.partition(), session.client.as_bytes());
     let ours = (session.incarnation.0, session.epoch.0);
     let row = query::session(rows, tenant, client)?;
     let found = row.as_ref().map(|row| (row.incarnation, row.epoch));
@@ -237,6 +247,8 @@ pub(super) fn refusal(reply: &Reply) -> SessionError {
         | Reply::Inserted(_)
         | Reply::Dropped { .. }
         | Reply::Logged { .. }
+        | Reply::Transfer(_)
+        | Reply::Busy
         | Reply::Erased(_) => SessionError::UnexpectedReply,
     }
 }

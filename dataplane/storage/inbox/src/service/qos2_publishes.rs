@@ -54,9 +54,9 @@ impl Inbox {
         id: PacketId,
         message: &Message,
     ) -> Result<bool, ReadError> {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let (tenant, client) = (session.partition(), session.client.as_bytes());
         let find = |row: &ReceivedRow| row.0.iter().find(|known| known.id == id.get()).copied();
-        let known = if self.is_remote() {
+        let known = if self.is_remote(tenant) {
             let progress = self.progress(session).ok();
             progress.and_then(|progress| find(&*progress.earlier_publishes()?))
         } else {

@@ -1,4 +1,4 @@
-//! The inbox on a node that has no replica of it. Notices take the place of the commits that a replica would apply.
+//! The inbox as a node uses it without a replica: on ephemeral nodes, and for partitions. Notices take the place of the commits that a replica would apply.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,15 +6,17 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::try_join_all;
 use parking_lot::{Mutex, RwLock};
 use tessera_shard::{Engine, Freshness, Layout, OpenError, ReadError, Store, StoreKind, Watcher};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::TenantId;
 use tokio::sync::{OnceCell, watch};
+use tokio::time::sleep;
 
 use super::{Inbox, Memory};
 use crate::apply::Machine;
-use crate::directory::{Directory, Reading};
+use crate::directory::{Directory, Scan};
 use crate::lookup::{Lookup, registrations};
 use crate::notice::Notice;
 use crate::owners::Owners;
@@ -25,11 +27,15 @@ use crate::wake::{wake_all, wake_readers};
 /// Pause before registrations are read again after an error.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
+/// A node without connections of a spread tenant still publishes its wills and events. It must not read all registrations
+/// again for each of them.
+const PARTITION_KEPT_MIN: Duration = Duration::from_mins(1);
+
 /// While this exists, [`Inbox::owner_node`] knows the clients of its tenant.
 #[derive(Debug)]
-pub struct FollowedTenant(#[expect(dead_code, reason = "keeps it")] Option<Arc<Followed>>);
+pub struct FollowedTenant(#[expect(dead_code, reason = "keeps it")] Vec<Arc<Followed>>);
 
-/// The tenants whose registrations this node follows.
+/// The tenants and partitions whose registrations this node follows.
 #[derive(Default)]
 pub(super) struct FollowedTenants(RwLock<BTreeMap<TenantId, Weak<Followed>>>);
 
@@ -37,12 +43,14 @@ struct Followed {
     tenant: TenantId,
     store: Store<Machine>,
     directory: Mutex<Directory>,
-    first_reading: OnceCell<()>,
+    first_scan: OnceCell<()>,
     all: Arc<FollowedTenants>,
 }
 
 /// Takes the notices for this node.
-struct NoticeHandler {
+pub(super) struct NoticeHandler {
+    /// Otherwise only partitions are remote.
+    has_no_replicas: bool,
     owners: Arc<Owners>,
     shared_members: Arc<SharedMembers>,
     followed: Arc<FollowedTenants>,
@@ -57,33 +65,29 @@ impl Inbox {
         nodes: Arc<dyn Nodes>,
     ) -> Result<Self, OpenError> {
         let memory = Memory::default();
-        let handler: Arc<dyn Watcher> = Arc::new(NoticeHandler {
-            owners: Arc::clone(&memory.owners),
-            shared_members: Arc::clone(&memory.shared_members),
-            followed: Arc::clone(&memory.followed),
-        });
-        let store =
-            engine.open_remote_store(StoreKind::Inbox, memory.maker(), layout, Some(handler));
+        let store = engine.open_remote_store(StoreKind::Inbox, memory.maker(true), layout, None);
         Ok(Self::new(engine, store.await?, memory, Some(nodes)))
     }
 
-    /// Whether this node uses the store without replicas.
-    pub fn is_remote(&self) -> bool {
-        self.inner.store.is_remote()
+    /// Whether this node never has a replica of the store.
+    pub fn has_no_replicas(&self) -> bool {
+        self.inner.store.has_no_replicas()
+    }
+
+    /// Whether this node reads the tenant's sessions with queries.
+    pub fn is_remote(&self, tenant: TenantId) -> bool {
+        self.inner.store.is_remote(tenant.partition_of(&[]))
     }
 
     /// Call it before this node routes messages of a tenant. Without a replica, it reads the tenant's registrations.
     pub async fn follow(&self, tenant: TenantId) -> Result<FollowedTenant, ReadError> {
-        if !self.is_remote() {
-            return Ok(FollowedTenant(None));
+        let partitions = tenant.partitions().filter(|_| self.is_remote(tenant));
+        let all =
+            Vec::from_iter(partitions.map(|id| self.inner.followed.ensure(id, &self.inner.store)));
+        if !all.is_empty() {
+            Box::pin(try_join_all(all.iter().map(Followed::until_scanned))).await?;
         }
-        let followed = self.inner.followed.ensure(tenant, &self.inner.store);
-        let read = || {
-            let reading = followed.directory.lock().begin_reading();
-            followed.read(reading)
-        };
-        Box::pin(followed.first_reading.get_or_try_init(read)).await?;
-        Ok(FollowedTenant(Some(followed)))
+        Ok(FollowedTenant(all))
     }
 }
 
@@ -103,7 +107,7 @@ impl FollowedTenants {
                 tenant,
                 store: store.clone(),
                 directory: Mutex::default(),
-                first_reading: OnceCell::new(),
+                first_scan: OnceCell::new(),
                 all: Arc::clone(self),
             });
             all.insert(tenant, Arc::downgrade(&new));
@@ -113,8 +117,20 @@ impl FollowedTenants {
 }
 
 impl Followed {
+    async fn until_scanned(self: &Arc<Self>) -> Result<(), ReadError> {
+        let first_scan = async || {
+            let scan = self.directory.lock().begin_scan();
+            self.read(scan).await?;
+            if self.tenant.is_partition() {
+                tokio::spawn(keep_for_a_while(Arc::clone(self)));
+            }
+            Ok(())
+        };
+        self.first_scan.get_or_try_init(first_scan).await.copied()
+    }
+
     /// Reads all registrations, page by page.
-    async fn read(&self, reading: Reading) -> Result<(), ReadError> {
+    async fn read(&self, scan: Scan) -> Result<(), ReadError> {
         let mut after: Option<Box<[u8]>> = None;
         loop {
             let query = Lookup::Registrations {
@@ -125,13 +141,15 @@ impl Followed {
                 .extract(self.tenant, Freshness::Seen, query.encode());
             let page = registrations(&rows.await?, self.tenant, after.as_deref())?;
             after = page.clients.last().map(|(client, _)| client.clone());
-            let mut directory = self.directory.lock();
-            directory.add_page(reading, page.clients);
+            self.directory.lock().add_page(scan, page.clients);
             if !page.has_more {
-                directory.end_reading(reading);
-                return Ok(());
+                break;
             }
         }
+        while self.directory.lock().end_scan(scan) {
+            tokio::task::yield_now().await;
+        }
+        Ok(())
     }
 }
 
@@ -153,20 +171,34 @@ impl fmt::Debug for Followed {
     }
 }
 
+async fn keep_for_a_while(_followed: Arc<Followed>) {
+    sleep(PARTITION_KEPT_MIN).await;
+}
+
 /// Reads a tenant's registrations again, until that succeeds or is not needed any more.
-async fn read_again(followed: Weak<Followed>, reading: Reading) {
+async fn read_again(followed: Weak<Followed>, scan: Scan) {
     while let Some(followed) = followed.upgrade() {
-        let is_latest = followed.directory.lock().is_latest(reading);
-        if !is_latest
-            || matches!(
-                followed.read(reading).await,
-                Ok(()) | Err(ReadError::Closed)
-            )
-        {
+        let is_latest = followed.directory.lock().is_latest(scan);
+        if !is_latest || matches!(followed.read(scan).await, Ok(()) | Err(ReadError::Closed)) {
             return;
         }
         drop(followed);
-        tokio::time::sleep(RETRY_PAUSE).await;
+        sleep(RETRY_PAUSE).await;
+    }
+}
+
+impl NoticeHandler {
+    pub(super) fn new(memory: &Memory, has_no_replicas: bool) -> Self {
+        Self {
+            has_no_replicas,
+            owners: Arc::clone(&memory.owners),
+            shared_members: Arc::clone(&memory.shared_members),
+            followed: Arc::clone(&memory.followed),
+        }
+    }
+
+    fn is_remote(&self, id: TenantId) -> bool {
+        self.has_no_replicas || id.is_partition()
     }
 }
 
@@ -175,6 +207,7 @@ impl Watcher for NoticeHandler {
         let mut changes = Vec::new();
         for (tenant, notice) in notices.iter().filter_map(Notice::decode) {
             match notice {
+                _ if !self.is_remote(tenant) => {}
                 Notice::QueueChange(change) => changes.push((tenant, change)),
                 Notice::Registration(client, session) => {
                     if let Some(followed) = self.followed.get(tenant) {
@@ -189,14 +222,15 @@ impl Watcher for NoticeHandler {
     fn note_lost(&self, start: &[u8], end: Option<&[u8]>) {
         let is_in_range = |tenant: TenantId| {
             let key = tenant.as_bytes().as_slice();
-            start <= key && end.is_none_or(|end| key < end)
+            self.is_remote(tenant) && start <= key && end.is_none_or(|end| key < end)
         };
-        wake_all(&self.owners, &self.shared_members, is_in_range);
+        let has_rows_in_range = |tenant: TenantId| tenant.partitions().any(is_in_range);
+        wake_all(&self.owners, &self.shared_members, has_rows_in_range);
         let tenants: Vec<_> = self.followed.0.read().keys().copied().collect();
         let tenants = tenants.into_iter().filter(|tenant| is_in_range(*tenant));
         for followed in tenants.filter_map(|tenant| self.followed.get(tenant)) {
-            let reading = followed.directory.lock().begin_reading();
-            tokio::spawn(read_again(Arc::downgrade(&followed), reading));
+            let scan = followed.directory.lock().begin_scan();
+            tokio::spawn(read_again(Arc::downgrade(&followed), scan));
         }
     }
 }

@@ -27,7 +27,7 @@ const QUEUED_AGE_MAX: Duration = Duration::from_millis(100);
 
 impl Inbox {
     /// How many messages are in the queue of a shared subscription, as far as this node has applied
-    /// the log. `None`: no stored session has this subscription.
+    /// the log. `None`: no stored session has this subscription. Not for spread tenants.
     pub fn shared_queue_len(
         &self,
         tenant: TenantId,
@@ -61,10 +61,11 @@ impl Inbox {
         // A message is being committed, then in the queue, then in the outbox. Read in this order, it may count twice
         // for a moment, but it is never missed.
         let committing = progress.committing();
-        if self.is_remote() {
+        if self.is_remote(tenant) {
             // The messages in the queue are not known. But an owner with room fetches them, and then has less.
             return Some(owner.room() > committing);
         }
+        let tenant = tenant.partition_of(client.as_bytes());
         let row = self.read(tenant, |rows| {
             query::session(rows, tenant, client.as_bytes())
         });
@@ -87,7 +88,8 @@ impl Inbox {
         tenant: TenantId,
         client: &ClientId,
     ) -> Result<u64, ReadError> {
-        let row = self.session_row(tenant, client.as_bytes(), Freshness::Seen);
+        let client = client.as_bytes();
+        let row = self.session_row(tenant.partition_of(client), client, Freshness::Seen);
         Ok(row.await?.map_or(0, |row| row.queue_bytes))
     }
 
@@ -104,6 +106,54 @@ impl Inbox {
             .join(shared_queue_key(tenant, filter), member)
     }
 
+    /// Whether messages may wait for a member that is connected here. It reads no more than one row.
+    pub fn may_have_waiting(&self, tenant: TenantId, filter: &FilterSpec) -> bool {
+        if tenant.is_spread() {
+            return self
+                .inner
+                .shared_members
+                .has_unchecked(&shared_queue_key(tenant, filter));
+        }
+        match self.shared_queue_len(tenant, filter) {
+            Ok(waiting) => waiting.unwrap_or_default() > 0,
+            // Only a query tells.
+            Err(error) => error == ReadError::NoReplica,
+        }
+    }
+
+    /// Takes half of the messages that wait for any member, but no more than `room`. The other half is for other members, who
+    /// may have been notified too. `false`: none waits.
+    pub async fn take_waiting(
+        &self,
+        session: &SessionRef,
+        filter: &FilterSpec,
+        room: usize,
+        now_ms: u64,
+    ) -> Result<bool, SessionError> {
+        if session.tenant.is_spread() {
+            return Box::pin(self.take_from_partitions(session, filter, room, now_ms)).await;
+        }
+        let Some(waiting @ 1..) = self.query_shared_queue_len(session.tenant, filter).await? else {
+            return Ok(false);
+        };
+        self.take_shared(session, filter, half_of(waiting, room))
+            .await?;
+        Ok(true)
+    }
+
+    pub(super) fn take_command<'a>(
+        &self,
+        session: &'a SessionRef,
+        filter: &'a [u8],
+        messages_max: u16,
+    ) -> Result<Command<'a>, SessionError> {
+        Ok(Command::TakeShared(TakeShared {
+            fence: self.fence(session)?,
+            filter,
+            messages_max,
+        }))
+    }
+
     /// Moves messages from the shared queue to the session's own queue, the oldest first; at most
     /// `messages_max`. The owner is told. Returns whether the shared queue has more: then other
     /// members are notified.
@@ -114,17 +164,14 @@ impl Inbox {
         messages_max: u16,
     ) -> Result<bool, SessionError> {
         let text = filter.to_string();
-        let command = Command::TakeShared(TakeShared {
-            fence: self.fence(session)?,
-            filter: text.as_bytes(),
-            messages_max,
-        });
+        let command = self.take_command(session, text.as_bytes(), messages_max)?;
         let reply = self.command(session, command).await?;
         let is_more = reply == Reply::More;
         if is_more {
-            self.inner
-                .shared_members
-                .notify(&shared_queue_key(session.tenant, filter));
+            self.inner.shared_members.notify(
+                &shared_queue_key(session.tenant, filter),
+                session.partition().partition(),
+            );
         } else {
             done(&reply)?;
         }
@@ -194,6 +241,10 @@ fn len_of_shared(row: Option<SessionRow>) -> Option<u64> {
     row.map(|row| row.queue_messages())
 }
 
-fn shared_queue_key(tenant: TenantId, filter: &FilterSpec) -> SessionKey {
+pub(super) fn half_of(waiting: u64, room: usize) -> u16 {
+    u16::try_from(waiting.div_ceil(2).min(room as u64)).unwrap_or(u16::MAX)
+}
+
+pub(super) fn shared_queue_key(tenant: TenantId, filter: &FilterSpec) -> SessionKey {
     SessionKey::of_bytes(tenant, &shared_queue_name(filter.to_string().as_bytes()))
 }

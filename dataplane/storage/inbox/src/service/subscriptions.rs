@@ -73,7 +73,7 @@ impl Inbox {
                     .collect(),
             };
             if is_bounded {
-                self.bounded(session.tenant, command)
+                self.bounded(session.partition(), command)
             } else {
                 command
             }
@@ -134,9 +134,9 @@ impl Inbox {
         session: &SessionRef,
         after: Option<&FilterSpec>,
     ) -> Result<Vec<StoredSubscription>, SessionError> {
-        let (tenant, session) = (session.tenant, session.clone());
+        let (tenant, session) = (session.partition(), session.clone());
         let after = after.map(FilterSpec::to_string);
-        if self.is_remote() {
+        if self.is_remote(tenant) {
             let page = self.query_subscriptions(tenant, &session.client, after.as_deref());
             let own = page.await?.filter(|(row, _)| is_owned(row, &session));
             return Ok(own.ok_or(SessionError::Stale)?.1);
@@ -178,9 +178,9 @@ impl Inbox {
     /// Whether this session exists, whoever owns it. It sees everything that was committed before the call: this node may not
     /// yet have applied the command that created the session.
     pub async fn has_session(&self, session: &SessionRef) -> Result<bool, ReadError> {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let (tenant, client) = (session.partition(), session.client.as_bytes());
         let is_it = |row: SessionRow| row.incarnation == session.incarnation.0;
-        if self.is_remote() {
+        if self.is_remote(tenant) {
             let row = self.session_row(tenant, client, Freshness::Committed);
             return Ok(row.await?.is_some_and(is_it));
         }
@@ -214,7 +214,7 @@ impl Inbox {
         let submit = |part| {
             let command = command(fence, part);
             let store = &self.inner.store;
-            store.submit(session.tenant, Vec::new(), (&command).into())
+            store.submit(session.partition(), Vec::new(), (&command).into())
         };
         Ok(parts.map(submit).collect())
     }
@@ -242,7 +242,7 @@ fn parts(texts: &[String]) -> Vec<std::ops::Range<usize>> {
 
 /// The row of a session, if the caller still owns it.
 fn own_row(rows: &dyn Rows, session: &SessionRef) -> Result<Option<SessionRow>, RowError> {
-    let row = query::session(rows, session.tenant, session.client.as_bytes())?;
+    let row = query::session(rows, session.partition(), session.client.as_bytes())?;
     Ok(row.filter(|row| is_owned(row, session)))
 }
 

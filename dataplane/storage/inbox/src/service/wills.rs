@@ -26,7 +26,7 @@ impl Inbox {
         self.inner.wills_due.first_changed().await;
     }
 
-    /// Takes the tenants with wills that are due by `now_ms`, the oldest time first. The caller
+    /// Takes the tenants and partitions with wills that are due by `now_ms`, the oldest time first. The caller
     /// must publish their wills, then call [`note_next_will`](Self::note_next_will).
     pub fn take_tenants_with_wills(&self, now_ms: u64) -> Vec<TenantId> {
         let (led, others) = self.split_led(self.inner.wills_due.take(now_ms));
@@ -59,7 +59,7 @@ impl Inbox {
     /// Wills of the client's earlier connections that still have to be published. They are due: the
     /// client has come back, and this did not cancel them.
     pub async fn earlier_wills(&self, session: &SessionRef) -> Result<Vec<DueWill>, ReadError> {
-        let (tenant, client) = (session.tenant, session.client.as_bytes());
+        let (tenant, client) = (session.partition(), session.client.as_bytes());
         let lookup = || Lookup::Wills { client }.encode();
         let read = |rows: &dyn Rows| earlier_wills(rows, tenant, client);
         self.query(tenant, lookup, read).await
@@ -81,6 +81,10 @@ impl Inbox {
             client,
             number: will.number.0,
         };
-        done(&self.propose(will.tenant, command).await?)
+        done(
+            &self
+                .propose(will.tenant.partition_of(client), command)
+                .await?,
+        )
     }
 }

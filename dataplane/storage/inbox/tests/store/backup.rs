@@ -22,7 +22,7 @@ async fn a_backup_has_one_moment_all_subscriptions_and_no_wills() {
     node.insert(connection.session(), "before").await;
 
     let (mut pages, figures) = inbox.export(from).await.unwrap();
-    while let Some(page) = pages.next_page().await.unwrap() {
+    while let Some(page) = pages[0].next_page().await.unwrap() {
         node.insert(connection.session(), "after").await;
         inbox.load(to, &page).await.unwrap();
     }

@@ -26,7 +26,7 @@ async fn read_queue(node: &Node, connection: &Connection) -> Vec<Bytes> {
                 .map(|queued| queued.message.payload),
         );
         match fetched.to_load {
-            Some(payload) => loaded = inbox.load_payload(session.tenant, payload).await.unwrap(),
+            Some(payload) => loaded = inbox.load_payload(session, payload).await.unwrap(),
             None if fetched.next == from => return payloads,
             None => {}
         }
@@ -37,7 +37,7 @@ async fn read_queue(node: &Node, connection: &Connection) -> Vec<Bytes> {
 async fn backup_of(node: &Node, whose: u8) -> Vec<Vec<u8>> {
     let (mut pages, _) = node.inbox().export(tenant(whose)).await.unwrap();
     let mut all = Vec::new();
-    while let Some(page) = pages.next_page().await.unwrap() {
+    while let Some(page) = pages[0].next_page().await.unwrap() {
         all.push(page);
     }
     all

@@ -9,9 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tessera_shard::{ReadError, Rows, StepBudget};
+use futures_util::future::try_join_all;
+use tessera_shard::{Frozen, Query, ReadError, StepBudget};
 use tessera_store_base::payloads::{PayloadReader, PayloadRef};
-use tessera_store_base::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
+use tessera_store_base::{OwnedRow, Pages, ToBackup, frozen_figures, read_page, row_in_page};
 use tessera_tenancy::TenantId;
 
 use super::Retain;
@@ -22,7 +23,6 @@ use crate::error::PutError;
 use crate::keys::{Row, messages_end};
 use crate::message::{PUTS_MAX, PutRequest, RetainBounds, RetainedMessage, TenantFigures};
 use crate::path::topic_of;
-use crate::query;
 
 /// A restore brings back everything, also if the tenant's limits are lower now.
 const NO_BOUNDS: RetainBounds = RetainBounds {
@@ -33,8 +33,8 @@ const NO_BOUNDS: RetainBounds = RetainBounds {
 /// Reads the retained messages of a tenant as they were at one moment, page by page.
 #[derive(Debug)]
 pub struct RetainedPages {
-    tenant: TenantId,
-    rows: Pages,
+    /// The partitions that are not read to their end.
+    partitions: VecDeque<Pages>,
     /// The large messages of the last page, which come next.
     large: VecDeque<(OwnedRow, PayloadRef)>,
 }
@@ -42,27 +42,39 @@ pub struct RetainedPages {
 impl RetainedPages {
     /// The next page, which may be empty; `None` after the last one.
     pub async fn next_page(&mut self) -> Result<Option<Vec<u8>>, ReadError> {
+        let Some(rows) = self.partitions.front_mut() else {
+            return Ok(None);
+        };
         if let Some(((key, value), reference)) = self.large.front() {
-            let mut reader = PayloadReader::new(self.tenant, *reference);
-            let step = move |rows: &dyn Rows, budget: &mut StepBudget| reader.step(rows, budget);
-            let payload = self.rows.frozen().walk(step).await?;
+            let payload = read_payload(rows.frozen(), *reference).await?;
             let value = payload.and_then(|payload| with_payload(value, *reference, &payload));
             let page = row_in_page(&(key.clone(), value.ok_or(DAMAGED)?));
             self.large.pop_front();
             return Ok(Some(page));
         }
-        let Some(page) = self.rows.next_page().await? else {
-            return Ok(None);
+        let Some(page) = rows.next_page().await? else {
+            self.partitions.pop_front();
+            return Ok((!self.partitions.is_empty()).then(Vec::new));
         };
-        let mut small = Vec::with_capacity(page.len());
+        let (tenant, mut small) = (rows.frozen().tenant(), Vec::with_capacity(page.len()));
         for (rest, value) in read_page(&page).ok_or(DAMAGED)? {
-            let row = ([self.tenant.as_bytes(), rest].concat(), value.to_vec());
+            let row = ([tenant.as_bytes(), rest].concat(), value.to_vec());
             match large_payload_in(value) {
                 None => small.extend(row_in_page(&row)),
                 Some(reference) => self.large.push_back((row, reference)),
             }
         }
         Ok(Some(small))
+    }
+}
+
+async fn read_payload(frozen: &Frozen, payload: PayloadRef) -> Result<Option<Vec<u8>>, ReadError> {
+    let mut reader = PayloadReader::new(frozen.tenant(), payload);
+    loop {
+        let part = frozen.extract(Query::key(reader.next_key())).await?;
+        if let ControlFlow::Break(read) = reader.step(&part, &mut StepBudget::untimed())? {
+            return Ok(read);
+        }
     }
 }
 
@@ -114,16 +126,19 @@ impl Retain {
         &self,
         tenant: TenantId,
     ) -> Result<(RetainedPages, TenantFigures), ReadError> {
-        let frozen = self.store.freeze(tenant).await?;
-        let figures = move |rows: &dyn Rows, _: &mut StepBudget| {
-            query::figures(rows, tenant).map(ControlFlow::Break)
-        };
-        let figures = frozen.walk(figures).await?;
-        let messages = (Row::Message { path: &[] }.key(tenant), messages_end(tenant));
-        let same: ToBackup = |key, value| Ok(Some((key.to_vec(), value.to_vec())));
+        let frozen = try_join_all(tenant.partitions().map(|id| self.store.freeze(id))).await?;
+        let figures = frozen_figures(&frozen).await?;
+        let partitions = frozen.into_iter().map(|frozen| {
+            let id = frozen.tenant();
+            let same: ToBackup = |key, value| Ok(Some((key.to_vec(), value.to_vec())));
+            Pages::new(
+                frozen,
+                (Row::Message { path: &[] }.key(id), messages_end(id)),
+                same,
+            )
+        });
         let pages = RetainedPages {
-            tenant,
-            rows: Pages::new(frozen, messages, same),
+            partitions: partitions.collect(),
             large: VecDeque::new(),
         };
         Ok((pages, figures))

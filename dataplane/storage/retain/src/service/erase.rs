@@ -1,5 +1,6 @@
 //! Removes the messages of deleted tenants in steps.
 
+use futures_util::future::try_join_all;
 use tessera_shard::ReadError;
 use tessera_store_base::{Erased, has_rows, tenants_after};
 use tessera_tenancy::TenantId;
@@ -11,24 +12,27 @@ use crate::error::ExpireError;
 impl Retain {
     /// Removes some rows of a deleted tenant. Call it again while there are more.
     pub async fn erase(&self, tenant: TenantId) -> Result<Erased, ExpireError> {
-        let submission = (&Command::Erase).into();
-        let reply = self.store.submit(tenant, Vec::new(), submission).await?;
-        match Reply::decode(&reply) {
-            Some(Reply::Erased(erased)) => Ok(erased),
-            Some(Reply::Malformed | Reply::Put(_) | Reply::PutAll(_) | Reply::Expired { .. })
-            | None => Err(ExpireError::UnexpectedReply),
-        }
+        self.spread_figures.forget(tenant);
+        let erase = |id| self.store.submit(id, Vec::new(), (&Command::Erase).into());
+        let replies = try_join_all(tenant.partitions().map(erase)).await?;
+        replies
+            .iter()
+            .try_fold(Erased::default(), |all, reply| match Reply::decode(reply) {
+                Some(Reply::Erased(erased)) => Ok(all + erased),
+                Some(_) | None => Err(ExpireError::UnexpectedReply),
+            })
     }
 
     /// Whether this node has any row of a tenant in this store, as far as this node has applied the log.
     pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
-        if self.store.is_remote() {
+        if self.store.has_no_replicas() {
             return Ok(false);
         }
-        self.shard(tenant).read(|rows| has_rows(rows, tenant))
+        let has_rows = |found, id| Ok(found || self.shard(id).read(|rows| has_rows(rows, id))?);
+        tenant.with_partitions().try_fold(false, has_rows)
     }
 
-    /// The next tenants with rows after the id `after`, sorted by id; at most `max`.
+    /// The next tenants and partitions with rows after the id `after`, sorted by id; at most `max`.
     pub fn tenants(&self, after: Option<TenantId>, max: usize) -> Result<Vec<TenantId>, ReadError> {
         let mut tenants = Vec::new();
         for shard in self.store.shards() {

@@ -10,6 +10,7 @@ use tessera_tenancy::NodeId;
 use tokio::time::Instant;
 
 use super::{Layout, Step};
+use crate::dedupe::second_sender;
 use crate::range::ShardId;
 use crate::status::ShardStatus;
 
@@ -31,7 +32,9 @@ impl MissingNodes {
     ) -> Option<Step> {
         let before = self.0.remove(&shard.id).unwrap_or_default();
         let remembered = proposers.iter().chain(&shard.members.learners);
-        let missing = remembered.filter(|node| layout.placement(**node).is_none());
+        let is_missing = |node| layout.placement(node).is_none();
+        let missing =
+            remembered.filter(|node| is_missing(**node) && is_missing(second_sender(**node)));
         let missing = missing.map(|node| (*node, before.get(node).copied().unwrap_or(now)));
         let missing = self.0.entry(shard.id).or_insert_with(|| missing.collect());
         let (node, since) = missing.iter_mut().min_by_key(|(_, since)| **since)?;

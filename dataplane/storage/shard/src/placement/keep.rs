@@ -1,19 +1,20 @@
 //! Takes the steps for all ranges that this node leads.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::{ClusterLevel, NodeId, SPREAD_IDS_START};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::forget::MissingNodes;
-use super::{Layout, PlacementState, Step, next_step};
+use super::{Layout, PlacementState, Step, next_step, spread_split};
 use crate::dedupe::ForgetNode;
 use crate::error::ChangeError;
 use crate::machine::Scope;
+use crate::notices::Audience;
 use crate::open_engine::OpenEngine;
 use crate::range::ShardId;
 use crate::replica::Replica;
@@ -39,33 +40,41 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receive
         let layout = Arc::clone(&layout.borrow());
         steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
         let replicas = engine.replicas();
-        keep_notices(&replicas, &layout);
         let level = &engine.setup.options.level;
+        let has_spread_tenants =
+            engine.setup.spread.exist() && level.allows(ClusterLevel::SPREAD_TENANTS);
+        keep_notices(&replicas, &layout, has_spread_tenants);
         let missing = level
             .allows(ClusterLevel::EPHEMERAL_NODES)
             .then_some(&mut missing);
-        begin_steps(&replicas, &layout, round, &mut steps, missing);
+        begin_steps(
+            &replicas,
+            (&layout, has_spread_tenants),
+            round,
+            &mut steps,
+            missing,
+        );
     }
 }
 
-/// Makes all replicas keep notices while there are ephemeral nodes, so that a new leader has those that they have not got.
-fn keep_notices(replicas: &[Arc<Replica>], layout: &Layout) {
+/// Makes all replicas keep notices while there are ephemeral nodes or spread tenants, so that a new leader has those that
+/// the nodes have not got.
+fn keep_notices(replicas: &[Arc<Replica>], layout: &Layout, has_spread_tenants: bool) {
     let mut placements = layout.placements().iter();
-    let is_watched = placements.any(|one| one.is_ephemeral && one.state != PlacementState::Removed);
-    let with_replicas = is_watched.then(|| {
-        let nodes = layout.permanent_members().map(|one| one.node);
-        Arc::new(nodes.collect::<BTreeSet<_>>())
+    let has_others = placements.any(|one| one.is_ephemeral && one.state != PlacementState::Removed);
+    let audience = (has_others || has_spread_tenants).then(|| Audience {
+        permanent: Arc::new(layout.permanent_members().map(|one| one.node).collect()),
+        has_others,
     });
     for replica in replicas {
-        let notices = &replica.state.group.notices;
-        notices.keep_for_all_but(with_replicas.clone());
+        replica.state.group.notices.keep_for(audience.clone());
     }
 }
 
 /// Begins a step for each range that has none in progress, and hands over at most one range.
 fn begin_steps(
     replicas: &[Arc<Replica>],
-    layout: &Layout,
+    (layout, has_spread_tenants): (&Layout, bool),
     round: usize,
     steps: &mut BTreeMap<ShardId, JoinHandle<()>>,
     mut missing: Option<&mut MissingNodes>,
@@ -82,7 +91,9 @@ fn begin_steps(
             let proposers = replica.state.group.proposing_nodes();
             missing.next_step(status, &proposers, layout, Instant::now())
         };
-        let Some(step) = next_step(status, &all, layout).or_else(forgets) else {
+        let step = spread_split(status).filter(|_| has_spread_tenants);
+        let step = step.or_else(|| next_step(status, &all, layout));
+        let Some(step) = step.or_else(forgets) else {
             // A node that was down when it was removed from the group still has its replica.
             if let Some(node) = outsider(status, layout, round) {
                 let replica = Arc::clone(replica);
@@ -123,6 +134,7 @@ async fn take(replica: Arc<Replica>, step: Step) {
 async fn take_step(replica: &Replica, step: &Step) -> Result<(), ChangeError> {
     match step {
         Step::Split(slot) => replica.split_at(&[slot.0]).await.map(drop),
+        Step::SplitOffSpread => replica.split_at(&SPREAD_IDS_START).await.map(drop),
         Step::AddLearner(node) => {
             // After a recovery, a former replica may have entries that the group has lost.
             replica.notify_removed(*node).await;

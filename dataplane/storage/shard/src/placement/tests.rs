@@ -170,6 +170,7 @@ fn take(range: &mut ShardStatus, step: Step) {
     let Members { voters, learners } = &mut range.members;
     match step {
         Step::Split(slot) => panic!("a range within one slot is split at {slot:?}"),
+        Step::SplitOffSpread => panic!("a range is split although no tenant is spread"),
         Step::Forget(node) => panic!("node {node} is forgotten although it is in the layout"),
         Step::AddLearner(node) => {
             assert!(!voters.contains(&node) && !learners.contains(&node));

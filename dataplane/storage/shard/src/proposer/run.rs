@@ -27,7 +27,8 @@ use crate::wire::ForwardOutcome;
 
 /// What a proposer needs to run.
 pub(crate) struct ProposerContext {
-    node: NodeId,
+    /// This node, if batches for it go straight to its replica.
+    own_replica: Option<NodeId>,
     clock: Clock,
     /// No batch is formed before this clock is set.
     awaited_clock: Option<ClusterClock>,
@@ -400,7 +401,7 @@ impl Proposer {
 impl ProposerContext {
     pub(crate) fn new(options: &EngineOptions) -> Self {
         Self {
-            node: options.node,
+            own_replica: Some(options.node),
             clock: Arc::clone(&options.clock),
             // The clock of a node that is alone is set before it serves, and its stores may propose while they open.
             awaited_clock: options
@@ -410,6 +411,13 @@ impl ProposerContext {
             answer_timeout: options.propose_timeout,
             forward_timeout: options.timing.disk_answer_max(),
             retry_delay: options.timing.heartbeat / 2,
+        }
+    }
+
+    pub(crate) fn without_replica(options: &EngineOptions) -> Self {
+        Self {
+            own_replica: None,
+            ..Self::new(options)
         }
     }
 
@@ -428,8 +436,10 @@ impl ProposerContext {
     /// The next target if `leader` is said to lead. Never the target that has just failed.
     fn target(&self, leader: Option<u64>, from: Target) -> Target {
         match leader.map(NodeId) {
-            Some(leader) if leader == self.node && from != Target::Local => Target::Local,
-            Some(leader) if leader != self.node && from != Target::Remote(leader) => {
+            Some(leader) if Some(leader) == self.own_replica && from != Target::Local => {
+                Target::Local
+            }
+            Some(leader) if Some(leader) != self.own_replica && from != Target::Remote(leader) => {
                 Target::Remote(leader)
             }
             Some(_) | None => Target::Unknown(Instant::now() + self.retry_delay),

@@ -11,7 +11,6 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tessera_tenancy::{NodeId, TenantId};
-use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::{RemoteStore, UsedRange};
@@ -20,6 +19,7 @@ use crate::range::{KeyRange, ShardId};
 use crate::remote_range::StoreLink;
 use crate::slots::Slots;
 use crate::space::{DiskRoom, DiskState};
+use crate::spread::Layouts;
 use crate::state::Extent;
 use crate::wire::{RangeReport, RangeReports, RemoteRequest};
 
@@ -29,9 +29,6 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 /// How long a round waits for a node.
 const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
-
-/// The present layout of the cluster.
-pub(crate) type Layouts = watch::Receiver<Arc<Layout>>;
 
 /// Runs until the store is dropped.
 pub(super) async fn keep_current(store: Weak<RemoteStore>, link: StoreLink, layouts: Layouts) {

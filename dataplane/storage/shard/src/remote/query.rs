@@ -3,14 +3,16 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use tessera_tenancy::TenantId;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use super::RemoteStore;
+use super::{RemoteStore, UsedRange};
 use crate::error::ReadError;
 use crate::extract::{Extract, Freshness, Query};
+use crate::remote_range::RemoteRange;
 use crate::wire::{Extracted, RemoteRequest};
 
 /// Open queries of one tenant. Further ones wait, so that they take neither the connection of others nor much memory.
@@ -43,39 +45,40 @@ impl RemoteStore {
         freshness: Freshness,
         query: Query,
     ) -> Result<Extract, ReadError> {
-        let permits = self.permits_of(tenant);
+        let permits = self.permits_of(tenant.whole());
         let _permit = permits.acquire().await;
+        let request = |at_least| RemoteRequest::Query {
+            tenant: *tenant.as_bytes(),
+            at_least,
+            query: query.clone(),
+        };
+        let (Extracted { extract, index }, range) =
+            self.call_leader(tenant, freshness, request).await?;
+        range.note_seen(index);
+        Ok(extract)
+    }
+
+    /// Repeats a request until the leader of the tenant's range answers. `request` gets the log index that the rows must show.
+    pub(super) async fn call_leader<T: DeserializeOwned>(
+        &self,
+        tenant: TenantId,
+        freshness: Freshness,
+        request: impl Fn(Option<u64>) -> RemoteRequest,
+    ) -> Result<(T, Arc<RemoteRange>), ReadError> {
         let deadline = Instant::now() + REPEATED_FOR;
         while Instant::now() < deadline {
             if self.is_closed() {
                 return Err(ReadError::Closed);
             }
-            if let Some(extract) = self.query_once(tenant, freshness, &query).await {
-                return Ok(extract);
+            if let Some((UsedRange { range, .. }, _)) = self.find(tenant) {
+                let request = request((freshness == Freshness::Seen).then(|| range.seen()));
+                if let Some(answer) = range.call_leader(request, ANSWER_WAIT_MAX).await {
+                    return Ok((answer, range));
+                }
             }
             sleep(RETRY_PAUSE).await;
         }
         Err(ReadError::NotLeader { leader: None })
-    }
-
-    async fn query_once(
-        &self,
-        tenant: TenantId,
-        freshness: Freshness,
-        query: &Query,
-    ) -> Option<Extract> {
-        let range = self.find(tenant)?.0.range;
-        let request = RemoteRequest::Query {
-            tenant: *tenant.as_bytes(),
-            at_least: match freshness {
-                Freshness::Seen => Some(range.seen()),
-                Freshness::Committed => None,
-            },
-            query: query.clone(),
-        };
-        let Extracted { extract, index } = range.call_leader(request, ANSWER_WAIT_MAX).await?;
-        range.note_seen(index);
-        Some(extract)
     }
 
     fn permits_of(&self, tenant: TenantId) -> Arc<Semaphore> {

@@ -37,6 +37,13 @@ impl Replicas {
         true
     }
 
+    /// Whether no command waits for its range, and all ranges have room for more of a tenant.
+    pub(crate) fn all_have_room(&self, tenant: TenantId) -> bool {
+        let proposers = self.proposers();
+        let has_room = |proposer: &Arc<Proposer>| proposer.has_room(Scope::Tenant(tenant));
+        self.rerouting().is_empty() && !proposers.is_empty() && proposers.iter().all(has_room)
+    }
+
     /// Whether commands are in flight that were sent for a range as it was before a split; only those of
     /// `tenant`, if it is given.
     fn has_outdated(&self, tenant: Option<TenantId>) -> bool {

@@ -11,14 +11,17 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::batch::EncodedBatch;
 use crate::error::{ReadError, RowError};
 use crate::extract::{Extract, Query};
+use crate::frozen::{Frozen, Source};
 use crate::machine::Rows;
 use crate::range::ShardId;
 use crate::replica::Replica;
 use crate::replicas::OpenStore;
+use crate::state::View;
 use crate::submission::DiskUse;
 use crate::walks::{StepBudget, Walks};
 use crate::wire::{
-    Extracted, Proposed, RangeReport, RangeReports, Refusal, RemoteRequest, Watched, answer,
+    Extracted, FrozenView, Proposed, RangeReport, RangeReports, Refusal, RemoteRequest, Watched,
+    answer,
 };
 
 /// How long a query waits for this replica to apply its log.
@@ -52,6 +55,18 @@ pub(super) async fn serve(
         }
         RemoteRequest::Watch { node, after } => {
             answer(&watch(&*replica?, NodeId(node), after).await)
+        }
+        RemoteRequest::Freeze { tenant } => {
+            answer(&freeze(store, &*replica?, TenantId::from_bytes(tenant)).await?)
+        }
+        RemoteRequest::ReadFrozen {
+            tenant,
+            view,
+            query,
+        } => {
+            let frozen = find_frozen(store, walks, TenantId::from_bytes(tenant), view);
+            let extracted = frozen.ok_or(Refusal::Unavailable)?.extract(query).await;
+            answer(&extracted.map_err(|_failed| Refusal::Unavailable)?)
         }
     })
 }
@@ -102,10 +117,7 @@ async fn until_applied(replica: &Replica, index: Option<u64>) -> Result<(), Refu
 
 fn extract(replica: &Replica, tenant: TenantId, query: &Query) -> Result<Extracted, ReadError> {
     let group = &replica.state.group;
-    let read = |rows: &dyn Rows| match query {
-        Query::Keys(keys) => keys.iter().try_for_each(|key| rows.get(key).map(drop)),
-        Query::OfStore(query) => group.machine.query(rows, tenant, query),
-    };
+    let read = |rows: &dyn Rows| query.read(rows, |query| group.machine.query(rows, tenant, query));
     let extract = replica.read(|rows| {
         if !rows.covers(tenant.as_bytes()) {
             let shard = group.shard();
@@ -137,4 +149,32 @@ async fn watch(replica: &Replica, node: NodeId, mut after: Option<u64>) -> Watch
         }
         after = Some(index);
     }
+}
+
+async fn freeze(
+    store: &OpenStore,
+    replica: &Replica,
+    tenant: TenantId,
+) -> Result<FrozenView, Refusal> {
+    until_applied(replica, None).await?;
+    let view = replica.state.view(View::new).ok();
+    let view = view.filter(|view| view.covers(tenant.as_bytes()));
+    let number = view.and_then(|view| store.frozen.keep(tenant, Arc::new(view)));
+    Ok(FrozenView {
+        node: store.options().node.0,
+        incarnation: store.options().incarnation.0,
+        number: number.ok_or(Refusal::Unavailable)?,
+    })
+}
+
+fn find_frozen(
+    store: &OpenStore,
+    walks: &Walks,
+    tenant: TenantId,
+    view: FrozenView,
+) -> Option<Frozen> {
+    let is_own = view.incarnation == store.options().incarnation.0;
+    let view = store.frozen.get(tenant, view.number).filter(|_| is_own)?;
+    let source = Source::Replica(view, walks.clone());
+    Some(Frozen { tenant, source })
 }

@@ -23,6 +23,23 @@ pub(crate) enum RemoteRequest {
     },
     /// Answered with [`Watched`], when there are notices or after a second.
     Watch { node: u64, after: Option<u64> },
+    /// Keeps the tenant's rows as they are with everything that is committed. Answered with [`FrozenView`].
+    Freeze { tenant: [u8; 16] },
+    /// Answered with an [`Extract`] of those rows. It is about no shard.
+    ReadFrozen {
+        tenant: [u8; 16],
+        view: FrozenView,
+        query: Query,
+    },
+}
+
+/// Names rows of one moment that a node keeps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FrozenView {
+    pub(crate) node: u64,
+    /// The next life of its process uses the same numbers.
+    pub(crate) incarnation: u64,
+    pub(crate) number: u64,
 }
 
 /// The ranges of a store of which a node has replicas.

@@ -206,9 +206,12 @@ impl Request {
             | Self::RemoveReplica(_) => Lane::Urgent,
             Self::Snapshot(_) => Lane::Bulk,
             Self::Remote(RemoteRequest::Ranges | RemoteRequest::Propose(_)) => Lane::Log,
-            Self::Remote(RemoteRequest::Query { .. } | RemoteRequest::Watch { .. }) => {
-                Lane::Messages
-            }
+            Self::Remote(
+                RemoteRequest::Query { .. }
+                | RemoteRequest::Watch { .. }
+                | RemoteRequest::Freeze { .. }
+                | RemoteRequest::ReadFrozen { .. },
+            ) => Lane::Messages,
         }
     }
 

@@ -82,7 +82,8 @@ pub fn admit<'c>(
     };
     let rest = reader.rest();
     if kind == STAMPED {
-        return Ok((!is_fenced(rows, tenant, stamp)?).then_some(rest));
+        // The routes of a partition, and so its node sessions, are those of its tenant.
+        return Ok((!is_fenced(rows, tenant.whole(), stamp)?).then_some(rest));
     }
     if decode_range(rest).is_none() {
         return Ok(Some(command));

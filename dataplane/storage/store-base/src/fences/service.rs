@@ -7,12 +7,15 @@ use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, try_join_all};
 use parking_lot::Mutex;
-use tessera_shard::{DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, Submission};
+use tessera_shard::{
+    DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, StoreKind, Submission,
+};
 use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::apply::{Fence, SessionStamp, is_fenced};
+use crate::erase::tenant_span;
 
 /// Fences that a node without a replica remembers. If it has forgotten one, it stores it again.
 const REMEMBERED_MAX: usize = 256;
@@ -24,8 +27,9 @@ pub struct Fences(Arc<Inner>);
 struct Inner {
     store: Box<dyn AnyStore>,
     level: KnownLevel,
+    kind: StoreKind,
     stamp_of: OnceLock<Box<dyn Fn(TenantId) -> SessionStamp + Send + Sync>>,
-    /// The last fences that this node has stored, if it has no replica in which it could look for them.
+    /// The last fences that this node has stored where it cannot look for them in a replica.
     remembered: Mutex<VecDeque<Fence>>,
 }
 
@@ -34,6 +38,7 @@ impl Fences {
     pub fn new<M: StateMachine>(store: Store<M>) -> Self {
         Self(Arc::new(Inner {
             level: store.level().clone(),
+            kind: store.kind(),
             store: Box::new(store),
             stamp_of: OnceLock::new(),
             remembered: Mutex::default(),
@@ -55,34 +60,57 @@ impl Fences {
     /// all other commands of the tenant.
     pub fn submit(&self, tenant: TenantId, mut submission: Submission) -> StampedProposal {
         if let Some(stamp_of) = self.0.stamp_of.get().filter(|_| self.is_enabled()) {
-            submission.command = stamp_of(tenant).on(&submission.command);
+            submission.command = stamp_of(tenant.whole()).on(&submission.command);
         }
         StampedProposal(self.0.store.submit(tenant, submission))
     }
 
-    /// See [`Store::flush`].
+    /// See [`Store::flush`]. It covers all partitions.
     pub async fn flush(&self, tenant: TenantId) -> Result<(), ProposeError> {
-        self.0.store.flush(tenant).await
+        if !self.has_partitions(tenant) {
+            return self.0.store.flush(tenant).await;
+        }
+        let flushing = tenant.partitions().map(|id| self.0.store.flush(id));
+        try_join_all(flushing).await.map(drop)
     }
 
-    /// Whether the tenant's shard refuses this stamp, as far as this node knows.
+    /// Whether all shards with rows of the tenant refuse this stamp, as far as this node knows.
     pub fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool {
-        let refuses = |fence: &Fence| fence.refuses(tenant, stamp);
-        self.0.store.is_fenced(tenant, stamp) || self.0.remembered.lock().iter().any(refuses)
+        let has_partitions = self.has_partitions(tenant);
+        // A fence that is remembered for other tenants says nothing about the shards of the partitions.
+        let is_meant = |fence: &Fence| !has_partitions || fence.start == tenant.as_bytes()[..];
+        let refuses = |fence: &Fence| is_meant(fence) && fence.refuses(tenant, stamp);
+        (!has_partitions && self.0.store.is_fenced(tenant, stamp))
+            || self.0.remembered.lock().iter().any(refuses)
     }
 
-    /// Stores a fence in the tenant's shard. Only if [`is_enabled`](Self::is_enabled).
+    /// Stores a fence in all shards with rows of the tenant. Only if [`is_enabled`](Self::is_enabled).
     pub async fn fence(&self, tenant: TenantId, fence: &Fence) -> Result<(), ProposeError> {
         // Sessions cannot end without it, and ending them frees space.
-        let submission = Submission::new(fence.encode(), DiskUse::Frees);
-        self.0.store.submit(tenant, submission).await?;
-        // Ranges only shrink, and both parts of a split keep the fence. So all keys that the range has now are fenced.
-        if let Some(keys) = self.0.store.remote_keys_around(tenant) {
+        let submit = |id| {
+            self.0
+                .store
+                .submit(id, Submission::new(fence.encode(), DiskUse::Frees))
+        };
+        let fenced_keys = if self.has_partitions(tenant) {
+            try_join_all(tenant.partitions().map(submit)).await?;
+            let (from, until) = (tenant.as_bytes().to_vec(), tenant_span(tenant, 0).1);
+            Some((from.into(), Some(until.into())))
+        } else {
+            submit(tenant).await?;
+            // Ranges only shrink, and both parts of a split keep the fence. So all keys that the range has now are fenced.
+            self.0.store.remote_keys_around(tenant)
+        };
+        if let Some(keys) = fenced_keys {
             let mut remembered = self.0.remembered.lock();
             remembered.truncate(REMEMBERED_MAX - 1);
             remembered.push_front(fence.within(keys));
         }
         Ok(())
+    }
+
+    fn has_partitions(&self, tenant: TenantId) -> bool {
+        tenant.is_spread() && self.0.kind.has_partitions()
     }
 }
 
@@ -141,6 +169,6 @@ impl<M: StateMachine> AnyStore for Store<M> {
     }
 
     fn remote_keys_around(&self, tenant: TenantId) -> Option<(Bytes, Option<Bytes>)> {
-        self.keys_around(tenant).filter(|_| self.is_remote())
+        self.keys_around(tenant).filter(|_| self.has_no_replicas())
     }
 }

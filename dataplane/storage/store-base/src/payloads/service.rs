@@ -125,7 +125,7 @@ impl<M: StateMachine> Payloads<M> {
         payload: PayloadRef,
     ) -> Result<Option<Vec<u8>>, ReadError> {
         let mut reader = PayloadReader::new(tenant, payload);
-        if !self.store.is_remote() {
+        if !self.store.is_remote(tenant) {
             let step = move |rows: &dyn Rows, budget: &mut StepBudget| reader.step(rows, budget);
             return self.store.walk(tenant, step).await;
         }
@@ -208,7 +208,8 @@ impl PayloadReader {
         }
     }
 
-    fn next_key(&self) -> Vec<u8> {
+    /// The key of the row that the next step reads.
+    pub fn next_key(&self) -> Vec<u8> {
         let index = u16::try_from(self.read.len() / PART_BYTES).unwrap_or(u16::MAX);
         Row::Part(self.payload.id, index).key(self.tenant)
     }

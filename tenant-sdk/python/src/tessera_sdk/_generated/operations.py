@@ -1524,7 +1524,9 @@ class Operations:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> Pager[models.Node, models.Page[models.Node]]:
-        """Lists the data nodes that were ever heard from, by id.
+        """Lists the data nodes that were heard from, by id.
+
+        An ephemeral node is listed until a day after its end.
 
         `GET /v1/platform/nodes`
 

@@ -34,7 +34,9 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::json)
     }
 
-    /// Lists the data nodes that were ever heard from, by id.
+    /// Lists the data nodes that were heard from, by id.
+    ///
+    /// An ephemeral node is listed until a day after its end.
     ///
     /// `GET /v1/platform/nodes`
     pub fn list_nodes(self) -> Listing<types::NodeStatus, ListNodes> {

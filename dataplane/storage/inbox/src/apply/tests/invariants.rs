@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::*;
 use crate::batch::Batch;
 use crate::keys::{BlockId, is_shared, is_shared_queue_name, shared_queue_name};
+use crate::partition::TransferRow;
 use crate::registration::RegistrationRow;
 use crate::rows::{
     EndedRow, Presence, SessionRow, SubscriptionRow, TenantRow, body_in_block, decode_refs,
@@ -97,6 +98,8 @@ impl Seen {
                 assert!(self.finders.insert((client.to_vec(), Some(due_ms))));
             }
             Row::Online { client } => assert!(self.finders.insert((client.to_vec(), None))),
+            Row::Transfer { .. } => assert!(TransferRow::decode(value).is_some()),
+            Row::Review(_) | Row::TransferPause => {}
             Row::Registration { .. } => {
                 RegistrationRow::decode(value).unwrap();
                 self.sums.registrations += 1;

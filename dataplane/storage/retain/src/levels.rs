@@ -2,14 +2,14 @@
 
 use std::ops::ControlFlow;
 
-use tessera_shard::{ReadError, RowError, Rows, StepBudget};
+use tessera_shard::{RowError, Rows, StepBudget};
 use tessera_tenancy::TenantId;
 use tessera_tenancy::stored::TopicLevel;
 
-use super::Retain;
 use crate::body::{DAMAGED, due_of, split_value};
 use crate::keys::Row;
 use crate::path::{level_at, push_level, to_after_subtree};
+use crate::search::query_bytes_max;
 
 /// One page of levels.
 #[derive(Debug, Default)]
@@ -20,40 +20,52 @@ pub struct LevelPage {
     pub next: Option<String>,
 }
 
-impl Retain {
-    /// One page of the levels that follow `prefix`, which has whole levels, each with its `/`. It begins at the level `from`, and
-    /// examines at most `limit`. It runs on another thread, in turns with other tenants.
-    ///
-    /// A level counts as having children until their expired messages are removed.
-    pub async fn levels(
-        &self,
-        tenant: TenantId,
-        prefix: &str,
-        from: &str,
-        limit: usize,
-        now_ms: u64,
-    ) -> Result<LevelPage, ReadError> {
+/// Which levels are wanted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct LevelQuery {
+    /// Whole levels, each with its `/`.
+    pub(crate) prefix: String,
+    /// The first level after the prefix.
+    pub(crate) from: String,
+    /// How many are examined at most.
+    pub(crate) limit: usize,
+    pub(crate) now_ms: u64,
+}
+
+impl LevelQuery {
+    pub(crate) fn listing(&self, tenant: TenantId) -> Listing {
         let mut parent = Row::Message { path: &[] }.key(tenant);
-        for level in prefix.split_terminator('/') {
+        for level in self.prefix.split_terminator('/') {
             push_level(&mut parent, level.as_bytes());
         }
-        let (mut start, mut until) = (parent.clone(), parent.clone());
-        push_level(&mut start, from.as_bytes());
+        let (mut from, mut until) = (parent.clone(), parent.clone());
+        push_level(&mut from, self.from.as_bytes());
         to_after_subtree(&mut until);
-        let mut listing = Listing {
+        Listing {
             parent_len: parent.len(),
-            from: start,
+            from,
             until,
-            left: limit,
-            now_ms,
+            left: self.limit,
+            bytes_to_read: usize::MAX,
+            now_ms: self.now_ms,
             page: LevelPage::default(),
-        };
-        let step = move |rows: &dyn Rows, budget: &mut StepBudget| listing.step(rows, budget);
-        self.store.walk(tenant, step).await
+        }
+    }
+
+    /// The page in a single step, which reads the same rows on every node. It may end early.
+    pub(crate) fn run(&self, rows: &dyn Rows, tenant: TenantId) -> Result<LevelPage, RowError> {
+        let mut listing = self.listing(tenant);
+        listing.bytes_to_read = query_bytes_max(tenant);
+        loop {
+            if let ControlFlow::Break(page) = listing.step(rows, &mut StepBudget::untimed())? {
+                return Ok(page);
+            }
+        }
     }
 }
 
-struct Listing {
+/// The search for one page.
+pub(crate) struct Listing {
     /// Bytes of each key before the level that is listed.
     parent_len: usize,
     /// The next key to look at.
@@ -61,19 +73,22 @@ struct Listing {
     until: Vec<u8>,
     /// How many levels may still be examined.
     left: usize,
+    /// No further level is examined when rows with so many bytes were read.
+    bytes_to_read: usize,
     now_ms: u64,
     page: LevelPage,
 }
 
 impl Listing {
-    fn step(
+    pub(crate) fn step(
         &mut self,
         rows: &dyn Rows,
         budget: &mut StepBudget,
     ) -> Result<ControlFlow<LevelPage>, RowError> {
         while budget.take_row() {
+            let may_read = self.left > 0 && self.bytes_to_read > 0;
             match self.next_level(rows)? {
-                Some(level) if self.left > 0 => {
+                Some(level) if may_read => {
                     self.left -= 1;
                     if level.has_message || level.has_children {
                         self.page.levels.push(level);
@@ -94,6 +109,7 @@ impl Listing {
         let mut first_two = Vec::with_capacity(2);
         rows.scan(&self.from, &self.until, &mut |key, value| {
             first_two.push((key.to_vec(), is_live(value, self.now_ms)));
+            self.bytes_to_read = self.bytes_to_read.saturating_sub(key.len() + value.len());
             match first_two.len() {
                 1 => ControlFlow::Continue(()),
                 _ => ControlFlow::Break(()),

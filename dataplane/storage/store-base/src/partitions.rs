@@ -1,0 +1,216 @@
+//! What the stores need for the partitions of spread tenants: work is divided among them, and their figures are added up.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Add;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use parking_lot::Mutex;
+use tessera_shard::{Freshness, Frozen, Query, ReadError, RowError, Rows, StateMachine, Store};
+use tessera_tenancy::{PARTITIONS, TenantId};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout};
+
+/// Older figures are still used, but replaced.
+const AGE_MAX: Duration = Duration::from_millis(500);
+
+/// How long a caller waits for newer figures. One partition without a leader must not stop the others.
+const WAIT_MAX: Duration = Duration::from_millis(500);
+
+/// How long a round waits for a partition.
+const ANSWER_WAIT_MAX: Duration = Duration::from_secs(2);
+
+/// Divides the positions `0..len` by the partition that each belongs to. They keep their order.
+pub fn by_partition(
+    tenant: TenantId,
+    len: usize,
+    partition_at: impl Fn(usize) -> TenantId,
+) -> impl Iterator<Item = (TenantId, Vec<usize>)> {
+    let mut partitions = BTreeMap::<_, Vec<_>>::new();
+    if tenant.is_spread() {
+        (0..len).for_each(|at| partitions.entry(partition_at(at)).or_default().push(at));
+    }
+    let only = (!tenant.is_spread()).then(|| (tenant, Vec::from_iter(0..len)));
+    only.into_iter().chain(partitions)
+}
+
+/// What a store counts for a tenant or a partition, in one row.
+pub trait Figures: Copy + Default + Add<Output = Self> + Send + Sync + 'static {
+    /// The key of that row.
+    fn key(tenant: TenantId) -> Vec<u8>;
+
+    /// Reads it.
+    fn read(rows: &dyn Rows, tenant: TenantId) -> Result<Self, RowError>;
+}
+
+/// The sum of the figures in frozen rows.
+pub async fn frozen_figures<F: Figures>(partitions: &[Frozen]) -> Result<F, ReadError> {
+    let mut total = F::default();
+    for frozen in partitions {
+        let row = frozen.extract(Query::key(F::key(frozen.tenant()))).await?;
+        total = total + F::read(&row, frozen.tenant())?;
+    }
+    Ok(total)
+}
+
+/// Copies of the figures of all partitions, for the spread tenants that this node has asked about. Cheap to clone.
+pub struct PartitionFigures<M, F> {
+    store: Store<M>,
+    tenants: Arc<Mutex<BTreeMap<TenantId, SharedCopy<F>>>>,
+}
+
+type SharedCopy<F> = watch::Sender<TenantCopy<F>>;
+
+/// All partitions are read together, in a **round**. One round runs at a time.
+#[derive(Default)]
+struct TenantCopy<F> {
+    /// `None`: this partition has not answered yet.
+    partitions: [Option<F>; PARTITIONS],
+    /// When the last round began that has ended.
+    read_at: Option<Instant>,
+    rounds_begun: u64,
+    rounds_ended: u64,
+}
+
+impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
+    /// No copy is made until figures are asked for.
+    pub fn new(store: Store<M>) -> Self {
+        let tenants = Arc::default();
+        Self { store, tenants }
+    }
+
+    /// The sum of all partitions. [`ReadError::NoReplica`]: some are not known yet.
+    pub fn total(&self, tenant: TenantId) -> Result<F, ReadError> {
+        let partitions = self.recent(tenant).borrow().partitions;
+        let total = partitions
+            .into_iter()
+            .try_fold(F::default(), |sum, one| Some(sum + one?));
+        total.ok_or(ReadError::NoReplica)
+    }
+
+    /// The figures of a partition, and the sum of the tenant's other ones, as far as they are known.
+    pub fn own_and_others(&self, partition: TenantId) -> (F, F) {
+        let tenant = partition.whole();
+        let known = tenant
+            .partitions()
+            .zip(self.recent(tenant).borrow().partitions);
+        known.fold(
+            Default::default(),
+            |(own, others), (id, figures)| match figures {
+                Some(figures) if id == partition => (figures, others),
+                Some(figures) => (own, others + figures),
+                None => (own, others),
+            },
+        )
+    }
+
+    /// Waits for newer figures, unless the present ones are recent.
+    pub async fn until_recent(&self, tenant: TenantId) {
+        let copy = self.copy_of(tenant);
+        let (is_old, ended) = {
+            let known = copy.borrow();
+            (known.is_old(), known.rounds_ended)
+        };
+        if is_old {
+            self.until_round(tenant, &copy, ended + 1).await;
+        }
+    }
+
+    /// Waits for figures that show at least what this node has stored.
+    pub async fn refresh(&self, tenant: TenantId) {
+        let copy = self.copy_of(tenant);
+        let begun = copy.borrow().rounds_begun;
+        self.until_round(tenant, &copy, begun + 1).await;
+    }
+
+    /// Drops the copy of a tenant whose rows are erased.
+    pub fn forget(&self, tenant: TenantId) {
+        self.tenants.lock().remove(&tenant);
+    }
+
+    fn copy_of(&self, tenant: TenantId) -> SharedCopy<F> {
+        self.tenants.lock().entry(tenant).or_default().clone()
+    }
+
+    fn recent(&self, tenant: TenantId) -> SharedCopy<F> {
+        let copy = self.copy_of(tenant);
+        let is_old = copy.borrow().is_old();
+        if is_old {
+            self.begin_round(tenant, &copy);
+        }
+        copy
+    }
+
+    async fn until_round(&self, tenant: TenantId, copy: &SharedCopy<F>, round: u64) {
+        let mut changes = copy.subscribe();
+        let ended = async {
+            while changes.borrow_and_update().rounds_ended < round {
+                self.begin_round(tenant, copy);
+                // The sender is borrowed here, so it is not dropped.
+                changes.changed().await.unwrap_or_default();
+            }
+        };
+        timeout(WAIT_MAX, ended).await.unwrap_or_default();
+    }
+
+    /// Does nothing while a round runs.
+    fn begin_round(&self, tenant: TenantId, copy: &SharedCopy<F>) {
+        let has_begun = copy.send_if_modified(|copy| {
+            let is_idle = copy.rounds_begun == copy.rounds_ended;
+            copy.rounds_begun += u64::from(is_idle);
+            is_idle
+        });
+        if has_begun {
+            tokio::spawn(read_all(self.store.clone(), tenant, copy.clone()));
+        }
+    }
+}
+
+impl<F> TenantCopy<F> {
+    fn is_old(&self) -> bool {
+        self.read_at.is_none_or(|at| at.elapsed() > AGE_MAX)
+    }
+}
+
+/// One round. A partition that does not answer in time keeps its former figures.
+async fn read_all<M: StateMachine, F: Figures>(
+    store: Store<M>,
+    tenant: TenantId,
+    copy: SharedCopy<F>,
+) {
+    let begun_at = Instant::now();
+    let queries = tenant.partitions().map(|id| {
+        let (query, read) = (
+            move || Query::key(F::key(id)),
+            move |rows: &dyn Rows| F::read(rows, id),
+        );
+        timeout(
+            ANSWER_WAIT_MAX,
+            store.query(id, Freshness::Seen, query, read),
+        )
+    });
+    let answers = join_all(queries).await;
+    copy.send_modify(|copy| {
+        for (known, answer) in copy.partitions.iter_mut().zip(answers) {
+            *known = answer.ok().and_then(Result::ok).or(*known);
+        }
+        (copy.read_at, copy.rounds_ended) = (Some(begun_at), copy.rounds_begun);
+    });
+}
+
+impl<M, F> Clone for PartitionFigures<M, F> {
+    fn clone(&self) -> Self {
+        Self {
+            store: self.store.clone(),
+            tenants: Arc::clone(&self.tenants),
+        }
+    }
+}
+
+impl<M, F> fmt::Debug for PartitionFigures<M, F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PartitionFigures").finish_non_exhaustive()
+    }
+}

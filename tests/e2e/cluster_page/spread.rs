@@ -1,0 +1,111 @@
+//! One tenant on all nodes, by the commands of its page.
+
+use std::collections::BTreeSet;
+
+use rumqttc::QoS;
+use serde_json::Value;
+
+use super::Operator;
+use crate::clients::{Login, v311};
+use crate::cluster::publish;
+use crate::dev::{text, until};
+use crate::installation::Postgres;
+
+const PAGE: &str = include_str!("../../../docs/spread-tenants.md");
+const CREATE: &str = "tenant create fleet --plan free --spread";
+const DEVICES: usize = 24;
+
+impl Operator {
+    async fn json(&self, line: &str) -> Value {
+        serde_json::from_slice(&self.installation.tessera(&format!("{line} -o json")).await)
+            .unwrap()
+    }
+
+    /// A new credential of a tenant, at each node.
+    async fn logins(&self, tenant: &str) -> Vec<Login> {
+        let made = self
+            .json(&format!("credential create {tenant} device"))
+            .await;
+        let field = |name: &str| made[name].as_str().unwrap().to_owned();
+        let at = |port| Login {
+            port,
+            username: field("mqtt_username"),
+            password: field("secret"),
+        };
+        self.running
+            .values()
+            .map(|(_, login)| at(login.port))
+            .collect()
+    }
+
+    async fn inbox_ranges_with_rows(&self) -> usize {
+        let ranges = self.cluster().await.ranges.into_iter();
+        ranges
+            .filter(|range| range.store == "inbox" && range.bytes > Some(500))
+            .count()
+    }
+}
+
+#[tokio::test]
+async fn a_spread_tenant_is_on_all_nodes_and_is_backed_up_copied_and_deleted_as_a_whole() {
+    assert!(PAGE.contains(CREATE));
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::new(&postgres).await;
+    operator.start(1, "--init-cluster").await;
+    assert_eq!(operator.json(CREATE).await["spread"], true);
+    let first = operator.logins("fleet").await.remove(0);
+    for number in 0..DEVICES {
+        let mut device = v311::Client::connect(&first, &format!("device-{number}"), false).await;
+        device.subscribe("all/#", QoS::AtLeastOnce).await;
+    }
+    publish(&first, "all/before").await;
+
+    operator.add(&[2, 3, 4]).await;
+    let at = |(_, login): &(_, Login)| Login {
+        port: login.port,
+        username: first.username.clone(),
+        password: first.password.clone(),
+    };
+    for (number, login) in operator.running.values().map(at).enumerate() {
+        publish(&login, &format!("all/{number}")).await;
+    }
+    until("each of the four slices has sessions", async || {
+        operator.inbox_ranges_with_rows().await == 4
+    })
+    .await;
+
+    let backup = operator.installation.sandbox.path("backup");
+    let backup = backup.display();
+    operator
+        .installation
+        .tessera(&format!("backup tenant fleet --to {backup}"))
+        .await;
+    operator
+        .installation
+        .tessera(&format!(
+            "restore tenant fleet --from {backup} --as copy --yes"
+        ))
+        .await;
+    operator
+        .installation
+        .tessera("tenant delete fleet --yes")
+        .await;
+
+    let logins = operator.logins("copy").await;
+    publish(&logins[0], "all/after").await;
+    for (number, login) in (0..DEVICES).zip(logins.iter().cycle()) {
+        let mut device = v311::Client::connect(login, &format!("device-{number}"), false).await;
+        let mut topics = BTreeSet::new();
+        while topics.len() < 6 {
+            topics.insert(text(&device.next().await.payload));
+        }
+    }
+    operator
+        .installation
+        .tessera("tenant delete copy --yes")
+        .await;
+    until("no partition has rows", async || {
+        operator.inbox_ranges_with_rows().await == 0
+    })
+    .await;
+}
