@@ -21,7 +21,7 @@ pub struct Head {
 /// Reads the committed configuration. Each call may reach another copy of the database.
 pub trait PushSource: Send + Sync {
     /// Why nothing could be read.
-    type Error: Display + Send;
+    type Error: Display + Send + 'static;
     /// A snapshot that is being read.
     type Snapshot: SnapshotSource<Error = Self::Error>;
 
@@ -44,9 +44,9 @@ pub trait PushSource: Send + Sync {
 }
 
 /// The whole configuration at one revision.
-pub trait SnapshotSource: Send {
+pub trait SnapshotSource: Send + 'static {
     /// Why nothing could be read.
-    type Error: Display + Send;
+    type Error: Display + Send + 'static;
 
     /// The newest change that the snapshot contains.
     fn head(&self) -> Head;

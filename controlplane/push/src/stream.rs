@@ -6,6 +6,7 @@ use tessera_tenancy::{
     Change, Frame, FrameKey, HistoryPoint, Incarnation, NodeId, Revision, SignedFrame, TimelineId,
 };
 use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::hub::Hub;
@@ -21,6 +22,8 @@ pub const LINES_WAITING_MAX: usize = 4;
 pub const SLOW_NODE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Entries that one read of a snapshot or of changes asks for.
 const PAGE: usize = Frame::CHANGES_MAX;
+/// Pages of a snapshot that wait to be sent.
+const PAGES_AHEAD: usize = 2;
 
 /// What a node asks for.
 #[derive(Debug, Clone)]
@@ -186,7 +189,7 @@ impl<S: PushSource> Stream<'_, S> {
     }
 
     async fn send_snapshot(&mut self, other_history: bool) -> Result<(), StreamEnd> {
-        let mut snapshot = self
+        let snapshot = self
             .source
             .snapshot()
             .await
@@ -202,11 +205,11 @@ impl<S: PushSource> Stream<'_, S> {
             empty_allowed: head.empty_allowed,
         };
         self.write(begin).await?;
+        let (mut pages, _reader) = read_ahead(snapshot);
         loop {
-            let page = snapshot
-                .next_page(PAGE)
-                .await
-                .map_err(|error| self.failed(&error))?;
+            // A reader that ends without an empty page has panicked. The node must not take what it has for complete.
+            let page = pages.recv().await.ok_or(StreamEnd::SourceFailed)?;
+            let page = page.map_err(|error| self.failed(&error))?;
             if page.is_empty() {
                 break;
             }
@@ -253,6 +256,25 @@ impl<S: PushSource> Stream<'_, S> {
             Err(_) => Err(StreamEnd::SlowNode),
         }
     }
+}
+
+/// The pages of a snapshot, up to an empty one or an error.
+type Pages<E> = mpsc::Receiver<Result<Vec<Change>, E>>;
+
+/// Reads the next pages while earlier ones are signed and sent, because a new node waits for all of them. The reader ends
+/// when its set is dropped.
+fn read_ahead<S: SnapshotSource>(mut snapshot: S) -> (Pages<S::Error>, JoinSet<()>) {
+    let ((sender, pages), mut reader) = (mpsc::channel(PAGES_AHEAD), JoinSet::new());
+    reader.spawn(async move {
+        loop {
+            let page = snapshot.next_page(PAGE).await;
+            let has_more = page.as_ref().is_ok_and(|page| !page.is_empty());
+            if sender.send(page).await.is_err() || !has_more {
+                return;
+            }
+        }
+    });
+    (pages, reader)
 }
 
 #[cfg(test)]
