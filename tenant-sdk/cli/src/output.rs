@@ -103,6 +103,11 @@ pub(crate) fn word(case: impl Serialize) -> String {
     json.as_str().unwrap_or_default().to_owned()
 }
 
+/// A cell that answers the question in its heading.
+pub(crate) fn yes_or_no(holds: bool) -> String {
+    if holds { "yes" } else { "no" }.to_owned()
+}
+
 /// Prints a result in the format that was asked for.
 pub(crate) fn print(
     format: Format,

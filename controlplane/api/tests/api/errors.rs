@@ -25,7 +25,7 @@ async fn all_wrong_fields_are_named_at_once() {
             "/v1/tenants",
             json!({"slug": "acme", "plan": 5, "color": "red"}),
             &["/color", "/plan"],
-            "color: is not a field here; the fields are: deletion_protection, labels, organization, plan, slug; \
+            "color: is not a field here; the fields are: deletion_protection, labels, organization, plan, slug, spread; \
              plan: must be a text in quotation marks; is 5",
         ),
         (

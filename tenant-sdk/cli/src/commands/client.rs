@@ -6,7 +6,7 @@ use tessera_sdk::rest::Client;
 use time::OffsetDateTime;
 
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print};
+use crate::output::{Format, Table, note, print, yes_or_no};
 
 /// The most clients that are listed, unless the options say otherwise.
 const CLIENTS_MAX: usize = 10_000;
@@ -208,11 +208,10 @@ fn table(clients: &[ClientStatus]) -> Table {
         "session ends",
     ]);
     for client in clients {
-        let online = if client.online { "yes" } else { "no" };
         table.row([
             client.client_id.clone(),
             client.username.clone().unwrap_or_default(),
-            online.to_owned(),
+            yes_or_no(client.online),
             client.since.map(time_text).unwrap_or_default(),
             client.node.clone().unwrap_or_default(),
             client.address.clone().unwrap_or_default(),

@@ -5,7 +5,7 @@ use tessera_api_types::{ConfigStatus, Me, NodeStatus, WhoamiDetails};
 
 use super::owner::Identity;
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print, print_text, word};
+use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
 
 /// The most nodes that are listed.
 const NODES_MAX: usize = 10_000;
@@ -110,14 +110,13 @@ fn nodes(nodes: &[NodeStatus]) -> Table {
     ]);
     for node in nodes {
         let revision = node.applied_revision.map(|revision| revision.to_string());
-        let word = |is_so| if is_so { "yes" } else { "no" }.to_owned();
         table.row([
             node.id.clone(),
-            word(node.live),
+            yes_or_no(node.live),
             revision.unwrap_or_default(),
             node.last_seen_at.to_string(),
             node.cluster.clone().unwrap_or_default(),
-            word(node.gone),
+            yes_or_no(node.gone),
             node.server_key_fingerprints.join(","),
             node.push_key_fingerprints.join(","),
             node.problem.clone().unwrap_or_default(),

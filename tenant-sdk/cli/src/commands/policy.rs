@@ -10,7 +10,7 @@ use super::WaitArgs;
 use super::objects::{ObjectAction, Printed, SetArgs, show_written};
 use super::policy_args::{RuleArgs, statements_text};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, json_text, print, print_text};
+use crate::output::{Format, Table, json_text, print, print_text, yes_or_no};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct PolicyCommandArgs {
@@ -185,7 +185,6 @@ impl TestArgs {
         let decision = decision.context("asking what the policy says")?;
         print(format, &decision, || {
             let mut table = Table::new(&["allowed", "reason", "statement"]);
-            let answer = if decision.allowed { "yes" } else { "no" };
             let statement = match (&decision.statement, &decision.nearest) {
                 (Some(statement), _) => statements_text(std::slice::from_ref(statement)),
                 (None, Some(near)) => {
@@ -193,7 +192,11 @@ impl TestArgs {
                 }
                 (None, None) => "-".to_owned(),
             };
-            table.row([answer.to_owned(), decision.reason.clone(), statement]);
+            table.row([
+                yes_or_no(decision.allowed),
+                decision.reason.clone(),
+                statement,
+            ]);
             table
         })
     }

@@ -6,7 +6,7 @@ use tessera_api_types::ClientPresence;
 use super::owner::with_options;
 use super::units::time_text;
 use crate::access::ApiArgs;
-use crate::output::{Table, note, print};
+use crate::output::{Table, note, print, yes_or_no};
 
 /// The most clients that are listed, unless the options say otherwise.
 const CLIENTS_MAX: usize = 10_000;
@@ -81,7 +81,7 @@ fn table(clients: &[ClientPresence]) -> Table {
     for client in clients {
         table.row([
             client.client_id.clone(),
-            if client.online { "yes" } else { "no" }.to_owned(),
+            yes_or_no(client.online),
             time_text(client.since),
             client.username.clone(),
             client.address.clone(),

@@ -13,7 +13,7 @@ use super::operation::deleted;
 use super::owner::{Identity, Owner, with_options};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print, print_text, word};
+use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
 
 /// The most tenants that are listed.
 const TENANTS_MAX: usize = 100_000;
@@ -369,6 +369,7 @@ fn table(tenants: &[TenantDetails]) -> Table {
         "labels",
         "id",
         "protected",
+        "spread",
     ]);
     for tenant in tenants {
         let cause = tenant
@@ -381,12 +382,8 @@ fn table(tenants: &[TenantDetails]) -> Table {
             settings(tenant.settings),
             labels(&tenant.labels),
             tenant.id.to_string(),
-            if tenant.deletion_protection {
-                "yes"
-            } else {
-                "no"
-            }
-            .to_owned(),
+            yes_or_no(tenant.deletion_protection),
+            yes_or_no(tenant.spread),
         ]);
     }
     table

@@ -44,6 +44,7 @@ func (*tenantSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp 
 		"organization_id":     schema.StringAttribute{Description: "The id of its owner.", Computed: true},
 		"labels":              schema.MapAttribute{Description: "Its labels.", ElementType: types.StringType, Computed: true},
 		"deletion_protection": schema.BoolAttribute{Description: "Whether the API refuses to delete it.", Computed: true},
+		"spread":              schema.BoolAttribute{Description: "Whether it is spread over all nodes.", Computed: true},
 		"limits": schema.MapAttribute{
 			Description: "Its limits by name, with overrides. Null is unlimited.",
 			ElementType: types.Int64Type,

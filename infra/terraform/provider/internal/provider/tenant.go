@@ -22,6 +22,7 @@ type tenant struct {
 	OrganizationID     *string           `tfsdk:"organization_id"`
 	Labels             map[string]string `tfsdk:"labels"`
 	DeletionProtection types.Bool        `tfsdk:"deletion_protection"`
+	Spread             types.Bool        `tfsdk:"spread"`
 }
 
 func tenantOf(found *tessera.Tenant) tenant {
@@ -32,6 +33,7 @@ func tenantOf(found *tessera.Tenant) tenant {
 		OrganizationID:     nilIfZero(found.Organization),
 		Labels:             found.Labels,
 		DeletionProtection: types.BoolValue(found.DeletionProtection),
+		Spread:             types.BoolValue(found.Spread),
 	}
 }
 
@@ -68,6 +70,13 @@ func (*tenant) schema() schema.Schema {
 				Computed:      true,
 				PlanModifiers: []planmodifier.Bool{boolplanmodifier.UseStateForUnknown()},
 			},
+			// A change is refused and does not replace the tenant: whoever sets it wants more room for the data, not to lose it.
+			"spread": schema.BoolAttribute{
+				Description:   "Whether its connections and data are spread over all nodes. It cannot be changed later.",
+				Optional:      true,
+				Computed:      true,
+				PlanModifiers: []planmodifier.Bool{boolplanmodifier.UseStateForUnknown()},
+			},
 			"labels": schema.MapAttribute{
 				Description: "All of its labels.",
 				ElementType: types.StringType,
@@ -100,15 +109,20 @@ func (t *tenant) create(ctx context.Context, op operation) error {
 		Organization:       t.OrganizationID,
 		Labels:             t.Labels,
 		DeletionProtection: nilIfZero(t.DeletionProtection.ValueBool()),
+		Spread:             nilIfZero(t.Spread.ValueBool()),
 	}, op.write("")...)
 	if err != nil {
 		return err
 	}
 	t.ID, t.DeletionProtection = types.StringValue(created.ID), types.BoolValue(created.DeletionProtection)
+	t.Spread = types.BoolValue(created.Spread)
 	return nil
 }
 
 func (t *tenant) update(ctx context.Context, op operation, before tenant, etag string) error {
+	if t.Spread.ValueBool() != before.Spread.ValueBool() {
+		return fmt.Errorf("spread cannot be changed: it is %t for %s since the tenant was created", before.Spread.ValueBool(), t.Slug)
+	}
 	patch := tessera.TenantPatch{Labels: tessera.Set(mergePatch(before.Labels, t.Labels))}
 	// The key of a tenant may change labels, but neither the plan nor the protection.
 	if t.Plan != before.Plan {

@@ -55,6 +55,17 @@ func TestAccDeletionProtection(t *testing.T) {
 	})
 }
 
+func TestAccSpreadIsChosenOnce(t *testing.T) {
+	i := connect(t, "spread")
+	config := func(arguments string) string { return i.tenant("plan = \"free\"\n" + arguments) }
+	isSpread := i.has(i.path(), `"spread":true`)
+	i.run([]resource.TestStep{
+		{Config: config("spread = true"), Check: isSpread},
+		{Config: config("spread = false"), ExpectError: message("spread cannot be changed")},
+		{Config: config(`labels = { a = "1" }`), Check: isSpread},
+	})
+}
+
 func TestAccQuotasAndSettings(t *testing.T) {
 	i := connect(t, "quotas")
 	config := func(plan, limits, overflow string) string {
