@@ -59,9 +59,15 @@ impl SharedMembers {
     ) -> SharedMembership {
         let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let mut members = self.members.lock();
-        let group = members.entry(share.clone()).or_insert_with(|| Group {
-            ring: Ring::new(),
-            unchecked: partitions_of(&share),
+        let group = members.entry(share.clone()).or_insert_with(|| {
+            // A member that connects again and again must not always begin with the same partition.
+            let mut unchecked = partitions_of(&share);
+            let first = number.checked_rem(unchecked.len() as u64).unwrap_or(0);
+            unchecked.rotate_left(usize::try_from(first).unwrap_or(0));
+            Group {
+                ring: Ring::new(),
+                unchecked,
+            }
         });
         group.ring.push_back((number, owner));
         SharedMembership {
@@ -97,15 +103,22 @@ impl SharedMembers {
             .is_some_and(|group| !group.unchecked.is_empty())
     }
 
-    /// The one of those partitions that has waited longest.
-    pub(crate) fn check_next<'a>(&'a self, share: &'a SessionKey) -> Option<Checking<'a>> {
-        let partition = self.members.lock().get_mut(share)?.unchecked.pop_front()?;
-        Some(Checking {
+    /// Those of them that have waited longest; at most `max`.
+    pub(crate) fn check_next<'a>(&'a self, share: &'a SessionKey, max: usize) -> Vec<Checking<'a>> {
+        let mut members = self.members.lock();
+        let Some(Group { unchecked, .. }) = members.get_mut(share) else {
+            return Vec::new();
+        };
+        let checking = |partition| Checking {
             all: self,
             share,
             partition,
             was_empty: false,
-        })
+        };
+        unchecked
+            .drain(..max.min(unchecked.len()))
+            .map(checking)
+            .collect()
     }
 }
 

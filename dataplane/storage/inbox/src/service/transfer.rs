@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use tessera_mqtt::FilterSpec;
-use tessera_shard::{Freshness, Rows};
-use tessera_tenancy::{Partition, TenantId};
+use tessera_shard::{Freshness, ReadError, Rows};
+use tessera_tenancy::{PARTITIONS, Partition, TenantId};
+use tokio::sync::oneshot;
 use tokio::time::sleep;
 
 use super::Inbox;
@@ -25,9 +26,13 @@ use crate::query::{self, FetchBounds};
 use crate::queue::{Fetched, InsertOutcome, OverflowPolicy, QueueBounds, Queued};
 use crate::reply::Reply;
 use crate::session::SessionRef;
+use crate::shared_members::Checking;
 
 /// Pause before a queue is tried again from which another node is transferring.
 const BUSY_PAUSE: Duration = Duration::from_millis(20);
+
+/// After a round in which all partitions were empty, so many times as many are asked.
+const ASKED_AT_ONCE_GROWTH: usize = 6;
 
 /// Bytes of the messages that are read and stored at once.
 const STEP_BYTES_MAX: usize = 256 * 1024;
@@ -48,7 +53,8 @@ struct SharedQueue {
 }
 
 impl Inbox {
-    /// See [`take_waiting`](Self::take_waiting).
+    /// See [`take_waiting`](Self::take_waiting). It runs in a task of its own, because the member's connection may end or stall
+    /// at any moment. A transfer that stopped half way would keep its queue from all members until it is assigned again.
     pub(super) async fn take_from_partitions(
         &self,
         session: &SessionRef,
@@ -56,28 +62,83 @@ impl Inbox {
         room: usize,
         now_ms: u64,
     ) -> Result<bool, SessionError> {
+        let (inbox, session, filter) = (self.clone(), session.clone(), filter.clone());
+        let (sender, taken) = oneshot::channel();
+        tokio::spawn(async move {
+            let is_awaited = || !sender.is_closed();
+            let taking =
+                inbox.take_from_first_with_messages(&session, &filter, room, now_ms, is_awaited);
+            let taken = taking.await;
+            drop(sender.send(taken));
+        });
+        taken.await.map_err(|_ended| ReadError::Closed)?
+    }
+
+    /// Looks for a partition with messages, for as long as the member waits for the result. Under load the first one has some.
+    /// A new member must look at all, so each round asks more of them at once.
+    async fn take_from_first_with_messages(
+        &self,
+        session: &SessionRef,
+        filter: &FilterSpec,
+        room: usize,
+        now_ms: u64,
+        is_awaited: impl Fn() -> bool,
+    ) -> Result<bool, SessionError> {
         let (share, text) = (
             shared_queue_key(session.tenant, filter),
             filter.to_string().into_bytes(),
         );
-        while let Some(mut checking) = self.inner.shared_members.check_next(&share) {
-            let queue = SharedQueue {
-                partition: session.tenant.in_partition(checking.partition),
-                name: shared_queue_name(&text),
-                filter: text.clone(),
-            };
-            let row = self
-                .session_row(queue.partition, &queue.name, Freshness::Seen)
+        let (name, mut at_once) = (shared_queue_name(&text), 1);
+        let (checking, waiting) = loop {
+            let some = self.inner.shared_members.check_next(&share, at_once);
+            if some.is_empty() {
+                return Ok(false);
+            }
+            let found = self
+                .first_with_messages(session.tenant, &name, some)
                 .await?;
-            match row.map_or(0, |row| row.queue_messages()) {
-                0 => checking.was_empty = true,
-                waiting => {
-                    let taking = self.take_from(session, &queue, half_of(waiting, room), now_ms);
-                    return taking.await.map(|()| true);
-                }
+            match found {
+                _ if !is_awaited() => return Ok(false),
+                Some(found) => break found,
+                None => at_once = PARTITIONS.min(at_once * ASKED_AT_ONCE_GROWTH),
+            }
+        };
+        let queue = SharedQueue {
+            partition: session.tenant.in_partition(checking.partition),
+            filter: text,
+            name,
+        };
+        self.take_from(session, &queue, half_of(waiting, room), now_ms)
+            .await?;
+        Ok(true)
+    }
+
+    /// The first of these partitions whose queue has messages, and their number. Members are notified of the others that have any.
+    async fn first_with_messages<'a>(
+        &self,
+        tenant: TenantId,
+        queue: &[u8],
+        partitions: Vec<Checking<'a>>,
+    ) -> Result<Option<(Checking<'a>, u64)>, ReadError> {
+        let ids = Vec::from_iter(
+            partitions
+                .iter()
+                .map(|one| tenant.in_partition(one.partition)),
+        );
+        let rows = try_join_all(
+            ids.into_iter()
+                .map(|id| self.session_row(id, queue, Freshness::Seen)),
+        )
+        .await?;
+        let mut first = None;
+        for (mut checking, row) in partitions.into_iter().zip(rows) {
+            let waiting = row.map_or(0, |row| row.queue_messages());
+            checking.was_empty = waiting == 0;
+            if waiting > 0 && first.is_none() {
+                first = Some((checking, waiting));
             }
         }
-        Ok(false)
+        Ok(first)
     }
 
     async fn take_from(

@@ -14,4 +14,5 @@ mod node;
 mod owners;
 mod queues;
 mod restarts;
+mod transfers;
 mod two_tenants;
