@@ -1,9 +1,10 @@
 //! The whole configuration at one revision, read in pages from one database snapshot.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_tenancy::{
-    Change, ChangeBody, CredentialId, CredentialRecord, ObjectId, Policy, TenantId, TenantRecord,
+    Change, ChangeBody, CredentialId, CredentialRecord, LimitValues, ObjectId, Policy, TenantId,
+    TenantRecord,
 };
 
 use crate::changes::ConfigHeadRow;
@@ -24,6 +25,8 @@ pub struct SnapshotReader {
     head: ConfigHeadRow,
     /// Deleted tenants whose rows are not all purged yet. Nodes must not get these rows.
     deleted: BTreeSet<Vec<u8>>,
+    /// The limits of each plan and version that was needed so far.
+    granted: BTreeMap<(String, i64), LimitValues>,
     stage: Stage,
 }
 
@@ -49,6 +52,7 @@ impl Store {
             tx,
             head,
             deleted,
+            granted: BTreeMap::new(),
             stage: Stage::Tenants { after: Vec::new() },
         })
     }
@@ -91,12 +95,9 @@ impl SnapshotReader {
 
     async fn tenants(&mut self, after: &[u8], limit: u32) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
-            r#"select tenant_id, t.slug, status, t.plan, t.limits, settings,
-                stopped_by_own_limit or stopped_by_organization as "is_stopped!",
-                coalesce(f.limits, p.limits) as "granted!"
-            from tenants t join plans p on p.slug = t.plan
-            left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
-            where tenant_id > $1 order by tenant_id limit $2"#,
+            r#"select tenant_id, slug, status, plan, plan_version, limits, settings,
+                stopped_by_own_limit or stopped_by_organization as "is_stopped!"
+            from tenants where tenant_id > $1 order by tenant_id limit $2"#,
             after,
             i64::from(limit)
         )
@@ -110,19 +111,38 @@ impl SnapshotReader {
                 after: (Vec::new(), Vec::new()),
             },
         };
-        rows.into_iter()
-            .map(|row| {
-                let granted = from_json(row.granted, "limits of a plan")?;
-                let record = TenantRecord {
-                    slug: parsed(&row.slug, "slug")?,
-                    status: effective_status(status_of(&row.status)?, row.is_stopped),
-                    limits: overrides_of(row.limits)?.effective(&granted),
-                    plan: parsed(&row.plan, "plan")?,
-                    settings: from_json(row.settings, "settings")?,
-                };
-                self.change(&row.tenant_id, ChangeBody::Tenant(record))
-            })
-            .collect()
+        let mut page = Vec::with_capacity(rows.len());
+        for row in rows {
+            let granted = self.granted_by(&row.plan, row.plan_version).await?;
+            let record = TenantRecord {
+                slug: parsed(&row.slug, "slug")?,
+                status: effective_status(status_of(&row.status)?, row.is_stopped),
+                limits: overrides_of(row.limits)?.effective(&granted),
+                plan: parsed(&row.plan, "plan")?,
+                settings: from_json(row.settings, "settings")?,
+            };
+            page.push(self.change(&row.tenant_id, ChangeBody::Tenant(record))?);
+        }
+        Ok(page)
+    }
+
+    /// The limits of a version of a plan. They are most of a tenant's record, so each version is read only once.
+    async fn granted_by(&mut self, plan: &str, version: i64) -> Result<LimitValues, StoreError> {
+        let key = (plan.to_owned(), version);
+        if let Some(known) = self.granted.get(&key) {
+            return Ok(known.clone());
+        }
+        let limits = sqlx::query_scalar!(
+            r#"select coalesce(f.limits, p.limits) as "granted!" from plans p
+            left join former_plan_versions f on (f.plan, f.version) = (p.slug, $2) where p.slug = $1"#,
+            plan,
+            version
+        )
+        .fetch_one(&mut *self.tx.sql)
+        .await?;
+        let limits: LimitValues = from_json(limits, "limits of a plan")?;
+        self.granted.insert(key, limits.clone());
+        Ok(limits)
     }
 
     async fn objects(
