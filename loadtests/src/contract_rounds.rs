@@ -255,6 +255,12 @@ impl Clients {
         self.world.phases.set(Phase::Work);
     }
 
+    /// The slug of the last tenant, which is never spread.
+    pub(crate) fn last_tenant(&self) -> Option<&str> {
+        let access = self.world.tenants.values().next_back()?;
+        access.username.split('.').next()
+    }
+
     /// Call it right before a node is killed. A client that connects in between would seem to belong to the next process.
     pub(crate) fn node_ends(&self, node: usize) {
         self.world.recorder.node_ends(self.world.name(node));

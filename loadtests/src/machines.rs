@@ -147,6 +147,17 @@ impl Machines {
         self.start_with(node, options).await
     }
 
+    /// The same for a new node that is dedicated to the tenant with this id.
+    pub(crate) async fn start_dedicated(
+        &mut self,
+        node: usize,
+        tenant: &str,
+    ) -> anyhow::Result<()> {
+        let mut options = self.first_options().await?;
+        options.push(format!("--dedicated-to={tenant}"));
+        self.start_with(node, options).await
+    }
+
     /// Without data, a node joins through one that runs, or begins the cluster.
     async fn start(&mut self, node: usize) -> anyhow::Result<()> {
         let options = match self.data_folder(node).exists() {

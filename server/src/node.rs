@@ -14,6 +14,7 @@ use tessera_node::{
     Carrier, CertificateFiles, ClusterLevel, ClusterOptions, EgressOptions, IpNet, JoinOptions,
     ListenOn, NodeOptions, Role,
 };
+use tessera_tenancy::TenantId;
 
 use crate::dev::TenantNames;
 use crate::node_file::{ClientCertificatesTable, ListenerTable, NodeFile, Text, network};
@@ -132,6 +133,10 @@ struct Flags {
     /// keeps no sessions or messages. It joins as a new member at each start, so it needs --join and --join-token-file.
     #[arg(long)]
     ephemeral: bool,
+    /// Gives this node to one tenant, which moves to it and its other dedicated nodes. No other tenant gets a share of it. This
+    /// needs the tenant's id, and cannot be changed after the node has joined.
+    #[arg(long, value_name = "TENANT_ID")]
+    dedicated_to: Option<TenantId>,
     /// The zone of this member of a cluster, such as `eu-central-1a`. The three copies of each tenant's data are kept in
     /// different zones, if there are enough. Default: a zone that has no other node.
     #[arg(long, value_name = "ZONE")]
@@ -259,6 +264,7 @@ impl NodeArgs {
         }
         held.ephemeral = flags.ephemeral.then_some(true).or(held.ephemeral);
         held.zone = flags.zone.or(held.zone);
+        held.dedicated_to = flags.dedicated_to.or(held.dedicated_to);
         held.cluster_level_max = flags.cluster_level_max.or(held.cluster_level_max);
         held.data_dir = flags.data_dir.or(held.data_dir);
         held.tls_certificate_file = flags.tls_certificate_file.or(held.tls_certificate_file);
@@ -368,6 +374,9 @@ fn cluster_options(
     if is_ephemeral {
         check_ephemeral(holding)?;
     }
+    if let Some(tenant) = holding.dedicated_to {
+        check_dedicated(holding, tenant)?;
+    }
     let Some(Text(listen)) = holding.cluster_listen else {
         ensure!(
             holding.join.is_empty(),
@@ -417,6 +426,7 @@ fn cluster_options(
         roles: roles.to_vec(),
         is_ephemeral,
         zone: holding.zone.clone(),
+        dedicated_to: holding.dedicated_to,
         level_max,
         version,
     }))
@@ -430,6 +440,22 @@ fn check_ephemeral(holding: &NodeFile) -> anyhow::Result<()> {
     ensure!(
         holding.roles.iter().all(|role| *role == Role::Devices),
         "an ephemeral node can have only the role devices"
+    );
+    Ok(())
+}
+
+fn check_dedicated(holding: &NodeFile, tenant: TenantId) -> anyhow::Result<()> {
+    ensure!(
+        !tenant.is_spread(),
+        "{tenant} is spread over all common nodes, so it cannot have dedicated ones"
+    );
+    ensure!(
+        holding.ephemeral != Some(true),
+        "an ephemeral node serves all tenants, so it cannot be dedicated to one"
+    );
+    ensure!(
+        holding.cluster_listen.is_some() && holding.init_cluster != Some(true),
+        "a dedicated node joins a cluster of common nodes, so it needs --cluster-listen, and no --init-cluster"
     );
     Ok(())
 }

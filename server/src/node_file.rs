@@ -49,6 +49,7 @@ pub(crate) struct NodeFile {
     pub(crate) roles: Vec<Role>,
     pub(crate) ephemeral: Option<bool>,
     pub(crate) zone: Option<tessera_tenancy::Zone>,
+    pub(crate) dedicated_to: Option<tessera_tenancy::TenantId>,
     pub(crate) cluster_level_max: Option<u16>,
     pub(crate) exit_with_parent: Option<bool>,
     pub(crate) log: Option<String>,

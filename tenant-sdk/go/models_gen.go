@@ -276,12 +276,16 @@ type ClusterMember struct {
 	Connections int64 `json:"connections"`
 	// Devices that are connected to it, and that another node serves.
 	ConnectionsPassedOn int64 `json:"connections_passed_on"`
+	// The id of the only tenant that it has, if it is a dedicated node.
+	DedicatedTo string `json:"dedicated_to,omitzero"`
 	// `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead.
 	Disk string `json:"disk"`
 	// Committed log entries that it has not applied, in the range where these are most.
 	EntriesBehind int64 `json:"entries_behind"`
 	// Whether it needs more than a second to apply what is committed. The cluster is not settled then.
 	IsBehind bool `json:"is_behind,omitzero"`
+	// Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops.
+	IsEphemeral bool `json:"is_ephemeral,omitzero"`
 	// Whether it has answered.
 	IsReachable bool `json:"is_reachable"`
 	// The highest level at which it can work.
@@ -2240,6 +2244,30 @@ type TenantEnsure struct {
 	Spread *bool `json:"spread,omitzero"`
 }
 
+// TenantNode is one tenant's load on one node. The figures are 0 if the node does not answer.
+type TenantNode struct {
+	// Where other nodes reach it.
+	Address string `json:"address"`
+	// The tenant's devices that it serves.
+	Connections int64 `json:"connections"`
+	// Messages to these devices in the last second.
+	DeliveredPerSecond int64 `json:"delivered_per_second"`
+	// Whether it has answered.
+	IsReachable bool `json:"is_reachable"`
+	// The id of the node: a number of 64 bits, as text.
+	Node string `json:"node"`
+	// Bytes of the tenant's queued messages in its replicas, as the limit `session_bytes` counts them.
+	QueuedBytes int64 `json:"queued_bytes"`
+	// Messages from these devices in the last second.
+	ReceivedPerSecond int64 `json:"received_per_second"`
+	// Bytes of the tenant's retained messages in its replicas.
+	RetainedBytes int64 `json:"retained_bytes"`
+	// Whether it takes new connections of the tenant itself. Other nodes forward them.
+	ServesDevices bool `json:"serves_devices"`
+	// Its zone, if it has one.
+	Zone string `json:"zone,omitzero"`
+}
+
 // TenantOrganizationPut is the body of PUT /v1/platform/tenants/{tenant}/organization.
 type TenantOrganizationPut struct {
 	// The id or slug of the organization that is to own the tenant; null for none.
@@ -2256,6 +2284,15 @@ type TenantPatch struct {
 	Plan *string `json:"plan,omitzero"`
 	// Settings to change, by name; one that is null goes back to its default.
 	Settings *TenantSettingsPatch `json:"settings,omitzero"`
+}
+
+// TenantPlacement says where a tenant is in its cluster.
+type TenantPlacement struct {
+	// The nodes that serve its devices, or have a replica of one of its ranges.
+	Nodes []TenantNode `json:"nodes"`
+	// The ranges that have its routes, sessions and retained messages. Other tenants share them, unless it has had a
+	// dedicated node.
+	Ranges []ClusterRange `json:"ranges"`
 }
 
 // TenantSettings says how a tenant behaves, as its owner wants it.

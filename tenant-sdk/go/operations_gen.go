@@ -1443,6 +1443,22 @@ func (c *Client) GetCluster(ctx context.Context, opts ...Option) (*Cluster, erro
 	}, opts)
 }
 
+// GetTenantPlacement gets the nodes and ranges that have a tenant, and its load on each node.
+//
+// It takes a second, in which the nodes count the tenant's messages. 404 if the node of this installation is alone.
+//
+// It calls GET /v1/platform/tenants/{tenant}/placement.
+//
+//   - tenant: Its id or slug.
+func (c *Client) GetTenantPlacement(ctx context.Context, tenant string, opts ...Option) (*TenantPlacement, error) {
+	return call[TenantPlacement](ctx, c.transport, request{
+		operation: "GetTenantPlacement",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "tenants", tenant, "placement"},
+		traits:    repeatable,
+	}, opts)
+}
+
 // PutClusterLevel raises the level of the cluster. Versions that do not know this level cannot be started any more.
 //
 // It calls PUT /v1/platform/cluster/level.

@@ -1,6 +1,8 @@
 //! The life of a cluster, with every command of `docs/cluster.md`.
 
+mod dedicated;
 mod ephemeral;
+mod roles;
 mod spread;
 mod zones;
 
@@ -11,6 +13,7 @@ use std::process::Stdio;
 
 use rumqttc::QoS;
 use rustix::process::Signal;
+use serde_json::Value;
 use tessera_api_types::{Cluster, ClusterMember};
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
@@ -32,6 +35,8 @@ struct Operator {
     running: BTreeMap<u8, (Child, Login)>,
     /// Further lines of `node.toml`.
     settings: &'static str,
+    /// What `TENANT_ID` stands for.
+    tenant_id: String,
     not_run: BTreeSet<&'static str>,
     published: Vec<String>,
 }
@@ -49,6 +54,7 @@ impl Operator {
             cluster_port: free_port(),
             running: BTreeMap::new(),
             settings: "",
+            tenant_id: String::new(),
             not_run: commands(PAGE).collect(),
             published: Vec::new(),
         }
@@ -58,6 +64,7 @@ impl Operator {
     fn command(&mut self, machine: u8, part: &str, values: &[&str]) -> Command {
         let line = commands(PAGE)
             .chain(commands(ephemeral::PAGE))
+            .chain(commands(dedicated::PAGE))
             .find(|line| line.contains(part))
             .unwrap_or_else(|| panic!("the page has no {part}"));
         self.not_run.remove(line);
@@ -69,6 +76,7 @@ impl Operator {
             "/var/lib/tessera" => format!("machine-{machine}"),
             "10.0.0.1:7882" => self.address(member),
             "10.0.0.2:7882" => self.address(machine),
+            "TENANT_ID" => self.tenant_id.clone(),
             "RANGE" | "NODE" | "OTHER" | "LEVEL" => (*values.next().unwrap()).to_owned(),
             _ => word.to_owned(),
         });
@@ -174,6 +182,11 @@ impl Operator {
         serde_json::from_slice(&status).unwrap()
     }
 
+    async fn json(&self, line: &str) -> Value {
+        serde_json::from_slice(&self.installation.tessera(&format!("{line} -o json")).await)
+            .unwrap()
+    }
+
     async fn member(&self, machine: u8) -> ClusterMember {
         let mut members = self.cluster().await.members.into_iter();
         members
@@ -183,6 +196,23 @@ impl Operator {
 
     async fn keeper(&self) -> v311::Client {
         v311::Client::connect(&self.running.values().next().unwrap().1, "keeper", false).await
+    }
+
+    /// A new credential of a tenant, at each node.
+    async fn logins(&self, tenant: &str) -> Vec<Login> {
+        let made = self
+            .json(&format!("credential create {tenant} device"))
+            .await;
+        let field = |name: &str| made[name].as_str().unwrap().to_owned();
+        let at = |port| Login {
+            port,
+            username: field("mqtt_username"),
+            password: field("secret"),
+        };
+        self.running
+            .values()
+            .map(|(_, login)| at(login.port))
+            .collect()
     }
 
     async fn publish_through_each_node(&mut self) {
@@ -226,6 +256,12 @@ impl Operator {
         ] {
             assert!(self.run(2, part, &[]).await.unwrap().contains(other));
         }
+        let placement = self.run(0, "cluster placement", &[]).await.unwrap();
+        assert_eq!(
+            placement.matches("dist,inbox,retain").count(),
+            3,
+            "{placement}"
+        );
         let refused = self
             .run(0, "move-leader", &[&range.id, "7"])
             .await

@@ -39,6 +39,12 @@ pub struct ClusterMember {
     /// Its zone, if it has one. From level 4 on, the voters of a range are in different zones, as far as there are enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone: Option<String>,
+    /// Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops.
+    #[serde(default)]
+    pub is_ephemeral: bool,
+    /// The id of the only tenant that it has, if it is a dedicated node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dedicated_to: Option<String>,
     /// `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead.
     pub disk: String,
     /// Devices that it serves.
@@ -112,6 +118,43 @@ pub struct ClusterRange {
     pub bytes: Option<u64>,
     /// Whether it has the members that it should have. If not, it is moving.
     pub is_placed: bool,
+}
+
+/// Where a tenant is in its cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct TenantPlacement {
+    /// The nodes that serve its devices, or have a replica of one of its ranges.
+    pub nodes: Vec<TenantNode>,
+    /// The ranges that have its routes, sessions and retained messages. Other tenants share them, unless it has had a dedicated node.
+    pub ranges: Vec<ClusterRange>,
+}
+
+/// One tenant's load on one node. The figures are 0 if the node does not answer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct TenantNode {
+    /// The id of the node: a number of 64 bits, as text.
+    pub node: String,
+    /// Where other nodes reach it.
+    pub address: String,
+    /// Its zone, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub zone: Option<String>,
+    /// Whether it has answered.
+    pub is_reachable: bool,
+    /// Whether it takes new connections of the tenant itself. Other nodes forward them.
+    pub serves_devices: bool,
+    /// The tenant's devices that it serves.
+    pub connections: u64,
+    /// Messages from these devices in the last second.
+    pub received_per_second: u64,
+    /// Messages to these devices in the last second.
+    pub delivered_per_second: u64,
+    /// Bytes of the tenant's queued messages in its replicas, as the limit `session_bytes` counts them.
+    pub queued_bytes: u64,
+    /// Bytes of the tenant's retained messages in its replicas.
+    pub retained_bytes: u64,
 }
 
 /// What is to become of a member.

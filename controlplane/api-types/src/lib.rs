@@ -111,7 +111,7 @@ pub use audit::{AuditActor, AuditEntry};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,
-    RangeLeaderPut, RelayedMember,
+    RangeLeaderPut, RelayedMember, TenantNode, TenantPlacement,
 };
 pub use connect_attempts::ConnectAttempt;
 pub use credentials::{

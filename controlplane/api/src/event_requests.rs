@@ -10,15 +10,18 @@ use crate::error::ApiError;
 use crate::read_events::ReadEvents;
 
 impl App {
-    /// Has a node that serves the tenant carry out a request. Its refusals are errors.
+    /// Has a node with the tenant's log carry out a request. Its refusals are errors.
     pub(crate) async fn request_events(
         &self,
         tenant: TenantId,
         request: EventRequest,
     ) -> Result<EventResponse, ApiError> {
         self.require_upgraded_nodes("this request about events")?;
+        let node = self
+            .find_node(tenant, NodeRequestKind::KeepsSessions)
+            .await?;
         let kind = NodeRequestKind::Events { request };
-        let NodeResponse::Events { response } = self.request_serving_node(tenant, kind).await?
+        let NodeResponse::Events { response } = self.request_node(Some(tenant), node, kind).await?
         else {
             return Err(unexpected_response());
         };

@@ -48,13 +48,17 @@ impl App {
         tenant: TenantId,
         kind: NodeRequestKind,
     ) -> Result<NodeResponse, ApiError> {
-        let node = self.find_serving_node(tenant).await?;
+        let node = self.find_node(tenant, NodeRequestKind::Serves).await?;
         self.request_node(Some(tenant), node, kind).await
     }
 
-    /// The first node that says that it serves the tenant. A node that was just killed still counts as live, and a request
-    /// to it could not be repeated.
-    async fn find_serving_node(&self, tenant: TenantId) -> Result<NodeId, ApiError> {
+    /// The first node that says yes to a question about the tenant. A node that was just killed still counts as live, and a
+    /// request to it could not be repeated.
+    pub(crate) async fn find_node(
+        &self,
+        tenant: TenantId,
+        question: NodeRequestKind,
+    ) -> Result<NodeId, ApiError> {
         let live = self.live_nodes();
         if let [only] = live[..] {
             return Ok(only);
@@ -62,15 +66,15 @@ impl App {
         let request = NodeRequest {
             id: NodeRequestId::from_bytes(random_bytes()?),
             tenant: Some(tenant),
-            kind: NodeRequestKind::Serves,
+            kind: question,
         };
-        let serves = |response: &NodeResponse| *response == NodeResponse::Done;
+        let is_yes = |response: &NodeResponse| *response == NodeResponse::Done;
         let asked = self
             .node_requests
-            .send_until(&request, &live, ALL_NODES_LIMIT, serves);
+            .send_until(&request, &live, ALL_NODES_LIMIT, is_yes);
         let mut responses = asked.await?.responses.into_iter();
-        let serving = responses.find(|(_, response)| serves(response));
-        serving.map(|(node, _)| node).ok_or_else(|| {
+        let found = responses.find(|(_, response)| is_yes(response));
+        found.map(|(node, _)| node).ok_or_else(|| {
             let detail = "no node that serves the tenant has answered; nothing was done";
             ApiError::new(ErrorCode::NodesUnavailable, detail)
         })

@@ -41,11 +41,21 @@ function answersOf({
 
 const findings = (page: Page) => page.getByRole("list", { name: "What needs attention" }).getByRole("listitem");
 
-test("the cluster shows its three nodes, and a viewer can give no orders", async ({ page, signInAs }) => {
+test("the cluster shows its three nodes and where a tenant is, and a viewer can give no orders", async ({
+  page,
+  signInAs,
+  ready,
+}) => {
   await signInAs("platform-viewer");
   await page.goto("/console/platform/cluster");
   await expect(rowsOf(page, "Nodes")).toContainText(["Running", "Running", "Running"]);
   await expect(rowsOf(page, "Ranges").first()).toBeVisible();
+  const search = page.getByRole("searchbox", { name: "Name or id of a tenant" });
+  await search.fill("nobody");
+  await expect(page.getByText("No tenant has this name or id.")).toBeVisible();
+  await search.fill(ready.tenant);
+  await expect(rowsOf(page, "Nodes of the tenant")).toContainText(["Serves", "Serves", "Serves"]);
+  await expectAccessible(page);
   await rowsOf(page, "Nodes").first().getByRole("link").click();
   await expect(page.getByRole("button", { name: "Let it leave" })).toBeDisabled();
 });

@@ -233,6 +233,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         retain,
         transport,
         level,
+        is_ephemeral,
     } = services.stores;
     let limits = Arc::new(Directory::new());
     let directory = Arc::clone(&limits);
@@ -259,6 +260,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         level,
         received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
+        is_ephemeral,
         forwarder: OnceLock::new(),
         session_limits: Arc::new(connection_limits::before_login()),
         decode_limits: DecodeLimits::default(),

@@ -1,6 +1,6 @@
 //! Makes a front end follow the layout of its cluster.
 //!
-//! A slot moves in this order, and no node waits to be told:
+//! A slot, or a tenant that is separated from it, moves in this order, and no node waits to be told:
 //! 1. The leaders add replicas on the new node. It opens its session there, and says that it is ready.
 //! 2. The former node sees that, forwards new connections, and ends the old ones a few at a time.
 //! 3. It says that it does not use the slot any more. The leaders remove its replicas.
@@ -8,11 +8,12 @@
 //! A node that leaves the cluster skips the last step, because it needs its replicas to end its sessions when it stops.
 //! Otherwise every SUBACK would wait for it until its leases are over.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::num::NonZeroU32;
+use std::ops::BitOr;
 use std::time::Duration;
 
-use tessera_shard::{Engine, Layout, PlacementState, Slot, Slots};
+use tessera_shard::{Engine, Layout, PlacementGroups, PlacementState, Slot};
 
 use crate::frontend::Frontend;
 
@@ -29,7 +30,7 @@ pub struct ServedSlots {
     engine: Engine,
     frontend: Frontend,
     /// Those of each of the last rounds.
-    lately: VecDeque<Slots>,
+    lately: VecDeque<PlacementGroups>,
     round: u64,
 }
 
@@ -42,7 +43,7 @@ impl ServedSlots {
         Self {
             engine,
             frontend,
-            lately: VecDeque::from([Slots::ALL; MOVED_AFTER_ROUNDS]),
+            lately: VecDeque::from([PlacementGroups::ALL; MOVED_AFTER_ROUNDS]),
             round: 0,
         }
     }
@@ -50,37 +51,59 @@ impl ServedSlots {
     /// One round: ends some connections of tenants that have moved, and shares limits with the other nodes of a tenant.
     /// `is_draining`: the node leaves, and has closed its ports.
     ///
-    /// Returns the slots whose replicas the node [still uses](tessera_shard::NodePlacement::in_use).
-    pub fn follow(&mut self, layout: &Layout, is_draining: bool) -> Slots {
+    /// Returns the groups whose replicas the node [still uses](tessera_shard::NodePlacement::in_use).
+    pub fn follow(&mut self, layout: &Layout, is_draining: bool) -> PlacementGroups {
         let node = self.engine.node();
-        let served = Slot::all().filter(|slot| !is_draining && layout.serves(node, *slot));
         self.lately.pop_front();
-        self.lately.push_back(served.collect());
-        let lately = self.lately.iter();
-        let kept = lately.fold(Slots::NONE, |all, slots| all | *slots);
-        self.end_moved_connections(kept, !is_draining && layout.serves_spread_tenants(node));
+        self.lately
+            .push_back(layout.groups_where(|group| !is_draining && layout.serves(node, group)));
+        let kept = self
+            .lately
+            .iter()
+            .copied()
+            .fold(PlacementGroups::NONE, BitOr::bitor);
+        self.end_moved_connections(
+            layout,
+            kept,
+            !is_draining && layout.serves_spread_tenants(node),
+        );
         self.round += 1;
         self.frontend.share_limits(servers_per_slot(layout));
         self.frontend
             .share_limits_of_spread(servers_of_spread_tenants(layout));
         let state = layout.placement(node).map(|own| own.state);
         if state == Some(PlacementState::Leaving) {
-            return Slots::ALL;
+            return PlacementGroups::ALL;
         }
-        let connected = self.frontend.connected_tenants().into_iter();
-        // Spread tenants need only their routes, which every node keeps.
-        let connected = connected.filter(|tenant| !tenant.is_spread());
-        kept | connected.map(Slot::of).collect() | self.engine.voting_slots()
+        kept | self.groups_with_connections(layout) | self.groups_with_votes(layout)
     }
 
-    fn end_moved_connections(&self, kept: Slots, keeps_spread: bool) {
-        if kept == Slots::ALL {
+    fn groups_with_connections(&self, layout: &Layout) -> PlacementGroups {
+        let connected = self.frontend.connected_tenants().into_iter();
+        // Spread tenants need only their routes, which every common node keeps.
+        let connected = connected.filter(|tenant| !tenant.is_spread());
+        let groups = BTreeSet::from_iter(connected.map(|tenant| layout.group_of(tenant)));
+        layout.groups_where(|group| groups.contains(&group))
+    }
+
+    fn groups_with_votes(&self, layout: &Layout) -> PlacementGroups {
+        let (node, shards) = (self.engine.node(), self.engine.shards());
+        let voting = shards
+            .iter()
+            .filter(|shard| shard.is_leader || shard.members.voters.contains(&node));
+        voting
+            .map(|shard| layout.groups_in(shard))
+            .fold(PlacementGroups::NONE, BitOr::bitor)
+    }
+
+    fn end_moved_connections(&self, layout: &Layout, kept: PlacementGroups, keeps_spread: bool) {
+        if kept == PlacementGroups::ALL {
             return;
         }
         let connections = self.frontend.metrics().connections.get().unsigned_abs();
         let parts = (connections / ENDED_PER_ROUND).clamp(1, ENDING_ROUNDS_MAX);
         for tenant in self.frontend.connected_tenants() {
-            if !(kept.contains(Slot::of(tenant)) || (keeps_spread && tenant.is_spread())) {
+            if !(kept.contains(layout.group_of(tenant)) || (keeps_spread && tenant.is_spread())) {
                 self.frontend
                     .end_part_of_connections(tenant, self.round % parts, parts);
             }

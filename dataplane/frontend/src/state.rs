@@ -45,6 +45,7 @@ pub(crate) struct FrontendState {
     pub(crate) retain: Retain,
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
+    pub(crate) is_ephemeral: bool,
     /// Forwards connections to other nodes. While it is not set, this node serves every tenant itself.
     pub(crate) forwarder: OnceLock<Arc<dyn Forwarder>>,
     pub(crate) login: Arc<Login>,
@@ -88,15 +89,24 @@ impl FrontendState {
             .await
     }
 
-    /// Whether this node has the tenant's data in all stores.
-    pub(crate) fn has_replicas(&self, tenant: TenantId) -> bool {
+    /// Whether this node answers requests about all that the tenant has stored: it has its replicas, of the stores that it keeps.
+    /// Ephemeral nodes do not, because there may be many, and each would list the same.
+    pub(crate) fn answers_for_stored(&self, tenant: TenantId) -> bool {
+        let (inbox, retain) = (&self.inbox, &self.retain);
         self.peers.is_none()
-            || (self.dist.has(tenant) && self.inbox.has(tenant) && self.retain.has(tenant))
+            || (!self.is_ephemeral
+                && self.dist.has(tenant)
+                && (inbox.has(tenant) || inbox.has_no_replicas())
+                && (retain.has(tenant) || retain.has_no_replicas()))
     }
 
     /// Whether this node can use all stores for the tenant's connections.
     pub(crate) fn can_use_stores(&self, tenant: TenantId) -> bool {
-        self.has_replicas(tenant) || (self.inbox.is_remote(tenant) && self.dist.has(tenant))
+        let (inbox, retain) = (&self.inbox, &self.retain);
+        self.peers.is_none()
+            || (self.dist.has(tenant)
+                && (inbox.is_remote(tenant) || inbox.has(tenant))
+                && (retain.is_remote(tenant) || retain.has(tenant)))
     }
 
     /// Subscriptions of the tenant for which `dist` has no route, because this node is alone.

@@ -14,7 +14,7 @@ use tessera_dist::{Dist, DistOpenError};
 use tessera_inbox::{Inbox, ShareMembers};
 use tessera_mqtt::FilterSpec;
 use tessera_retain::Retain;
-use tessera_shard::{Engine, KnownLevel, Layout, OpenError, ShardStatus, Slots, Transport};
+use tessera_shard::{Engine, KnownLevel, Layout, OpenError, PlacementGroups, StoreKind, Transport};
 use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -36,6 +36,8 @@ pub struct Stores {
     /// How the other nodes are reached; `None` if this one is alone.
     pub(crate) transport: Option<Arc<dyn Transport>>,
     pub(crate) level: KnownLevel,
+    /// They belong to an [ephemeral](tessera_shard::NodePlacement::is_ephemeral) node.
+    pub(crate) is_ephemeral: bool,
 }
 
 /// Why the stores could not be opened.
@@ -47,8 +49,8 @@ pub enum StoresError {
     /// Another store.
     #[error(transparent)]
     Store(#[from] OpenError),
-    /// [`Stores::open_ephemeral`] was called for an engine without a transport.
-    #[error("an ephemeral node needs other nodes")]
+    /// A store was to be remote for an engine without a transport.
+    #[error("a node without replicas needs other nodes")]
     Alone,
 }
 
@@ -59,36 +61,63 @@ impl Stores {
     /// uses those that [`Engine::init_store`] made on one of them, and waits until it has a replica in
     /// each store; other nodes must be able to reach the engine before the call.
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, StoresError> {
-        let transport = engine.transport().cloned();
+        Self::open_some(engine, ranges, |_| None).await
+    }
+
+    /// The same for one of several nodes that has no replicas of the `remote` stores. It uses those on the nodes of the `layout`.
+    pub async fn open_with_remote(
+        engine: &Engine,
+        remote: &[StoreKind],
+        layout: watch::Receiver<Arc<Layout>>,
+    ) -> Result<Self, StoresError> {
+        Self::open_some(engine, 1, |kind| {
+            remote.contains(&kind).then(|| layout.clone())
+        })
+        .await
+    }
+
+    /// Opens the stores of an [ephemeral](tessera_shard::NodePlacement::is_ephemeral) node, which has replicas of dist only.
+    pub async fn open_ephemeral(
+        engine: &Engine,
+        layout: watch::Receiver<Arc<Layout>>,
+    ) -> Result<Self, StoresError> {
+        let stores = Self::open_with_remote(engine, &StoreKind::OPTIONAL, layout).await?;
+        Ok(Self {
+            is_ephemeral: true,
+            ..stores
+        })
+    }
+
+    /// `layout_if_remote` gives the layout for each store that is remote.
+    async fn open_some(
+        engine: &Engine,
+        ranges: usize,
+        layout_if_remote: impl Fn(StoreKind) -> Option<watch::Receiver<Arc<Layout>>>,
+    ) -> Result<Self, StoresError> {
         let dist = Dist::open(engine, ranges).await?;
-        let retain = Retain::open(engine, ranges).await?;
+        let retain = match layout_if_remote(StoreKind::Retain) {
+            Some(layout) => Retain::open_remote(engine, layout).await?,
+            None => Retain::open(engine, ranges).await?,
+        };
+        let transport = engine.transport().cloned();
         let nodes = transport.map(|way| cluster_nodes(dist.clone(), retain.fences().clone(), way));
-        let inbox = Inbox::open(engine, ranges, nodes).await?;
+        let inbox = match layout_if_remote(StoreKind::Inbox) {
+            Some(layout) => {
+                Inbox::open_remote(engine, layout, nodes.ok_or(StoresError::Alone)?).await?
+            }
+            None => Inbox::open(engine, ranges, nodes).await?,
+        };
         let stores = Self::new(engine, dist, inbox, retain);
-        while stores.dist.shards().is_empty()
-            || stores.inbox.shards().is_empty()
-            || stores.retain.shards().is_empty()
-        {
+        while stores.awaits_first_replica() {
             sleep(FIRST_REPLICA_PAUSE).await;
         }
         Ok(stores)
     }
 
-    /// Opens the stores of an [ephemeral](tessera_shard::NodePlacement::is_ephemeral) node, and waits until it has a
-    /// replica of dist. It uses the other two on the nodes of the `layout`.
-    pub async fn open_ephemeral(
-        engine: &Engine,
-        layout: watch::Receiver<Arc<Layout>>,
-    ) -> Result<Self, StoresError> {
-        let transport = engine.transport().cloned().ok_or(StoresError::Alone)?;
-        let dist = Dist::open(engine, 1).await?;
-        let retain = Retain::open_remote(engine, layout.clone()).await?;
-        let nodes = cluster_nodes(dist.clone(), retain.fences().clone(), transport);
-        let inbox = Inbox::open_remote(engine, layout, nodes).await?;
-        while dist.shards().is_empty() {
-            sleep(FIRST_REPLICA_PAUSE).await;
-        }
-        Ok(Self::new(engine, dist, inbox, retain))
+    fn awaits_first_replica(&self) -> bool {
+        self.dist.shards().is_empty()
+            || (!self.inbox.has_no_replicas() && self.inbox.shards().is_empty())
+            || (!self.retain.has_no_replicas() && self.retain.shards().is_empty())
     }
 
     fn new(engine: &Engine, dist: Dist, inbox: Inbox, retain: Retain) -> Self {
@@ -105,19 +134,20 @@ impl Stores {
             dist,
             transport,
             level: engine.level().clone(),
+            is_ephemeral: false,
         }
     }
 
     /// Whether they belong to an ephemeral node.
-    pub fn is_ephemeral(&self) -> bool {
-        self.inbox.has_no_replicas()
+    pub const fn is_ephemeral(&self) -> bool {
+        self.is_ephemeral
     }
 
-    /// The slots whose tenants this node can serve now: it can use all stores for them, and has its lease.
-    pub fn ready_slots(&self) -> Slots {
-        ShardStatus::ready_slots(&self.dist.leased_shards())
-            & self.inbox.ready_slots()
-            & self.retain.ready_slots()
+    /// The groups whose tenants this node can serve now: it can use all stores for them, and has its lease.
+    pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
+        layout.groups_ready_in(&self.dist.leased_shards())
+            & self.inbox.ready_groups(layout)
+            & self.retain.ready_groups(layout)
     }
 }
 

@@ -17,6 +17,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_events::Event;
 use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
+use tessera_shard::ReadError;
 use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 
 use crate::state::FrontendState;
@@ -119,11 +120,15 @@ impl UsageMeter {
         if is_active || was_active || is_its_turn {
             let rates =
                 std::array::from_fn(|at| per_second(spent[at].saturating_sub(before[at]), time));
-            let now = self.used(limits, rates, &exceeded);
-            if now != seen.used {
-                self.tell_levels(limits, &mut seen.levels, now.as_deref().unwrap_or_default());
-                seen.used.clone_from(&now);
-                used = now.map(by_name);
+            match self.used(limits, rates, &exceeded) {
+                Ok(now) if now != seen.used => {
+                    self.tell_levels(limits, &mut seen.levels, now.as_deref().unwrap_or_default());
+                    seen.used.clone_from(&now);
+                    used = now.map(by_name);
+                }
+                Ok(_same) => {}
+                // Figures of a remote store were asked for just now. They are there in the next round.
+                Err(_unknown) => seen.was_active = true,
             }
         }
         if used.is_some() || !exceeded.is_empty() {
@@ -135,17 +140,17 @@ impl UsageMeter {
         }
     }
 
-    /// The limits of which something is used. `None`: another node tells, or a store cannot be read now.
+    /// The limits of which something is used. `None`: another node tells.
     fn used(
         &self,
         limits: &TenantLimits,
         rates: PerRate<u64>,
         exceeded: &BTreeMap<LimitCode, u64>,
-    ) -> Option<Vec<(LimitCode, LimitUsage)>> {
+    ) -> Result<Option<Vec<(LimitCode, LimitUsage)>>, ReadError> {
         if !self.state.inbox.leads_tenant(limits.tenant()) {
-            return None;
+            return Ok(None);
         }
-        let totals = self.state.totals(limits).ok()?;
+        let totals = self.state.totals(limits)?;
         let rates = TenantRate::ALL.map(TenantRate::code).into_iter().zip(rates);
         let used = totals
             .into_iter()
@@ -161,7 +166,7 @@ impl UsageMeter {
             };
             (code, LimitUsage { usage, percent })
         });
-        Some(used.collect())
+        Ok(Some(used.collect()))
     }
 
     /// Tells an event for each limit whose usage has risen to a higher level.

@@ -154,7 +154,7 @@ impl Backups {
                 knows_small: true,
             })),
             BackupRequest::ExportSmall | BackupRequest::CheckSmall { .. }
-                if !self.may_be_small(tenant)? =>
+                if !self.may_be_small(tenant).await? =>
             {
                 Ok(BackupResponse::Declined)
             }
@@ -311,17 +311,20 @@ impl Backups {
         }
     }
 
+    /// Sessions are most of the data, so a node with their replica does the work.
     fn has(&self, tenant: TenantId) -> bool {
         let stores = &self.parts.stores;
-        stores.dist.has(tenant) && stores.inbox.has(tenant) && stores.retain.has(tenant)
+        let can_use_retain = stores.retain.has(tenant) || stores.retain.has_no_replicas();
+        stores.dist.has(tenant) && stores.inbox.has(tenant) && can_use_retain
     }
 
     /// Whether this node has the tenant, and its figures suggest that it is small.
-    fn may_be_small(&self, tenant: TenantId) -> Result<bool, BackupError> {
+    async fn may_be_small(&self, tenant: TenantId) -> Result<bool, BackupError> {
         if !self.has(tenant) || tenant.is_spread() {
             return Ok(false);
         }
         let inbox = self.parts.stores.inbox.figures(tenant)?;
+        self.parts.stores.retain.refresh_figures(tenant).await;
         let retained = self.parts.stores.retain.figures(tenant)?;
         let rows = inbox.sessions + inbox.subscriptions + inbox.queue_messages + retained.messages;
         Ok(inbox.queue_bytes + retained.bytes + rows * ROW_BYTES <= SMALL_BYTES_MAX as u64)

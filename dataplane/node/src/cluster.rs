@@ -3,7 +3,8 @@
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
-//! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status`: what operators see.
+//! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status` and `tenant_placement`:
+//!   what operators see.
 
 mod catch_up;
 mod forward;
@@ -18,6 +19,7 @@ mod rules;
 mod serving;
 mod silent;
 mod status;
+mod tenant_placement;
 mod view;
 
 use std::io;
@@ -35,7 +37,7 @@ use tessera_cluster::{
 use tessera_config::Config;
 use tessera_frontend::{Frontend, Stores, StoresError};
 use tessera_shard::{Engine, NodeIdentity, OpenError, Role, Slots, StoreKind};
-use tessera_tenancy::{ClusterId, NodeId};
+use tessera_tenancy::{ClusterId, NodeId, TenantId};
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{Semaphore, watch};
@@ -68,6 +70,8 @@ pub struct ClusterOptions {
     /// Whether it joins as a new member at each start, keeps no sessions or messages, and leaves when it is stopped. Its only
     /// role must be [`Role::Devices`].
     pub is_ephemeral: bool,
+    /// The only tenant that it has. `None`: it has its share of all others.
+    pub dedicated_to: Option<TenantId>,
     /// Which nodes may fail together with this one. `None`: no other.
     pub zone: Option<tessera_tenancy::Zone>,
     /// The highest level at which the node works. A new cluster begins with it.
@@ -139,6 +143,12 @@ pub enum ClusterError {
     /// Members of the cluster may not know ephemeral nodes.
     #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::EPHEMERAL_NODES.0)]
     LevelTooLowForEphemeral(ClusterLevel),
+    /// Members of the cluster may not know dedicated nodes.
+    #[error("the cluster has level {}, and dedicated nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::DEDICATED_NODES.0)]
+    LevelTooLowForDedicated(ClusterLevel),
+    /// The node has joined with another value of `--dedicated-to`, which is given here.
+    #[error("--dedicated-to cannot change: this node has joined {}. Let it leave, and join with an empty data folder", .0.map_or_else(|| "without it".to_owned(), |tenant| format!("for {tenant}")))]
+    DedicationChanged(Option<TenantId>),
     /// The cluster does things that this node does not know.
     #[error("the cluster has level {}, and this node works at level {} at most: start a newer version, or raise --cluster-level-max", level.0, level_max.0)]
     LevelTooHigh {
@@ -215,7 +225,7 @@ impl ClusterMember {
                 None => Ok(None),
             };
         };
-        let info = first_member_info(&folder, options)?;
+        let info = first_member_info(&folder, options, identity.node)?;
         let threads = Builder::new_multi_thread()
             .worker_threads(1)
             .thread_name("cluster")
@@ -338,15 +348,21 @@ impl ClusterMember {
     }
 
     /// Opens the stores, once the engine [answers other nodes](Self::open).
-    pub(crate) async fn open_stores(
-        &self,
-        engine: &Engine,
-        ranges: usize,
-    ) -> Result<Stores, StoresError> {
-        match self.options.is_ephemeral {
-            true => Stores::open_ephemeral(engine, self.view.layouts.clone()).await,
-            false => Stores::open(engine, ranges).await,
+    pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<Stores, StoresError> {
+        let layouts = self.view.layouts.clone();
+        if self.options.is_ephemeral {
+            return Stores::open_ephemeral(engine, layouts).await;
         }
+        let mut remote = Vec::new();
+        for kind in self.info.get().remote_stores {
+            // The first node has made the ranges of all stores, whatever its roles are.
+            if !engine.has_ranges(kind)? {
+                remote.push(kind);
+            }
+        }
+        self.info
+            .change(|info| info.remote_stores.clone_from(&remote));
+        Stores::open_with_remote(engine, &remote, layouts).await
     }
 
     /// A function that returns the members whose clocks count. Ephemeral ones do not, because there may be many with the same
@@ -416,6 +432,7 @@ impl ServingMember {
 fn first_member_info(
     folder: &MemberFolder,
     options: &ClusterOptions,
+    node: NodeId,
 ) -> Result<MemberInfo, ClusterError> {
     let (stored, level_max) = (folder.stored_members()?, options.level_max);
     let level =
@@ -426,8 +443,21 @@ fn first_member_info(
     if options.is_ephemeral && level < ClusterLevel::EPHEMERAL_NODES {
         return Err(ClusterError::LevelTooLowForEphemeral(level));
     }
+    let former = stored.iter().find(|(member, _)| *member == node);
+    let former = former.map(|(_, member)| MemberInfo::of(member));
+    if options.dedicated_to.is_some() && level < ClusterLevel::DEDICATED_NODES {
+        return Err(ClusterError::LevelTooLowForDedicated(level));
+    }
+    // The other nodes know from this member which tenants have ranges of their own.
+    if let Some(former) = former
+        .as_ref()
+        .filter(|former| former.dedicated_to != options.dedicated_to)
+    {
+        return Err(ClusterError::DedicationChanged(former.dedicated_to));
+    }
     Ok(MemberInfo {
         is_ephemeral: options.is_ephemeral,
+        remote_stores: member_info::remote_stores(&options.roles, level, former.as_ref()),
         version: options.version.to_owned(),
         level,
         level_max,
@@ -436,6 +466,7 @@ fn first_member_info(
             .filter(|role| options.roles.contains(role))
             .collect(),
         zone: options.zone.clone(),
+        dedicated_to: options.dedicated_to,
         // It does not know yet which replicas it needs.
         in_use: Slots::ALL,
         ..MemberInfo::default()

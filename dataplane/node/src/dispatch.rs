@@ -51,6 +51,7 @@ impl RequestHandler for Dispatcher {
             | NodeRequestKind::Client { .. }
             | NodeRequestKind::Stored { .. }
             | NodeRequestKind::Serves
+            | NodeRequestKind::KeepsSessions
             | NodeRequestKind::Diagnosis { .. }
             | NodeRequestKind::Unknown => {
                 self.frontend

@@ -183,7 +183,7 @@ impl Node {
         let engine = open_engine(shards, identity, &clock, link)?;
         let stores = if let Some(member) = &member {
             member.open(&engine, options.initial_ranges).await?;
-            member.open_stores(&engine, options.initial_ranges).await
+            member.open_stores(&engine).await
         } else {
             Stores::open(&engine, options.initial_ranges).await
         };

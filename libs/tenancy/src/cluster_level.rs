@@ -39,6 +39,8 @@ impl ClusterLevel {
     pub const EPHEMERAL_NODES: Self = Self(4);
     /// A tenant can be spread over all nodes.
     pub const SPREAD_TENANTS: Self = Self(4);
+    /// A tenant can have nodes of its own.
+    pub const DEDICATED_NODES: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

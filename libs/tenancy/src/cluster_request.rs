@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::NodeId;
+use crate::ids::{NodeId, TenantId};
 
 /// A request that any member carries out. Kinds may be added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -12,6 +12,11 @@ pub enum ClusterRequest {
     Greet,
     /// Tell the state of all members and ranges.
     Status,
+    /// Tell where a tenant is, and what it loads each node with.
+    Placement {
+        /// Which one.
+        tenant: TenantId,
+    },
     /// A node hands everything over, then leaves.
     Leave {
         /// Which one.

@@ -97,6 +97,9 @@ pub enum NodeRequestKind {
     },
     /// Whether the node serves the tenant now: [`NodeResponse::Done`] or [`NodeResponse::Absent`].
     Serves,
+    /// Whether the node has a replica of the tenant's sessions, and so of its event log. The responses are those of
+    /// [`Self::Serves`]. Nodes below level 4 do not know it.
+    KeepsSessions,
     /// Publish messages with all rights in the tenant: [`NodeResponse::Published`].
     Publish(PublishRequest),
     /// Something about retained messages, a queue or the receivers of a topic: [`NodeResponse::Stored`].

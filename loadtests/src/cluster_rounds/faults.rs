@@ -2,10 +2,11 @@
 
 use std::fs::File;
 use std::io;
+use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use rustix::process::Signal;
 use serde::Serialize;
 use tessera_sdk::types::MemberState;
@@ -72,6 +73,8 @@ pub(super) enum Fault {
     Grow,
     /// Two ephemeral nodes join. One is stopped, the other is killed, and the cluster removes it by itself
     Ephemeral,
+    /// Three nodes join that are dedicated to one tenant, and leave one after the other
+    Dedicated,
     /// The cluster grows to three zones of three nodes. One zone loses its power and comes back. Then six nodes leave
     Zone,
 }
@@ -127,14 +130,15 @@ impl Round<'_> {
             Fault::Replace => self.replace().await?,
             Fault::Grow => {
                 self.machines.start_up_to(NODES_GROWN).await?;
-                self.shrink_from(NODES_GROWN).await?;
+                self.let_leave(NODES..NODES_GROWN).await?;
             }
             Fault::Ephemeral => self.add_and_lose_ephemeral().await?,
+            Fault::Dedicated => self.move_tenant_there_and_back().await?,
             Fault::Zone => {
                 self.machines.start_up_to(NODES_MAX).await?;
                 self.power_off_zone().await?;
                 self.machines.start_up_to(NODES_MAX).await?;
-                self.shrink_from(NODES_MAX).await?;
+                self.let_leave(NODES..NODES_MAX).await?;
             }
         }
         self.machines.start_up_to(NODES).await.map(drop)
@@ -276,6 +280,32 @@ impl Round<'_> {
         Ok(())
     }
 
+    async fn move_tenant_there_and_back(&mut self) -> anyhow::Result<()> {
+        let slug = self.clients.last_tenant().context("there is no tenant")?;
+        let tenant = self.machines.api.api().get_tenant(slug).await?;
+        let tenant = tenant.value.id.to_string();
+        let dedicated = NODES..2 * NODES;
+        for node in dedicated.clone() {
+            self.machines.start_dedicated(node, &tenant).await?;
+        }
+        let members = self.machines.start_up_to(dedicated.end).await?.members;
+        let placement = self.machines.api.api().get_tenant_placement(slug).await?;
+        let is_dedicated = |node: &String| {
+            members
+                .iter()
+                .any(|one| one.node == *node && one.dedicated_to.is_some())
+        };
+        ensure!(
+            placement.nodes.iter().all(|one| is_dedicated(&one.node)),
+            "common nodes still have the tenant: {placement:?}"
+        );
+        for node in dedicated {
+            self.let_leave(node..node + 1).await?;
+            self.machines.settled().await?;
+        }
+        Ok(())
+    }
+
     /// Returns when all publishers go on without the zone of the node.
     async fn power_off_zone(&mut self) -> anyhow::Result<()> {
         let (zone, others): (Vec<usize>, Vec<usize>) =
@@ -297,9 +327,9 @@ impl Round<'_> {
         network::heal().await
     }
 
-    async fn shrink_from(&mut self, nodes: usize) -> anyhow::Result<()> {
+    async fn let_leave(&mut self, nodes: Range<usize>) -> anyhow::Result<()> {
         let mut leaving = Vec::new();
-        for node in NODES..nodes {
+        for node in nodes {
             let id = self.machines.id(node).await?;
             self.machines
                 .api

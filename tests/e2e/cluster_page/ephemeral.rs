@@ -33,6 +33,8 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     operator.spawn(2, "--ephemeral");
     operator.start(3, "--ephemeral").await;
     let cluster = operator.cluster().await;
+    let ephemeral = cluster.members.iter().filter(|member| member.is_ephemeral);
+    assert_eq!(ephemeral.count(), 2);
     for range in &cluster.ranges {
         let learners = if range.store == "dist" { 2 } else { 0 };
         assert_eq!((range.voters.len(), range.learners.len()), (1, learners));

@@ -16,28 +16,6 @@ const CREATE: &str = "tenant create fleet --plan free --spread";
 const DEVICES: usize = 24;
 
 impl Operator {
-    async fn json(&self, line: &str) -> Value {
-        serde_json::from_slice(&self.installation.tessera(&format!("{line} -o json")).await)
-            .unwrap()
-    }
-
-    /// A new credential of a tenant, at each node.
-    async fn logins(&self, tenant: &str) -> Vec<Login> {
-        let made = self
-            .json(&format!("credential create {tenant} device"))
-            .await;
-        let field = |name: &str| made[name].as_str().unwrap().to_owned();
-        let at = |port| Login {
-            port,
-            username: field("mqtt_username"),
-            password: field("secret"),
-        };
-        self.running
-            .values()
-            .map(|(_, login)| at(login.port))
-            .collect()
-    }
-
     async fn inbox_ranges_with_rows(&self) -> usize {
         let ranges = self.cluster().await.ranges.into_iter();
         ranges
@@ -73,6 +51,14 @@ async fn a_spread_tenant_is_on_all_nodes_and_is_backed_up_copied_and_deleted_as_
         operator.inbox_ranges_with_rows().await == 4
     })
     .await;
+
+    let placement = operator.json("cluster placement fleet").await;
+    let nodes = placement["nodes"].as_array().unwrap();
+    let takes_part = |node: &Value| node["serves_devices"] == true && node["queued_bytes"] != 0;
+    assert!(
+        nodes.len() == 4 && nodes.iter().all(takes_part),
+        "{placement}"
+    );
 
     let backup = operator.installation.sandbox.path("backup");
     let backup = backup.display();

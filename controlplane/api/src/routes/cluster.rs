@@ -1,9 +1,12 @@
-//! `/v1/platform/cluster`: only the nodes know it. Any member carries out a request.
+//! `/v1/platform/cluster`, and the placement of a tenant: only the nodes know them. Any member carries out a request.
 
 use axum::http::StatusCode;
 use axum::response::Json;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tessera_api_types::{Cluster, ClusterLevelPut, ErrorCode, MemberStatePut, RangeLeaderPut};
+use tessera_api_types::{
+    Cluster, ClusterLevelPut, ErrorCode, MemberStatePut, RangeLeaderPut, TenantPlacement,
+};
 use tessera_domain::Scope;
 use tessera_tenancy::{ClusterRequest, NodeId, NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
@@ -19,6 +22,7 @@ use crate::resource::{Resource, text_schema};
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(get_cluster))
+        .routes(routes!(get_tenant_placement))
         .routes(routes!(put_member_state))
         .routes(routes!(put_range_leader))
         .routes(routes!(put_cluster_level))
@@ -35,9 +39,31 @@ pub(crate) fn resource() -> Resource {
     responses((status = 200, body = Cluster, description = "The cluster")))]
 async fn get_cluster(read: Read) -> Result<Json<Cluster>, ApiError> {
     read.caller.require_platform(Scope::PlatformRead)?;
-    let member = find_member(&read.app).await?;
-    let status = request_member(&read.app, member, ClusterRequest::Status).await?;
-    serde_json::from_value(status).map(Json).map_err(|error| {
+    ask_cluster(&read.app, ClusterRequest::Status).await
+}
+
+/// Gets the nodes and ranges that have a tenant, and its load on each node.
+///
+/// It takes a second, in which the nodes count the tenant's messages. 404 if the node of this installation is alone.
+#[utoipa::path(get, path = "/v1/platform/tenants/{tenant}/placement", tag = "cluster",
+    params(("tenant" = String, Path, description = "Its id or slug")),
+    responses((status = 200, body = TenantPlacement, description = "Where it is")))]
+async fn get_tenant_placement(
+    read: Read,
+    At(tenant): At<String>,
+) -> Result<Json<TenantPlacement>, ApiError> {
+    read.caller.require_platform(Scope::PlatformRead)?;
+    let (tx, tenant) = read.begin_tenant(Scope::PlatformRead, &tenant).await?;
+    tx.commit().await?;
+    ask_cluster(&read.app, ClusterRequest::Placement { tenant: tenant.id }).await
+}
+
+async fn ask_cluster<T: DeserializeOwned>(
+    app: &App,
+    request: ClusterRequest,
+) -> Result<Json<T>, ApiError> {
+    let answer = request_member(app, find_member(app).await?, request).await?;
+    serde_json::from_value(answer).map(Json).map_err(|error| {
         ApiError::new(
             ErrorCode::NodesUnavailable,
             format!("the answer of a node cannot be read: {error}"),

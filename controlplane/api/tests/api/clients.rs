@@ -196,7 +196,9 @@ pub(crate) fn answer_from(
                 request: ClientRequest::Subscriptions { .. },
                 ..
             } => return NodeResponse::Absent,
-            NodeRequestKind::Client { .. } | NodeRequestKind::Serves => return NodeResponse::Done,
+            NodeRequestKind::Client { .. }
+            | NodeRequestKind::Serves
+            | NodeRequestKind::KeepsSessions => return NodeResponse::Done,
             NodeRequestKind::Cluster { .. } => return NodeResponse::Absent,
             NodeRequestKind::Events { .. }
             | NodeRequestKind::Stored { .. }

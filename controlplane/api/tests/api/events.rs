@@ -31,7 +31,7 @@ pub(crate) async fn event_node(
         NodeRequestKind::Events { request: about } => NodeResponse::Events {
             response: answer(request.tenant.unwrap(), about),
         },
-        NodeRequestKind::Serves => NodeResponse::Done,
+        NodeRequestKind::KeepsSessions => NodeResponse::Done,
         _ => NodeResponse::Unavailable,
     };
     AnsweringNode::start(rig, node, respond).await

@@ -36,10 +36,10 @@ impl Frontend {
     ) -> Result<ClientPage, ReadError> {
         let inbox = &self.state.inbox;
         let connected = self.connected_after(tenant, after.clone().map(ListedClient::from), max);
-        let stored = if self.state.has_replicas(tenant) {
+        let stored = if self.state.answers_for_stored(tenant) {
             inbox.clients(tenant, after.as_ref(), max).await?
         } else {
-            // The nodes with replicas list all other sessions.
+            // Other nodes list all other sessions.
             let own = connected.iter().map(|outbox| outbox.client().clone());
             inbox.query_clients(tenant, &Vec::from_iter(own)).await?
         };
@@ -74,7 +74,7 @@ impl Frontend {
             .state
             .connections
             .client(tenant, &ListedClient::from(client.clone()));
-        if outbox.is_none() && !self.state.has_replicas(tenant) {
+        if outbox.is_none() && !self.state.answers_for_stored(tenant) {
             return Ok(ClientPage::default());
         }
         let stored = self

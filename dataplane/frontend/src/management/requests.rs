@@ -1,6 +1,7 @@
 //! Handles the requests of the control plane about a tenant's clients.
 
 use tessera_mqtt::ClientId;
+
 use tessera_tenancy::stored::StoredRequest;
 use tessera_tenancy::{
     ClientPage, ClientRequest, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
@@ -41,7 +42,8 @@ impl Frontend {
                 Ok(NodeResponse::ConnectedCredentials { credentials })
             }
             NodeRequestKind::Serves if self.serves(tenant) => Ok(NodeResponse::Done),
-            NodeRequestKind::Serves => Ok(NodeResponse::Absent),
+            NodeRequestKind::KeepsSessions if self.keeps_sessions(tenant) => Ok(NodeResponse::Done),
+            NodeRequestKind::Serves | NodeRequestKind::KeepsSessions => Ok(NodeResponse::Absent),
             NodeRequestKind::Stored { request } => {
                 let response = self.handle_stored_request(tenant, request).await?;
                 Ok(NodeResponse::Stored { response })
@@ -59,7 +61,7 @@ impl Frontend {
         }
     }
 
-    /// A node without replicas knows only its own connections.
+    /// A node that does not answer for what is stored tells only of its own connections.
     fn can_respond(&self, tenant: TenantId, kind: &NodeRequestKind) -> bool {
         let is_about_connections = matches!(
             kind,
@@ -72,14 +74,21 @@ impl Frontend {
                 }
         );
         matches!(kind, NodeRequestKind::Diagnosis { .. })
-            || self.state.has_replicas(tenant)
+            || self.state.answers_for_stored(tenant)
             || (is_about_connections && self.state.can_use_stores(tenant))
     }
 
-    /// Whether this node would take a new connection of a tenant whose replicas it has.
+    /// Whether this node would take a new connection of a tenant.
     fn serves(&self, tenant: TenantId) -> bool {
         let forwarder = self.state.forwarder.get();
         forwarder.is_none_or(|forwarder| forwarder.is_served_here(tenant))
+            && self.state.dist.holds_lease(tenant)
+    }
+
+    /// Whether this node has a complete replica of the tenant's sessions, and reaches the others.
+    fn keeps_sessions(&self, tenant: TenantId) -> bool {
+        let mut shards = self.state.inbox.shards().into_iter();
+        shards.any(|shard| shard.has(tenant) && shard.is_ready())
             && self.state.dist.holds_lease(tenant)
     }
 
@@ -131,7 +140,8 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
             ..
         }
         | NodeRequestKind::Stored { .. }
-        | NodeRequestKind::Serves => NodeResponse::Absent,
+        | NodeRequestKind::Serves
+        | NodeRequestKind::KeepsSessions => NodeResponse::Absent,
         NodeRequestKind::Client { .. }
         | NodeRequestKind::Cluster { .. }
         | NodeRequestKind::Events { .. }

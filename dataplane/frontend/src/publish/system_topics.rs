@@ -191,7 +191,9 @@ pub(crate) async fn publish(state: Arc<FrontendState>) {
         }
         for tenant in state.tenants.all() {
             let mut topics = TOPICS.iter();
-            if (state.inbox.has_no_replicas() || tenant.id.is_spread())
+            if (state.inbox.has_no_replicas()
+                || state.retain.has_no_replicas()
+                || tenant.id.is_spread())
                 && topics.any(|(topic, _)| !Targets::resolve(&tenant, topic, origin).is_empty())
             {
                 refresh_figures(&state, &tenant).await;

@@ -7,12 +7,15 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use tessera_limits::TenantLimits;
+use tessera_shard::ReadError;
 use tessera_tenancy::{LimitCode, MeteredTenant, Meters, TenantId};
 
 use crate::state::FrontendState;
 
 /// Tenants whose stored bytes one reading looks up although they may have no connection.
 const SWEPT_PER_READING: usize = 256;
+/// The totals that are billed as stored bytes.
+const STORED_BYTES: [LimitCode; 2] = [LimitCode::SessionBytes, LimitCode::RetainedBytes];
 
 /// Reads the meters of all tenants.
 #[derive(Debug)]
@@ -20,6 +23,8 @@ pub struct MeterReader {
     state: Arc<FrontendState>,
     /// The tenants that the present sweep over all of them has not reached yet.
     unswept: Vec<Arc<TenantLimits>>,
+    /// Those whose figures were not known at the last reading. A remote store has sent them since.
+    awaited: Vec<Arc<TenantLimits>>,
     day: u64,
     /// The tenants whose stored bytes a sweep has reported on that day.
     reported: HashSet<TenantId>,
@@ -30,6 +35,7 @@ impl MeterReader {
         Self {
             state,
             unswept: Vec::new(),
+            awaited: Vec::new(),
             day: 0,
             reported: HashSet::new(),
         }
@@ -64,35 +70,55 @@ impl MeterReader {
             self.unswept = self.state.limits.tenants();
         }
         let rest = self.unswept.len().saturating_sub(SWEPT_PER_READING);
+        for limits in std::mem::take(&mut self.awaited) {
+            // If they are still unknown, the next sweep tries again.
+            drop(self.add_stored_bytes(&limits, usage));
+        }
         for limits in self.unswept.split_off(rest) {
-            let tenant = limits.tenant();
-            if self.reported.contains(&tenant) || !self.state.inbox.leads_tenant(tenant) {
-                continue;
-            }
-            let meters = Meters {
-                stored_bytes_peak: self.peaks(&limits).stored_bytes_peak,
-                ..Meters::default()
-            };
-            if !meters.is_zero() {
-                self.reported.insert(tenant);
-                usage.push(MeteredTenant { tenant, meters });
+            if self.add_stored_bytes(&limits, usage).is_err() {
+                self.awaited.push(limits);
             }
         }
+    }
+
+    fn add_stored_bytes(
+        &mut self,
+        limits: &TenantLimits,
+        usage: &mut Vec<MeteredTenant>,
+    ) -> Result<(), ReadError> {
+        let tenant = limits.tenant();
+        if self.reported.contains(&tenant)
+            || !self.state.inbox.leads_tenant(tenant)
+            || !self.state.can_use_stores(tenant)
+        {
+            return Ok(());
+        }
+        let meters = Meters {
+            stored_bytes_peak: sum_of(&self.state.totals(limits)?, &STORED_BYTES),
+            ..Meters::default()
+        };
+        if !meters.is_zero() {
+            self.reported.insert(tenant);
+            usage.push(MeteredTenant { tenant, meters });
+        }
+        Ok(())
     }
 
     /// What the tenant has now on all nodes. Only its own connections if this node cannot read its stores.
     fn peaks(&self, limits: &TenantLimits) -> Meters {
         let totals = self.state.can_use_stores(limits.tenant());
         let totals = totals.then(|| self.state.totals(limits).ok()).flatten();
-        let sum_of = |codes: &[LimitCode]| -> u64 {
-            let wanted = totals.iter().flatten().filter(|(of, _)| codes.contains(of));
-            wanted.map(|(_, total)| total).sum()
-        };
+        let totals = totals.as_ref().map_or(&[][..], |totals| totals);
         Meters {
             // A node without replicas has no totals at its first reading.
-            connections_peak: sum_of(&[LimitCode::Connections]).max(limits.connections()),
-            stored_bytes_peak: sum_of(&[LimitCode::SessionBytes, LimitCode::RetainedBytes]),
+            connections_peak: sum_of(totals, &[LimitCode::Connections]).max(limits.connections()),
+            stored_bytes_peak: sum_of(totals, &STORED_BYTES),
             ..Meters::default()
         }
     }
+}
+
+fn sum_of(totals: &[(LimitCode, u64)], codes: &[LimitCode]) -> u64 {
+    let wanted = totals.iter().filter(|(code, _)| codes.contains(code));
+    wanted.map(|(_, total)| total).sum()
 }

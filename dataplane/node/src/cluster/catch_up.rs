@@ -36,11 +36,11 @@ impl CatchUp {
 fn obstacle(node: NodeId, shards: &[ShardStatus], layout: &Layout, ports: Ports) -> Option<String> {
     let is_wanted = |shard: &ShardStatus| {
         let own = layout.placement(node);
+        let inside = layout.groups_in(shard);
         own.is_some_and(|own| {
-            shard
-                .slots()
-                .iter()
-                .any(|slot| layout.should_have(own, slot))
+            layout
+                .groups()
+                .any(|group| inside.contains(group) && layout.should_have(own, group))
         })
     };
     let is_awaited = |shard: &&ShardStatus| {

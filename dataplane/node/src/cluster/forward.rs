@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use tessera_cluster::{ArrivedStream, Link};
 use tessera_frontend::{Duplex, ForwardedConnection, Forwarder, Frontend, Metrics, Peer};
 use tessera_listeners::TlsDevice;
-use tessera_shard::Slot;
+
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::Semaphore;
@@ -109,7 +109,8 @@ impl ConnectionForwarder {
     ) -> io::Result<ForwardedConnection> {
         let port = peer.address.port();
         let introduction = serde_json::to_vec(&Introduction { tenant, peer })?;
-        let mut nodes = self.view.layout().servers(Slot::of(tenant));
+        let layout = self.view.layout();
+        let mut nodes = layout.servers(layout.group_of(tenant));
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
         let first = turn.checked_rem(nodes.len()).unwrap_or(0);
         nodes.rotate_left(first);
@@ -166,8 +167,7 @@ impl ConnectionForwarder {
 
 impl Forwarder for ConnectionForwarder {
     fn is_served_here(&self, tenant: TenantId) -> bool {
-        self.view.serves(Slot::of(tenant))
-            || (tenant.is_spread() && self.view.serves_spread_tenants())
+        self.view.serves(tenant)
     }
 
     fn connect(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
-use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementState, Slots};
+use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementGroups, PlacementState};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
@@ -58,16 +58,23 @@ impl DownTimes {
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
             let (info, state) = (MemberInfo::of(&member.member), placement_state(member));
             let is_gone = state == PlacementState::Removed || (is_down_for_long && are_replaced);
+            let [ready, in_use] = info.groups();
             NodePlacement {
                 node: member.node,
+                dedicated_to: info.dedicated_to,
                 zone: info.zone.filter(|_| has_zones),
                 is_ephemeral: info.is_ephemeral,
+                remote_stores: info.remote_stores,
                 state,
                 is_reachable: member.is_reachable,
                 roles: if is_gone { Vec::new() } else { info.roles },
                 may_lead: matches!(info.disk, Disk::Ok | Disk::NearlyFull),
-                ready: info.ready,
-                in_use: if is_gone { Slots::NONE } else { info.in_use },
+                ready,
+                in_use: if is_gone {
+                    PlacementGroups::NONE
+                } else {
+                    in_use
+                },
             }
         });
         placements.collect()

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
-use tessera_shard::{Replication, Role, Slots};
+use tessera_shard::{PlacementGroups, Replication, Role, Slots, StoreKind};
 pub use tessera_tenancy::ClusterLevel;
-use tessera_tenancy::Zone;
+use tessera_tenancy::{TenantId, Zone};
 
 /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
 pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Option<ClusterLevel> {
@@ -20,6 +20,23 @@ pub(super) fn replication_at(level: ClusterLevel) -> Replication {
     } else {
         Replication::Everywhere
     }
+}
+
+/// The stores that a starting member uses without a replica: those whose roles it has lacked ever since it joined. `former` is
+/// its info from its last start.
+pub(super) fn remote_stores(
+    roles: &[Role],
+    level: ClusterLevel,
+    former: Option<&MemberInfo>,
+) -> Vec<StoreKind> {
+    let was_remote = |kind: &StoreKind| match former {
+        Some(former) => former.remote_stores.contains(kind),
+        None => level >= ClusterLevel::EPHEMERAL_NODES,
+    };
+    let lacking = StoreKind::OPTIONAL
+        .into_iter()
+        .filter(|kind| !roles.contains(&Role::from(*kind)));
+    lacking.filter(was_remote).collect()
 }
 
 /// The state of a member's disk.
@@ -49,17 +66,39 @@ pub(super) struct MemberInfo {
     /// See [`Member::is_ephemeral`].
     #[serde(rename = "ephemeral", skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_ephemeral: bool,
+    /// See [`NodePlacement::remote_stores`](tessera_shard::NodePlacement::remote_stores).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) remote_stores: Vec<StoreKind>,
+    /// See [`NodePlacement::dedicated_to`](tessera_shard::NodePlacement::dedicated_to). It never changes.
+    #[serde(rename = "tenant", skip_serializing_if = "Option::is_none")]
+    pub(super) dedicated_to: Option<TenantId>,
     pub(super) disk: Disk,
     /// See [`NodePlacement::ready`](tessera_shard::NodePlacement::ready).
     pub(super) ready: Slots,
     /// See [`NodePlacement::in_use`](tessera_shard::NodePlacement::in_use).
     pub(super) in_use: Slots,
+    /// The same two for separated tenants, if they differ.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) separated: Option<[Slots; 2]>,
 }
 
 impl MemberInfo {
     /// A member whose info cannot be read has no roles, and so gets no work.
     pub(super) fn of(member: &Member) -> Self {
         serde_json::from_slice(&member.record.info).unwrap_or_default()
+    }
+
+    /// The groups that it is ready for, and those that it uses.
+    pub(super) fn groups(&self) -> [PlacementGroups; 2] {
+        let [ready, in_use] = self.separated.unwrap_or([self.ready, self.in_use]);
+        [(self.ready, ready), (self.in_use, in_use)]
+            .map(|(slots, separated)| PlacementGroups { slots, separated })
+    }
+
+    pub(super) fn set_groups(&mut self, ready: PlacementGroups, in_use: PlacementGroups) {
+        (self.ready, self.in_use) = (ready.slots, in_use.slots);
+        let separated = [ready.separated, in_use.separated];
+        self.separated = (separated != [self.ready, self.in_use]).then_some(separated);
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
@@ -81,6 +120,10 @@ impl OwnMemberInfo {
             info: Arc::new(Mutex::new(info)),
             membership,
         }
+    }
+
+    pub(super) fn get(&self) -> MemberInfo {
+        self.info.lock().clone()
     }
 
     /// Changes the info, and tells the other members if it differs.
@@ -130,6 +173,26 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn a_store_is_remote_only_if_the_member_has_never_needed_its_replicas() {
+        let (level, both) = (ClusterLevel::LATEST, StoreKind::OPTIONAL.to_vec());
+        assert_eq!(
+            remote_stores(&[Role::Inbox], level, None),
+            [StoreKind::Retain]
+        );
+        assert_eq!(
+            remote_stores(&[Role::Dist], ClusterLevel::RESTORE, None),
+            []
+        );
+        let mut former = MemberInfo::default();
+        assert_eq!(remote_stores(&[Role::Dist], level, Some(&former)), []);
+        former.remote_stores = both;
+        assert_eq!(
+            remote_stores(&[Role::Retain], level, Some(&former)),
+            [StoreKind::Inbox]
+        );
+    }
+
+    #[test]
     fn the_longest_info_is_one_that_every_release_accepts() {
         let info = MemberInfo {
             version: "v".repeat(100),
@@ -138,9 +201,12 @@ pub(super) mod tests {
             roles: Role::ALL.to_vec(),
             zone: Some("z".repeat(63).parse().unwrap()),
             is_ephemeral: true,
+            remote_stores: StoreKind::OPTIONAL.to_vec(),
             disk: Disk::NearlyFull,
             ready: Slots::ALL,
             in_use: Slots::ALL,
+            separated: Some([Slots::ALL; 2]),
+            dedicated_to: Some(TenantId::from_bytes([7; 16])),
         };
         assert!(info.encode().len() <= 768);
     }

@@ -45,7 +45,7 @@ pub fn join_token(data_dir: &Path, valid_for: Duration) -> Result<JoinToken, Ope
     Ok(JoinToken::new(keys.used(), valid_for)?)
 }
 
-/// Sends a request to the first member that answers. Returns the status if that was asked for, otherwise null.
+/// Sends a request to the first member that answers. Returns what was asked for. An order returns null.
 pub async fn request_cluster(
     data_dir: &Path,
     request: ClusterRequest,

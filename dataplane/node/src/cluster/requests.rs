@@ -13,7 +13,7 @@ use tessera_cluster::{
     ClusterKey, KeyStep, Link, MemberChange, MemberFolder, MemberStatus, Membership, Service,
 };
 use tessera_shard::{Lane, ShardId};
-use tessera_tenancy::{ClusterRequest, NodeId};
+use tessera_tenancy::{ClusterRequest, NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -21,6 +21,7 @@ use super::member_info::ClusterLevel;
 use super::rules::{Refused, check_change, check_level, present};
 use super::serving::Serving;
 use super::status::{MemberReport, RelayedMember, ReplicaReport, Reports, Status};
+use super::tenant_placement::{COUNTED_FOR, TenantPlacement, TenantReport};
 
 /// How long a member has for its report.
 const REPORT_MAX: Duration = Duration::from_millis(1_500);
@@ -34,6 +35,8 @@ pub(super) enum MemberRequest {
     Operator(ClusterRequest),
     /// The response is a [`MemberReport`].
     Report,
+    /// The response is a [`TenantReport`]. Nodes below level 4 do not know it.
+    TenantReport(TenantId),
     ChooseLeader {
         shard: u64,
         leader: NodeId,
@@ -66,7 +69,7 @@ impl OperatorRequests {
         super::layout::level_of(&self.membership.members().borrow())
     }
 
-    /// Returns the status if that was asked for, otherwise null.
+    /// Returns what was asked for. An order returns null.
     pub(crate) async fn respond(self: &Arc<Self>, request: ClusterRequest) -> MemberResponse {
         self.handle(MemberRequest::Operator(request))
             .await
@@ -94,6 +97,9 @@ impl OperatorRequests {
             match request {
                 MemberRequest::Operator(request) => return self.carry_out(request).await,
                 MemberRequest::Report => return Ok(json!(self.report())),
+                MemberRequest::TenantReport(tenant) => {
+                    return Ok(json!(TenantReport::measure(&self.serving, tenant).await));
+                }
                 MemberRequest::ChooseLeader { shard, leader } => {
                     let chosen = self
                         .serving
@@ -116,6 +122,7 @@ impl OperatorRequests {
         match request {
             ClusterRequest::Greet => return Ok(Value::Null),
             ClusterRequest::Status => return Ok(json!(self.status().await)),
+            ClusterRequest::Placement { tenant } => return Ok(json!(self.placement(tenant).await)),
             ClusterRequest::Leave { node } => self.change_member(node, MemberChange::Leave)?,
             ClusterRequest::Stay { node } => self.change_member(node, MemberChange::Stay)?,
             ClusterRequest::Remove { node } => match self.report_of(node).await {
@@ -147,6 +154,18 @@ impl OperatorRequests {
         };
         let reports = Reports::collect(self.nodes(), ask).await;
         Status::new(&members, &reports, &self.serving.view.layout())
+    }
+
+    async fn placement(self: &Arc<Self>, tenant: TenantId) -> TenantPlacement {
+        let members = self.members();
+        let present = Vec::from_iter(present(&members));
+        let asking = present.iter().map(|member| {
+            let report = self.send_to(member.node, MemberRequest::TenantReport(tenant));
+            timeout(COUNTED_FOR + REPORT_MAX, report)
+        });
+        let answers = join_all(Vec::from_iter(asking)).await.into_iter();
+        let reports = answers.map(|answer| serde_json::from_value(answer.ok()?.ok()?).ok());
+        TenantPlacement::new(&Vec::from_iter(present.into_iter().zip(reports)))
     }
 
     async fn report_of(self: &Arc<Self>, node: NodeId) -> Option<MemberReport> {

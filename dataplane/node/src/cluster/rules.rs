@@ -64,8 +64,19 @@ pub(super) fn check_change(
         }
         (MemberChange::Remove | MemberChange::Stay, _) => Ok(()),
         (MemberChange::Leave, _) => {
-            let mut roles = MemberInfo::of(&member.member).roles.into_iter();
-            roles.try_for_each(|role| check_others_take(members, node, role))
+            let MemberInfo {
+                roles,
+                dedicated_to,
+                ..
+            } = MemberInfo::of(&member.member);
+            // A dedicated node takes over nothing of other tenants.
+            let can_take_over = |other: &&MemberStatus| {
+                [None, dedicated_to].contains(&MemberInfo::of(&other.member).dedicated_to)
+            };
+            let peers = Vec::from_iter(members.iter().filter(can_take_over).cloned());
+            roles
+                .into_iter()
+                .try_for_each(|role| check_others_take(&peers, node, role))
         }
     }
 }
@@ -126,6 +137,17 @@ mod tests {
                 left: 2
             })
         );
+    }
+
+    #[test]
+    fn a_dedicated_node_may_leave_but_replaces_no_common_one() {
+        let mut members = members(&[true; 4]);
+        change(&mut members[3], |info| {
+            info.dedicated_to = Some(tessera_tenancy::TenantId::from_bytes([7; 16]));
+        });
+        let may_leave =
+            [1, 4].map(|node| check_change(&members, NodeId(node), MemberChange::Leave).is_ok());
+        assert_eq!(may_leave, [false, true]);
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tessera_config::Config;
 use tessera_frontend::{Frontend, ServedSlots, Stores};
-use tessera_shard::{DiskState, Engine, Slot, Slots};
+use tessera_shard::{DiskState, Engine, PlacementGroups};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -76,10 +76,13 @@ impl Serving {
         }
     }
 
-    /// Tells the others that this node is ready for no slot, and hands over what it leads.
+    /// Tells the others that this node is ready for no tenant, and hands over what it leads.
     pub(super) async fn withdraw(&self) {
         self.withdrawn.cancel();
-        self.info.change(|info| info.ready = Slots::NONE);
+        self.info.change(|info| {
+            let [_, in_use] = info.groups();
+            info.set_groups(PlacementGroups::NONE, in_use);
+        });
         self.engine.hand_over().await;
     }
 
@@ -89,11 +92,10 @@ impl Serving {
         let Some(own) = layout.placement(self.view.node) else {
             return false;
         };
-        let is_settled = |slot| {
-            (own.ready.contains(slot) || !layout.should_have(own, slot))
-                && !layout.servers(slot).is_empty()
-        };
-        Slot::all().all(is_settled)
+        layout.is_ready(own)
+            && layout
+                .groups()
+                .all(|group| !layout.servers(group).is_empty())
             && self
                 .engine
                 .shards()
@@ -101,15 +103,15 @@ impl Serving {
                 .all(|shard| layout.is_placed(shard))
     }
 
-    fn tell_others(&self, in_use: Slots, is_slow: bool) {
+    fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
         // Without a configuration it would refuse every device, and drop every will.
         let is_configured = self.config.position().0.is_some();
         // Other nodes must forward no device to a node that does not belong.
         let belongs = self.acceptance.verdict().opens_ports();
         let ready = if !self.withdrawn.is_cancelled() && is_configured && belongs {
-            self.stores.ready_slots()
+            self.stores.ready_groups(&self.view.layout())
         } else {
-            Slots::NONE
+            PlacementGroups::NONE
         };
         let disk = match *self.engine.disk_state().borrow() {
             DiskState::Full => Disk::Full,
@@ -117,7 +119,9 @@ impl Serving {
             DiskState::High => Disk::NearlyFull,
             DiskState::Normal => Disk::Ok,
         };
-        self.info
-            .change(|info| (info.ready, info.in_use, info.disk) = (ready, in_use, disk));
+        self.info.change(|info| {
+            info.set_groups(ready, in_use);
+            info.disk = disk;
+        });
     }
 }

@@ -9,10 +9,8 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::MemberStatus;
-use tessera_shard::{
-    CAUGHT_UP_WITHIN, Layout, LogPosition, PlacementState, Role, ShardStatus, Slot,
-};
-use tessera_tenancy::{NodeId, Zone, encode_hex};
+use tessera_shard::{CAUGHT_UP_WITHIN, Layout, LogPosition, PlacementState, Role, ShardStatus};
+use tessera_tenancy::{NodeId, TenantId, Zone, encode_hex};
 use tokio::time::{Instant, sleep};
 
 use super::layout::{level_of, placement_state};
@@ -74,6 +72,9 @@ struct Member {
     roles: Vec<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     zone: Option<Zone>,
+    is_ephemeral: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dedicated_to: Option<TenantId>,
     disk: Disk,
     connections: u64,
     connections_passed_on: u64,
@@ -95,6 +96,12 @@ pub(super) struct Range {
     learners: Vec<String>,
     bytes: Option<u64>,
     is_placed: bool,
+}
+
+impl Range {
+    pub(super) fn has_member(&self, node: &String) -> bool {
+        self.voters.contains(node) || self.learners.contains(node)
+    }
 }
 
 impl ReplicaReport {
@@ -132,10 +139,19 @@ impl ReplicaReport {
 type Newest<'r> = BTreeMap<&'r str, &'r ReplicaReport>;
 
 fn newest(reports: &BTreeMap<NodeId, MemberReport>) -> Newest<'_> {
-    let mut replicas: Vec<_> = reports
-        .values()
-        .flat_map(|report| &report.replicas)
-        .collect();
+    newest_of(reports.values().flat_map(|report| &report.replicas))
+}
+
+/// The ranges of these replicas, by store and first key.
+pub(super) fn ranges_of<'r>(replicas: impl Iterator<Item = &'r ReplicaReport>) -> Vec<Range> {
+    let newest = newest_of(replicas).into_values();
+    let mut ranges = Vec::from_iter(newest.map(|replica| replica.range.clone()));
+    ranges.sort_by(|a, b| (&a.store, &a.first_key).cmp(&(&b.store, &b.first_key)));
+    ranges
+}
+
+fn newest_of<'r>(replicas: impl Iterator<Item = &'r ReplicaReport>) -> Newest<'r> {
+    let mut replicas = Vec::from_iter(replicas);
     replicas.sort_by_key(|replica| {
         (
             replica.range.leader.is_some(),
@@ -202,8 +218,8 @@ impl Reports {
                 |ReplicaReport {
                      range, committed, ..
                  }| {
-                    let is_member = range.voters.contains(&node) || range.learners.contains(&node);
-                    is_member && applied.get(&range.id).copied().unwrap_or(0) < *committed
+                    range.has_member(&node)
+                        && applied.get(&range.id).copied().unwrap_or(0) < *committed
                 },
             )
         };
@@ -218,11 +234,7 @@ impl Reports {
 impl Status {
     pub(super) fn new(members: &[MemberStatus], reports: &Reports, layout: &Layout) -> Self {
         let newest = newest(&reports.latest);
-        let mut ranges: Vec<_> = newest
-            .values()
-            .map(|replica| replica.range.clone())
-            .collect();
-        ranges.sort_by(|a, b| (&a.store, &a.first_key).cmp(&(&b.store, &b.first_key)));
+        let ranges = ranges_of(newest.values().copied());
         let member = |status: &MemberStatus| Member::new(status, reports, &newest);
         let (level, members) = (
             level_of(members),
@@ -232,7 +244,7 @@ impl Status {
             && ranges
                 .iter()
                 .all(|range| range.leader.is_some() && range.is_placed)
-            && all_are_ready(layout);
+            && layout.placements().iter().all(|one| layout.is_ready(one));
         Self {
             level,
             is_settled,
@@ -267,6 +279,8 @@ impl Member {
             level_max: info.level_max,
             roles: info.roles,
             zone: info.zone,
+            is_ephemeral: info.is_ephemeral,
+            dedicated_to: info.dedicated_to,
             disk: info.disk,
             connections: *connections,
             relayed: relayed.clone(),
@@ -290,12 +304,4 @@ impl Member {
             PlacementState::Removed => true,
         }
     }
-}
-
-/// Whether each node is ready for all slots that it should have.
-fn all_are_ready(layout: &Layout) -> bool {
-    layout.placements().iter().all(|placement| {
-        let mut wanted = Slot::all().filter(|slot| layout.should_have(placement, *slot));
-        wanted.all(|slot| placement.is_reachable && placement.ready.contains(slot))
-    })
 }

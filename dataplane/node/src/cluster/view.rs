@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tessera_cluster::Relay;
-use tessera_shard::{Layout, NodePlacement, PlacementState, Slot, Slots};
-use tessera_tenancy::NodeId;
+use tessera_shard::{Layout, NodePlacement, PlacementGroups, PlacementState};
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -26,7 +26,7 @@ impl ClusterView {
             return Some("the node leaves its cluster");
         }
         // If only some tenants have lost their nodes, every node must go on for the others.
-        let is_ready = self.own_placement_is(|own| own.ready != Slots::NONE);
+        let is_ready = self.own_placement_is(|own| own.ready != PlacementGroups::NONE);
         (!is_ready).then_some("the majority of the cluster's nodes cannot be reached")
     }
 
@@ -50,13 +50,12 @@ impl ClusterView {
         self.own_placement_is(|own| own.state == PlacementState::Leaving)
     }
 
-    /// Whether this node takes new connections of the tenants in a slot.
-    pub(super) fn serves(&self, slot: Slot) -> bool {
-        !self.draining.is_cancelled() && self.layout().serves(self.node, slot)
-    }
-
-    pub(super) fn serves_spread_tenants(&self) -> bool {
-        !self.draining.is_cancelled() && self.layout().serves_spread_tenants(self.node)
+    /// Whether this node takes new connections of a tenant.
+    pub(super) fn serves(&self, tenant: TenantId) -> bool {
+        let layout = self.layout();
+        let serves_as_spread = tenant.is_spread() && layout.serves_spread_tenants(self.node);
+        !self.draining.is_cancelled()
+            && (serves_as_spread || layout.serves(self.node, layout.group_of(tenant)))
     }
 
     fn own_placement_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_shard::{NodePlacement, PlacementState, Slots};
+use tessera_shard::{NodePlacement, PlacementGroups, PlacementState};
 use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::time::Instant;
 
@@ -88,7 +88,7 @@ impl Members {
             record.changes = u64::MAX;
             record.placement.state = PlacementState::Removed;
             record.placement.roles.clear();
-            record.placement.in_use = Slots::NONE;
+            record.placement.in_use = PlacementGroups::NONE;
         }
     }
 
@@ -110,7 +110,7 @@ impl Members {
     /// A process of the node begins. It does not know yet which replicas it needs.
     pub(crate) fn start(&self, node: NodeId) {
         self.change(node, |own| {
-            (own.ready, own.in_use) = (Slots::NONE, Slots::ALL);
+            (own.ready, own.in_use) = (PlacementGroups::NONE, PlacementGroups::ALL);
         });
         if let Some(list) = self.0.lock().get_mut(&node) {
             list.is_running = true;
@@ -191,8 +191,10 @@ impl Record {
             placement: NodePlacement {
                 roles: node.roles.clone(),
                 is_ephemeral: node.is_ephemeral,
-                ready: Slots::NONE,
-                in_use: Slots::ALL,
+                dedicated_to: node.dedicated_to,
+                remote_stores: node.remote_stores.clone(),
+                ready: PlacementGroups::NONE,
+                in_use: PlacementGroups::ALL,
                 ..NodePlacement::active(node.id)
             },
             reached_at: Instant::now(),
@@ -212,11 +214,14 @@ mod tests {
             members.start(node);
         }
         let is_linked = |a, b| a == third || b == third;
-        members.change(second, |own| own.ready = Slots::ALL);
+        members.change(second, |own| own.ready = PlacementGroups::ALL);
         tokio::time::advance(UNREACHABLE_AFTER).await;
         members.gossip(third, is_linked);
         let seen = members.gossip(first, is_linked).remove(1);
-        assert_eq!((seen.ready, seen.is_reachable), (Slots::ALL, true));
+        assert_eq!(
+            (seen.ready, seen.is_reachable),
+            (PlacementGroups::ALL, true)
+        );
         members.stop(third);
         tokio::time::advance(UNREACHABLE_AFTER).await;
         assert!(!members.gossip(first, is_linked)[1].is_reachable);

@@ -339,12 +339,15 @@ impl Node {
             self.found(env, engine).await?;
             link.serve(Service::Engine, engine.downgrade());
         }
-        Ok(
-            match view.filter(|_| env.plan.topology.is_ephemeral(self.id)) {
-                Some(view) => Stores::open_ephemeral(engine, view.layouts()).await?,
-                None => Stores::open(engine, env.plan.ranges).await?,
-            },
-        )
+        Ok(match view.zip(env.plan.topology.node(self.id)) {
+            Some((view, own)) if own.is_ephemeral => {
+                Stores::open_ephemeral(engine, view.layouts()).await?
+            }
+            Some((view, own)) => {
+                Stores::open_with_remote(engine, &own.remote_stores, view.layouts()).await?
+            }
+            None => Stores::open(engine, env.plan.ranges).await?,
+        })
     }
 
     /// The first node makes the key ranges of all stores, once.

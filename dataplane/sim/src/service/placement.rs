@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_frontend::{Frontend, ServedSlots, Stores};
-use tessera_shard::{DiskState, Engine, Layout, PlacementState, Replication, Slot};
+use tessera_shard::{DiskState, Engine, Layout, PlacementState, Replication};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -67,7 +67,7 @@ impl View {
         let layout = self.layout();
         let serves_spread = tenant.is_spread() && layout.serves_spread_tenants(self.node);
         !self.draining.is_cancelled()
-            && (serves_spread || layout.serves(self.node, Slot::of(tenant)))
+            && (serves_spread || layout.serves(self.node, layout.group_of(tenant)))
     }
 
     /// Gives up tenants that have moved, and tells the other members which ones the node can serve. Never returns.
@@ -85,7 +85,7 @@ impl View {
                 env.recorder.cut_off_for(ServedSlots::ROUND_PAUSE * 2);
             }
             let in_use = served.follow(&self.layout(), self.draining.is_cancelled());
-            let ready = stores.ready_slots();
+            let ready = stores.ready_groups(&self.layout());
             let may_lead = *engine.disk_state().borrow() != DiskState::Full;
             env.members.change(self.node, |own| {
                 (own.ready, own.in_use, own.may_lead) = (ready, in_use, may_lead);
@@ -98,11 +98,8 @@ impl View {
     pub(crate) fn unsettled(&self, engine: &Engine) -> Option<String> {
         let layout = self.layout();
         for member in layout.placements() {
-            let mut missing = (!member.ready).iter();
             let is_settled = match member.state {
-                PlacementState::Active => {
-                    member.is_reachable && !missing.any(|slot| layout.should_have(member, slot))
-                }
+                PlacementState::Active => member.is_reachable && layout.is_ready(member),
                 PlacementState::Leaving => false,
                 PlacementState::Removed => true,
             };

@@ -5,10 +5,12 @@ use std::time::Duration;
 use tessera_shard::{NODES_PER_SLICE, RaftTiming};
 use tessera_tenancy::{ClusterLevel, NodeId};
 
+use crate::contract::Tenant;
 use crate::disk::DiskProfile;
 use crate::net::NetFaults;
 use crate::plan::{EngineChoices, net_faults};
 use crate::rng::Rng;
+use crate::service::tenants;
 use crate::service::topology::{Size, Topology};
 
 /// The highest level that is released.
@@ -22,6 +24,8 @@ const COMMITS_PER_ANSWER_MAX: u32 = 40;
 const SYNCS_PER_COMMIT_MAX: u32 = 5;
 /// The time of a commit beyond its round trip and its syncs: pages are written, and timers end at full milliseconds.
 const REST_OF_COMMIT: Duration = Duration::from_millis(5);
+/// How many of the clusters that can have dedicated nodes get some.
+const DEDICATED_PER_MILLE: u64 = 120;
 /// A cache that holds everything that a run stores.
 const CACHE_BYTES: usize = 4_000_000;
 
@@ -151,6 +155,13 @@ impl Plan {
             plan.topology.add_ephemeral(rng);
         }
         plan.has_spread_tenant = plan.raises_level_after.is_none() && rng.chance(SPREAD_PER_MILLE);
+        if plan.raises_level_after.is_none() {
+            if initial >= NODES_PER_SLICE as u64 && rng.chance(DEDICATED_PER_MILLE) {
+                plan.topology.add_dedicated(tenants::id(Tenant(1)), rng);
+            }
+            let founders = plan.founders();
+            plan.topology.use_remote_stores(&founders);
+        }
         plan
     }
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use tessera_shard::{NODES_PER_SLICE, Role};
-use tessera_tenancy::NodeId;
+use tessera_shard::{NODES_PER_SLICE, Role, StoreKind};
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::rng::Rng;
 
@@ -41,9 +41,12 @@ pub(crate) struct Topology(pub(crate) Vec<NodePlan>);
 pub(crate) struct NodePlan {
     pub(crate) id: NodeId,
     pub(crate) roles: Vec<Role>,
-    /// It has no replicas of inbox and retain. Unlike a real one it keeps its id, so its restarts are also those of a node
+    /// Unlike a real one it keeps its id, so its restarts are also those of a node
     /// that has lost its lease and goes on.
     pub(crate) is_ephemeral: bool,
+    /// The stores that it uses without a replica.
+    pub(crate) remote_stores: Vec<StoreKind>,
+    pub(crate) dedicated_to: Option<TenantId>,
     /// `None`: it is a member from the start.
     pub(crate) joins_after: Option<Duration>,
     /// `None`: it stays.
@@ -73,6 +76,8 @@ impl Topology {
             id: NodeId(id),
             roles: Role::ALL.to_vec(),
             is_ephemeral: false,
+            dedicated_to: None,
+            remote_stores: Vec::new(),
             joins_after: None,
             leaves_after: None,
         };
@@ -125,14 +130,45 @@ impl Topology {
                 id: NodeId(self.0.len() as u64 + 1),
                 roles: vec![Role::Devices],
                 is_ephemeral: true,
+                dedicated_to: None,
+                remote_stores: StoreKind::OPTIONAL.to_vec(),
                 joins_after: changes_after.filter(|_| is_second),
                 leaves_after: changes_after.filter(|_| !is_second),
             });
         }
     }
 
-    pub(crate) fn is_ephemeral(&self, id: NodeId) -> bool {
-        self.0.iter().any(|node| node.id == id && node.is_ephemeral)
+    /// Lets up to three nodes join that are dedicated to a tenant. In some runs they all leave again.
+    pub(crate) fn add_dedicated(&mut self, tenant: TenantId, rng: &mut Rng) {
+        let leave = rng.chance(400);
+        for _ in 0..rng.pick(&[1, 3, 3]) {
+            self.0.push(NodePlan {
+                id: NodeId(self.0.len() as u64 + 1),
+                roles: Role::ALL.to_vec(),
+                is_ephemeral: false,
+                remote_stores: Vec::new(),
+                dedicated_to: Some(tenant),
+                joins_after: Some(rng.millis(0, CHANGES_WITHIN_MS)),
+                leaves_after: leave
+                    .then(|| rng.millis(3 * CHANGES_WITHIN_MS, 5 * CHANGES_WITHIN_MS)),
+            });
+        }
+    }
+
+    /// Lets nodes use the stores without a replica whose roles they lack. The founders have replicas of all.
+    pub(crate) fn use_remote_stores(&mut self, founders: &[NodeId]) {
+        for node in self
+            .0
+            .iter_mut()
+            .filter(|node| !founders.contains(&node.id))
+        {
+            let lacks = |kind: &StoreKind| !node.roles.contains(&Role::from(*kind));
+            node.remote_stores = StoreKind::OPTIONAL.into_iter().filter(lacks).collect();
+        }
+    }
+
+    pub(crate) fn node(&self, id: NodeId) -> Option<&NodePlan> {
+        self.0.iter().find(|node| node.id == id)
     }
 
     /// The members at the start.

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_shard::{Role, ShardId, Slot};
+use tessera_shard::{Role, ShardId};
 use tessera_tenancy::TenantId;
 
 use crate::contract::Tenant;
@@ -172,7 +172,8 @@ impl World {
         if process.serves(tenant) {
             return Some((first, process));
         }
-        let mut servers = process.view.as_ref()?.layout().servers(Slot::of(tenant));
+        let layout = process.view.as_ref()?.layout();
+        let mut servers = layout.servers(layout.group_of(tenant));
         servers.retain(|server| self.env.is_linked(first.id, *server));
         let server = *servers.get(rng.index(servers.len()))?;
         let node = self.nodes.iter().find(|node| node.id == server)?;

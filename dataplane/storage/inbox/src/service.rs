@@ -32,8 +32,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
 use tessera_shard::{
-    ChangeError, DiskState, Engine, Freshness, OpenError, Proposal, ProposeError, Query, ReadError,
-    RowError, Rows, Shard, ShardId, ShardStatus, Slots, Store, StoreKind,
+    ChangeError, DiskState, Engine, Freshness, Layout, OpenError, PlacementGroups, Proposal,
+    ProposeError, Query, ReadError, RowError, Rows, Shard, ShardId, ShardStatus, Store, StoreKind,
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
@@ -195,9 +195,9 @@ impl Inbox {
         self.inner.store.has(tenant)
     }
 
-    /// See [`Store::ready_slots`].
-    pub fn ready_slots(&self) -> Slots {
-        self.inner.store.ready_slots()
+    /// See [`Store::ready_groups`].
+    pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
+        self.inner.store.ready_groups(layout)
     }
 
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
@@ -287,6 +287,17 @@ impl Inbox {
         }
         let key = Row::Tenant.key(tenant);
         self.inner.recent.refresh(tenant, key).await;
+    }
+
+    /// Bytes of the tenant's queued messages in this node's replicas.
+    pub fn bytes_in_replicas(&self, tenant: TenantId) -> u64 {
+        let store = &self.inner.store;
+        let figures = |id| store.read_replica(id, |rows| query::figures(rows, id)).ok();
+        tenant
+            .partitions()
+            .filter_map(figures)
+            .map(|figures| figures.queue_bytes)
+            .sum()
     }
 
     /// Delivers a QoS 0 message to a connected client with a persistent session. It does no I/O.

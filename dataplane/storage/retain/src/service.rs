@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use tessera_mqtt::{TopicFilter, TopicName};
 use tessera_shard::{
-    ChangeError, Engine, Freshness, Layout, OpenError, Query, ReadError, Rows, Shard, ShardId,
-    ShardStatus, Slots, StepBudget, Store, StoreKind,
+    ChangeError, Engine, Freshness, Layout, OpenError, PlacementGroups, Query, ReadError, Rows,
+    Shard, ShardId, ShardStatus, StepBudget, Store, StoreKind,
 };
 use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::payloads::{Payloads, Upload};
@@ -65,8 +65,7 @@ impl Retain {
         Ok(Self::new(engine, store.await?, due))
     }
 
-    /// Opens the store on a node that never has a replica of it. Such a node can put and match messages. Browsing, backups
-    /// and background work are left to the others.
+    /// Opens the store on a node that never has a replica of it. Background work is left to the others.
     pub async fn open_remote(
         engine: &Engine,
         layout: watch::Receiver<Arc<Layout>>,
@@ -89,14 +88,24 @@ impl Retain {
         }
     }
 
-    /// See [`Store::ready_slots`].
-    pub fn ready_slots(&self) -> Slots {
-        self.store.ready_slots()
+    /// See [`Store::ready_groups`].
+    pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
+        self.store.ready_groups(layout)
     }
 
     /// Whether this node has a replica of the tenant's retained messages.
     pub fn has(&self, tenant: TenantId) -> bool {
         self.store.has(tenant)
+    }
+
+    /// Whether this node never has a replica of the store.
+    pub fn has_no_replicas(&self) -> bool {
+        self.store.has_no_replicas()
+    }
+
+    /// Whether this node reads the tenant's messages with queries.
+    pub fn is_remote(&self, tenant: TenantId) -> bool {
+        tenant.partitions().any(|id| self.store.is_remote(id))
     }
 
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
@@ -386,6 +395,20 @@ impl Retain {
             true => self.spread_figures.refresh(tenant).await,
             false => self.recent.refresh(tenant, Row::Figures.key(tenant)).await,
         }
+    }
+
+    /// Bytes of the tenant's messages in this node's replicas.
+    pub fn bytes_in_replicas(&self, tenant: TenantId) -> u64 {
+        let figures = |id| {
+            self.store
+                .read_replica(id, |rows| query::figures(rows, id))
+                .ok()
+        };
+        tenant
+            .partitions()
+            .filter_map(figures)
+            .map(|figures| figures.bytes)
+            .sum()
     }
 
     /// All keys of a tenant or a partition are in one shard: shards are split between these.

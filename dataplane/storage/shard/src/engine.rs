@@ -165,7 +165,7 @@ impl Engine {
         if !members.contains(&node) {
             return Err(OpenError::NotFounder { node });
         }
-        if !recorded(&self.0.setup, kind)?.is_empty() {
+        if self.has_ranges(kind)? {
             return Err(OpenError::HasRanges { kind });
         }
         self.0.make_ranges(kind, initial_ranges, members).await
@@ -197,6 +197,11 @@ impl Engine {
         }
     }
 
+    /// Whether this node has replicas of a store on its disk.
+    pub fn has_ranges(&self, kind: StoreKind) -> Result<bool, OpenError> {
+        Ok(!recorded(&self.0.setup, kind)?.is_empty())
+    }
+
     /// Opens a store of which this node never has a replica. It finds the ranges on the other nodes of the `layout`.
     /// Commands are submitted as usual, rows are read with [`Store::query`], and the `watcher` gets the notices. Only
     /// for stores that keep all rows of a tenant in one shard.
@@ -209,7 +214,7 @@ impl Engine {
     ) -> Result<Store<M>, OpenError> {
         let _opening = self.0.opening.lock().await;
         self.0.check_open(kind)?;
-        if !recorded(&self.0.setup, kind)?.is_empty() {
+        if self.has_ranges(kind)? {
             return Err(OpenError::HasRanges { kind });
         }
         let remote = RemoteStore::open(self.0.setup.clone(), kind, RemoteUse::All(layout));

@@ -3,138 +3,26 @@
 //! The slots are divided into equal **slices**, about one for each node. For each slice, three nodes serve its devices,
 //! and three vote in each store. With equal roles these are the same three nodes. They are in different zones, as far as
 //! there are enough.
+//!
+//! A tenant with dedicated nodes is **separated** from its slice. Those nodes come first for it, and the nodes of its slice
+//! fill up to three.
 
+mod groups;
+mod node;
 mod ranking;
 
-use serde::{Deserialize, Serialize};
-use tessera_tenancy::{NodeId, Zone};
+use std::collections::BTreeMap;
+
+use tessera_tenancy::{NodeId, TenantId};
+
+use self::groups::keys_of;
+pub use self::groups::{PlacementGroup, PlacementGroups};
+pub use self::node::{NodePlacement, PlacementState, Role};
 
 pub use self::ranking::NODES_PER_SLICE;
-use self::ranking::{Candidate, rank, spread};
-use crate::range::StoreKind;
+use self::ranking::{rank, spread};
 use crate::slots::{SLOTS, Slot, Slots};
-
-/// What a node may do for tenants.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Role {
-    /// It serves devices.
-    Devices,
-    /// It votes for routes.
-    Dist,
-    /// It votes for sessions.
-    Inbox,
-    /// It votes for retained messages.
-    Retain,
-}
-
-impl Role {
-    /// Every role.
-    pub const ALL: [Self; 4] = [Self::Devices, Self::Dist, Self::Inbox, Self::Retain];
-
-    /// The name in options and messages.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Devices => "devices",
-            Self::Dist => "dist",
-            Self::Inbox => "inbox",
-            Self::Retain => "retain",
-        }
-    }
-}
-
-impl From<StoreKind> for Role {
-    fn from(kind: StoreKind) -> Self {
-        match kind {
-            StoreKind::Dist => Self::Dist,
-            StoreKind::Inbox => Self::Inbox,
-            StoreKind::Retain => Self::Retain,
-        }
-    }
-}
-
-/// A node of the cluster, and whether it may have replicas.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NodePlacement {
-    /// The node.
-    pub node: NodeId,
-    /// `None`: it shares a zone with no other node.
-    pub zone: Option<Zone>,
-    /// Whether it only serves devices, and loses its disk when it stops. Such a node serves all slots. It never votes, is a
-    /// learner in all ranges of dist, and uses the other stores without a replica.
-    pub is_ephemeral: bool,
-    /// Whether it belongs to the cluster.
-    pub state: PlacementState,
-    /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no more of them.
-    pub is_reachable: bool,
-    /// What it may do. Use none for a node that has been down for long: others replace it, if there are enough of them.
-    pub roles: Vec<Role>,
-    /// Whether it should lead ranges. Use `false` if its disk is slow or full.
-    pub may_lead: bool,
-    /// The slots for which it has all that it needs to serve devices and to lead.
-    pub ready: Slots,
-    /// The slots whose replicas it still uses. They stay, also if it should not have them any more.
-    pub in_use: Slots,
-}
-
-impl NodePlacement {
-    /// A node that answers, may do everything, and can give up any replica at once.
-    pub fn active(node: NodeId) -> Self {
-        Self {
-            node,
-            zone: None,
-            is_ephemeral: false,
-            state: PlacementState::Active,
-            is_reachable: true,
-            roles: Role::ALL.to_vec(),
-            may_lead: true,
-            ready: Slots::ALL,
-            in_use: Slots::NONE,
-        }
-    }
-
-    /// An ephemeral node that answers.
-    pub fn ephemeral(node: NodeId) -> Self {
-        Self {
-            is_ephemeral: true,
-            roles: vec![Role::Devices],
-            ..Self::active(node)
-        }
-    }
-
-    /// Whether it should get slices for this role.
-    pub fn takes(&self, role: Role) -> bool {
-        self.state == PlacementState::Active && !self.is_ephemeral && self.roles.contains(&role)
-    }
-
-    /// Whether it is an ephemeral node that should serve devices.
-    pub fn is_active_ephemeral(&self) -> bool {
-        self.state == PlacementState::Active && self.is_ephemeral
-    }
-
-    fn is_permanent_member(&self) -> bool {
-        self.state != PlacementState::Removed && !self.is_ephemeral
-    }
-
-    const fn candidate(&self) -> Candidate<'_> {
-        Candidate {
-            node: self.node,
-            zone: self.zone.as_ref(),
-        }
-    }
-}
-
-/// Whether a node belongs to the cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum PlacementState {
-    /// It has replicas.
-    Active,
-    /// It gives its replicas away, and then has none.
-    Leaving,
-    /// It never comes back. Its replicas are replaced.
-    Removed,
-}
+use crate::status::ShardStatus;
 
 /// Which nodes have a replica of a range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -145,7 +33,7 @@ pub enum Replication {
     BySlice,
 }
 
-/// Says for each slot which nodes serve its devices, and which have its replicas. It is computed from the list of
+/// Says for each group which nodes serve its devices, and which have its replicas. It is computed from the list of
 /// members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
@@ -154,29 +42,133 @@ pub struct Layout {
     slots_per_slice: usize,
     /// For each role and slice, all nodes that take the role. The first three should have it.
     rankings: [Vec<Vec<NodeId>>; Role::ALL.len()],
+    /// The same for each separated tenant and role.
+    separated: BTreeMap<TenantId, [Vec<NodeId>; Role::ALL.len()]>,
 }
 
 impl Layout {
     /// `placements` are all nodes of the cluster.
     pub fn new(placements: Vec<NodePlacement>, replication: Replication) -> Self {
-        let members = placements.iter().filter(|one| one.is_permanent_member());
-        let slices = match members.count() {
+        let common = || placements.iter().filter(|one| one.dedicated_to.is_none());
+        let slices = match common().filter(|one| one.is_permanent_member()).count() {
             0..=NODES_PER_SLICE => 1,
             nodes => nodes.next_power_of_two().min(SLOTS),
         };
         let rankings = Role::ALL.map(|role| {
-            let nodes = placements.iter().filter(|placement| placement.takes(role));
+            let nodes = common().filter(|placement| placement.takes(role));
             rank(
                 &nodes.map(NodePlacement::candidate).collect::<Vec<_>>(),
                 slices,
             )
         });
-        Self {
+        let mut layout = Self {
             placements,
             replication,
             slots_per_slice: SLOTS / slices,
             rankings,
+            separated: BTreeMap::new(),
+        };
+        let tenants = layout.placements.iter().filter_map(|one| one.dedicated_to);
+        let ranked = |tenant| (tenant, Role::ALL.map(|role| layout.rank_for(tenant, role)));
+        layout.separated = tenants.map(ranked).collect();
+        layout
+    }
+
+    /// A tenant's dedicated nodes, and then the nodes of its slice. The first three are in different zones if possible.
+    fn rank_for(&self, tenant: TenantId, role: Role) -> Vec<NodeId> {
+        let is_own = |one: &&NodePlacement| one.dedicated_to == Some(tenant) && one.takes(role);
+        let mut nodes = Vec::from_iter(self.placements.iter().filter(is_own));
+        nodes.sort_by_key(|one| one.node);
+        let of_slice = self.ranking(role, Slot::of(tenant).into()).iter();
+        nodes.extend(of_slice.filter_map(|node| self.placement(*node)));
+        let first = spread(&Vec::from_iter(nodes.iter().map(|one| one.candidate())));
+        let rest = nodes
+            .iter()
+            .map(|one| one.node)
+            .filter(|node| !first.contains(node));
+        first.iter().copied().chain(rest).collect()
+    }
+
+    /// The group with which a tenant moves.
+    pub fn group_of(&self, tenant: TenantId) -> PlacementGroup {
+        match self.separated.contains_key(&tenant) {
+            true => PlacementGroup::Separated(tenant),
+            false => PlacementGroup::Slot(Slot::of(tenant)),
         }
+    }
+
+    /// The group whose nodes a range should have: that of its first keys.
+    pub(crate) fn group_of_range(&self, shard: &ShardStatus) -> PlacementGroup {
+        let first = <[u8; 16]>::try_from(&shard.start[..])
+            .ok()
+            .map(TenantId::from_bytes);
+        let is_alone = |tenant: &TenantId| shard.end.as_deref() == Some(&keys_of(*tenant)[1][..]);
+        let alone = first.filter(is_alone).map(|tenant| self.group_of(tenant));
+        alone.unwrap_or_else(|| Slot::of_key(&shard.start).into())
+    }
+
+    /// All groups.
+    pub fn groups(&self) -> impl Iterator<Item = PlacementGroup> {
+        let separated = self.separated.keys().copied();
+        Slot::all()
+            .map(PlacementGroup::Slot)
+            .chain(separated.map(PlacementGroup::Separated))
+    }
+
+    /// The groups for which something is so.
+    pub fn groups_where(&self, is_so: impl Fn(PlacementGroup) -> bool) -> PlacementGroups {
+        let slots: Slots = Slot::all().filter(|slot| is_so((*slot).into())).collect();
+        let tenants = || self.separated.keys().copied();
+        let with_separated: Slots = tenants().map(Slot::of).collect();
+        let found = tenants().filter(|tenant| is_so(PlacementGroup::Separated(*tenant)));
+        let separated = (slots & !with_separated) | found.map(Slot::of).collect();
+        PlacementGroups { slots, separated }
+    }
+
+    /// The groups that have keys in a range.
+    pub fn groups_in(&self, shard: &ShardStatus) -> PlacementGroups {
+        let slots = match self.group_of_range(shard) {
+            PlacementGroup::Slot(_) => shard.slots(),
+            PlacementGroup::Separated(_) => Slots::NONE,
+        };
+        self.groups_where(|group| match group {
+            PlacementGroup::Slot(slot) => slots.contains(slot),
+            PlacementGroup::Separated(tenant) => shard.has(tenant),
+        })
+    }
+
+    /// The groups that have all their keys in [ready](ShardStatus::is_ready) ones of these replicas of one store.
+    pub fn groups_ready_in(&self, shards: &[ShardStatus]) -> PlacementGroups {
+        let ready = || shards.iter().filter(|shard| shard.is_ready());
+        let is_there = |tenant: TenantId| ready().any(|shard| shard.has(tenant));
+        // A slot is complete without its separated tenants.
+        let elsewhere = self
+            .separated
+            .keys()
+            .copied()
+            .filter(|tenant| !is_there(*tenant));
+        let elsewhere = Vec::from_iter(elsewhere.map(keys_of));
+        let mut ranges =
+            Vec::from_iter(ready().map(|shard| (&shard.start[..], shard.end.as_deref())));
+        ranges.extend(
+            elsewhere
+                .iter()
+                .map(|[start, end]| (&start[..], Some(&end[..]))),
+        );
+        ranges.sort_unstable();
+        let slots = Slots::covered_by(ranges);
+        self.groups_where(|group| match group {
+            PlacementGroup::Slot(slot) => slots.contains(slot),
+            PlacementGroup::Separated(tenant) => is_there(tenant),
+        })
+    }
+
+    /// Whether a node is ready for all groups that it should have.
+    pub fn is_ready(&self, placement: &NodePlacement) -> bool {
+        let mut wanted = self
+            .groups()
+            .filter(|group| self.should_have(placement, *group));
+        wanted.all(|group| placement.is_reachable && placement.ready.contains(group))
     }
 
     /// All nodes of the cluster.
@@ -197,55 +189,64 @@ impl Layout {
             .find(|placement| placement.node == node)
     }
 
-    /// The nodes that serve the devices of a slot now: those that should, as far as they are ready. Until one of them is,
+    /// The nodes that serve the devices of a group now: those that should, as far as they are ready. Until one of them is,
     /// the nodes that did it before go on.
-    pub fn servers(&self, slot: Slot) -> Vec<NodeId> {
+    pub fn servers(&self, group: impl Into<PlacementGroup>) -> Vec<NodeId> {
+        let group = group.into();
         let able = self.placements.iter().filter(|placement| {
             placement.state != PlacementState::Removed
                 && placement.is_reachable
                 && placement.roles.contains(&Role::Devices)
-                && placement.ready.contains(slot)
+                && placement.ready.contains(group)
         });
-        let wanted = self.wanted_servers(slot);
+        let wanted = self.wanted_servers(group);
         let (wanted, former): (Vec<_>, _) = able
             .map(|placement| placement.node)
             .partition(|node| wanted.contains(node));
         if wanted.is_empty() { former } else { wanted }
     }
 
-    /// Whether a node takes new connections of the tenants in a slot, as long as its ports are open.
-    pub fn serves(&self, node: NodeId, slot: Slot) -> bool {
+    /// Whether a node takes new connections of the tenants in a group, as long as its ports are open.
+    pub fn serves(&self, node: NodeId, group: impl Into<PlacementGroup>) -> bool {
+        let group = group.into();
         // A node that leaves keeps its devices while its ports are open. They might only come back to it.
         let serves_all_it_can = |own: &NodePlacement| {
             (own.state == PlacementState::Leaving || own.is_active_ephemeral())
-                && own.ready.contains(slot)
+                && own.ready.contains(group)
         };
-        self.placement(node).is_some_and(serves_all_it_can) || self.servers(slot).contains(&node)
+        self.placement(node).is_some_and(serves_all_it_can) || self.servers(group).contains(&node)
     }
 
     /// Whether a node takes the connections of spread tenants, once it has their routes.
     pub fn serves_spread_tenants(&self, node: NodeId) -> bool {
         self.placement(node).is_some_and(|own| {
-            own.state != PlacementState::Removed && own.roles.contains(&Role::Devices)
+            own.state != PlacementState::Removed
+                && own.roles.contains(&Role::Devices)
+                && own.dedicated_to.is_none()
         })
     }
 
-    /// The nodes that should serve the devices of a slot, besides the ephemeral ones.
-    pub fn wanted_servers(&self, slot: Slot) -> &[NodeId] {
+    /// The nodes that should serve the devices of a group, besides the ephemeral ones.
+    pub fn wanted_servers(&self, group: impl Into<PlacementGroup>) -> &[NodeId] {
+        let group = group.into();
         match self.replication {
-            Replication::Everywhere => self.ranking(Role::Devices, slot),
-            Replication::BySlice => self.chosen(Role::Devices, slot),
+            Replication::Everywhere => self.ranking(Role::Devices, group),
+            Replication::BySlice => self.chosen(Role::Devices, group),
         }
     }
 
-    /// Whether a node should have the replicas of a slot. One role is enough for those of all three stores: the leader of
-    /// sessions needs routes and retained messages to publish wills. An ephemeral node has only those of dist.
-    pub fn should_have(&self, placement: &NodePlacement, slot: Slot) -> bool {
-        let is_chosen = |role: &Role| self.chosen(*role, slot).contains(&placement.node);
+    /// Whether a node should have the replicas of a group. One role is enough for those of all stores that it
+    /// [keeps](NodePlacement::keeps): the leader of sessions needs routes and retained messages to publish wills.
+    pub fn should_have(&self, placement: &NodePlacement, group: impl Into<PlacementGroup>) -> bool {
+        let group = group.into();
+        let is_chosen = |role: &Role| self.chosen(*role, group).contains(&placement.node);
         match self.replication {
             Replication::Everywhere => placement.state == PlacementState::Active,
             Replication::BySlice => {
-                placement.is_active_ephemeral() || Role::ALL.iter().any(is_chosen)
+                // A dedicated node beyond the first three is a spare.
+                let is_dedicated = placement.state == PlacementState::Active
+                    && placement.dedicated_to.map(PlacementGroup::Separated) == Some(group);
+                placement.is_active_ephemeral() || is_dedicated || Role::ALL.iter().any(is_chosen)
             }
         }
     }
@@ -258,26 +259,40 @@ impl Layout {
         middle.filter(|_| self.replication == Replication::BySlice)
     }
 
-    /// Up to three of the nodes that take a role and are able: the most wanted for this slot, in different zones if possible.
+    /// Where a range has to be split, because it has a separated tenant and other keys.
+    pub(crate) fn separated_boundary_within(&self, shard: &ShardStatus) -> Option<[u8; 16]> {
+        let inside = self.separated.keys().filter(|tenant| shard.has(**tenant));
+        let is_within = |key: &[u8; 16]| {
+            shard.start < key[..] && shard.end.as_ref().is_none_or(|end| *end > key[..])
+        };
+        inside.flat_map(|tenant| keys_of(*tenant)).find(is_within)
+    }
+
+    /// Up to three of the nodes that take a role and are able: the most wanted for this group, in different zones if possible.
     pub(crate) fn choose_among(
         &self,
         role: Role,
-        slot: Slot,
+        group: PlacementGroup,
         is_able: impl Fn(&NodePlacement) -> bool,
     ) -> Vec<NodeId> {
-        let ranked = self.ranking(role, slot).iter();
+        let ranked = self.ranking(role, group).iter();
         let able =
             ranked.filter_map(|node| self.placement(*node).filter(|placement| is_able(placement)));
         spread(&able.map(NodePlacement::candidate).collect::<Vec<_>>())
     }
 
-    /// All nodes that take a role, the most wanted for this slot first.
-    fn ranking(&self, role: Role, slot: Slot) -> &[NodeId] {
-        &self.rankings[role as usize][usize::from(slot.0) / self.slots_per_slice]
+    /// All nodes that take a role, the most wanted for this group first.
+    fn ranking(&self, role: Role, group: PlacementGroup) -> &[NodeId] {
+        if let PlacementGroup::Separated(tenant) = group
+            && let Some(own) = self.separated.get(&tenant)
+        {
+            return &own[role as usize];
+        }
+        &self.rankings[role as usize][usize::from(group.slot().0) / self.slots_per_slice]
     }
 
-    fn chosen(&self, role: Role, slot: Slot) -> &[NodeId] {
-        let ranking = self.ranking(role, slot);
+    fn chosen(&self, role: Role, group: PlacementGroup) -> &[NodeId] {
+        let ranking = self.ranking(role, group);
         ranking.get(..NODES_PER_SLICE).unwrap_or(ranking)
     }
 }
@@ -327,6 +342,35 @@ mod tests {
     }
 
     #[test]
+    fn dedicated_nodes_take_their_tenant_and_change_nothing_for_others() {
+        let (tenant, before) = (TenantId::from_bytes([7; 16]), sliced(1..=4));
+        let dedicated = |node| NodePlacement {
+            dedicated_to: Some(tenant),
+            ready: PlacementGroups {
+                slots: Slots::NONE,
+                separated: Slots::from_iter([Slot(7)]),
+            },
+            ..NodePlacement::active(NodeId(node))
+        };
+        for own in 1..=4 {
+            let placements = before
+                .placements()
+                .iter()
+                .cloned()
+                .chain((11..11 + own).map(dedicated));
+            let layout = Layout::new(placements.collect(), Replication::BySlice);
+            let servers = layout.servers(layout.group_of(tenant));
+            let of_own = servers.iter().filter(|node| node.0 > 10).count();
+            assert_eq!((servers.len(), of_own as u64), (3, own.min(3)));
+            assert!(Slot::all().all(|slot| layout.servers(slot) == before.servers(slot)));
+            assert_eq!(slots_of(&layout, &dedicated(11)), Slots::NONE);
+            assert!(
+                layout.is_ready(&dedicated(10 + own)) && !layout.serves_spread_tenants(NodeId(11))
+            );
+        }
+    }
+
+    #[test]
     fn most_replicas_stay_when_a_node_joins() {
         let (before, after) = (sliced(1..=10), sliced(1..=11));
         let kept = |placement| {
@@ -347,7 +391,7 @@ mod tests {
             .iter_mut()
             .filter(|placement| wanted.contains(&placement.node))
         {
-            placement.ready = Slots::NONE;
+            placement.ready = PlacementGroups::NONE;
         }
         let former = (1..=4).map(NodeId).filter(|node| !wanted.contains(node));
         assert_eq!(layout.servers(slot), former.collect::<Vec<_>>());

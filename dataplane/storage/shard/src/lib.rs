@@ -199,7 +199,10 @@ pub use frozen::Frozen;
 pub use handle::Shard;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
 pub use lag::{CAUGHT_UP_WITHIN, Lag};
-pub use layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState, Replication, Role};
+pub use layout::{
+    Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,
+    Replication, Role,
+};
 pub use level::KnownLevel;
 pub use local::{LocalStore, LocalStoreError};
 pub use local_network::{Faults, LocalNetwork};

@@ -32,7 +32,7 @@ pub trait Watcher: Send + Sync + 'static {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Audience {
     /// These nodes need only the notices of partitions.
-    pub(crate) permanent: Arc<BTreeSet<NodeId>>,
+    pub(crate) with_replicas: Arc<BTreeSet<NodeId>>,
     /// There are other nodes, which need those of all tenants.
     pub(crate) has_others: bool,
 }
@@ -52,7 +52,7 @@ impl NewNotices {
 
     /// Whether this node may want them.
     pub fn is_watcher(&self, node: NodeId, tenant: TenantId) -> bool {
-        tenant.is_partition() || !self.audience.permanent.contains(&node)
+        tenant.is_partition() || !self.audience.with_replicas.contains(&node)
     }
 
     /// Leaves a notice for one node.
@@ -162,10 +162,10 @@ impl Notices {
     pub(crate) fn page(&self, node: NodeId, after: Option<u64>) -> NoticePage {
         let mut kept = self.kept.lock();
         let known = kept.audience.as_ref();
-        if known.is_none_or(|known| !known.has_others && !known.permanent.contains(&node)) {
-            let permanent = known.map(|known| Arc::clone(&known.permanent));
+        if known.is_none_or(|known| !known.has_others && !known.with_replicas.contains(&node)) {
+            let with_replicas = known.map(|known| Arc::clone(&known.with_replicas));
             kept.set_audience(Some(Audience {
-                permanent: permanent.unwrap_or_default(),
+                with_replicas: with_replicas.unwrap_or_default(),
                 has_others: true,
             }));
         }

@@ -21,9 +21,11 @@ use tessera_tenancy::{NodeId, SPREAD_IDS_START};
 
 pub(crate) use self::keep::keep_placed;
 pub(crate) use self::leave::hand_over_all;
-use crate::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementState};
+use crate::layout::{
+    Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,
+};
 use crate::range::StoreKind;
-use crate::slots::{Slot, Slots};
+use crate::slots::Slot;
 use crate::status::ShardStatus;
 
 /// A leader hands over a range if the new leader then leads at most as many ranges as this node.
@@ -36,6 +38,8 @@ pub(crate) enum Step {
     Split(Slot),
     /// A new range of dist begins with the spread tenants.
     SplitOffSpread,
+    /// A new range begins with this key, before or after a separated tenant.
+    Separate([u8; 16]),
     AddLearner(NodeId),
     /// Makes these nodes the voters, in one change. The former voters become learners.
     SetVoters(BTreeSet<NodeId>),
@@ -81,7 +85,7 @@ struct Range<'a> {
     shard: &'a ShardStatus,
     all: &'a [ShardStatus],
     layout: &'a Layout,
-    first_slot: Slot,
+    group: PlacementGroup,
     wanted_voters: BTreeSet<NodeId>,
 }
 
@@ -91,15 +95,19 @@ impl<'a> Range<'a> {
             shard,
             all,
             layout,
-            first_slot: Slot::of_key(&shard.start),
+            group: layout.group_of_range(shard),
             wanted_voters: wanted_voters(shard, layout),
         }
     }
 
     fn split(&self) -> Option<Step> {
-        self.layout
-            .boundary_within(self.shard.slots())
-            .map(Step::Split)
+        let of_slice = self.layout.boundary_within(self.shard.slots());
+        let of_tenant = || {
+            self.layout
+                .separated_boundary_within(self.shard)
+                .map(Step::Separate)
+        };
+        of_slice.map(Step::Split).or_else(of_tenant)
     }
 
     fn missing_learner(&self) -> Option<Step> {
@@ -136,7 +144,9 @@ impl<'a> Range<'a> {
 
     fn unused_learner(&self, leader: NodeId) -> Option<Step> {
         let is_unused = |placement: &&NodePlacement| {
-            placement.node != leader && placement.in_use & self.shard.slots() == Slots::NONE
+            let is_in_use =
+                placement.in_use & self.layout.groups_in(self.shard) != PlacementGroups::NONE;
+            placement.node != leader && !(is_in_use && placement.keeps(self.shard.kind))
         };
         let unused = self.unwanted_learners().find(is_unused);
         unused.map(|placement| Step::Remove(placement.node))
@@ -149,10 +159,11 @@ impl<'a> Range<'a> {
     }
 
     fn wants(&self, placement: &NodePlacement) -> bool {
-        let keeps_store = !placement.is_ephemeral || self.shard.kind == StoreKind::Dist;
-        (keeps_store && self.layout.should_have(placement, self.first_slot))
+        (placement.keeps(self.shard.kind) && self.layout.should_have(placement, self.group))
             || self.wanted_voters.contains(&placement.node)
-            || (self.has_routes_of_spread_tenants() && placement.state == PlacementState::Active)
+            || (self.has_routes_of_spread_tenants()
+                && placement.state == PlacementState::Active
+                && placement.dedicated_to.is_none())
     }
 
     fn has_routes_of_spread_tenants(&self) -> bool {
@@ -168,7 +179,7 @@ impl<'a> Range<'a> {
             return None;
         }
         // Only the leader of sessions needs the other stores: it publishes wills.
-        let lacks_stores = shard.kind == StoreKind::Inbox && !own.ready.contains(self.first_slot);
+        let lacks_stores = shard.kind == StoreKind::Inbox && !own.ready.contains(self.group);
         let must_go = lacks_stores || !self.should_lead(own);
         let leads_more = self.leads(leader) >= self.leads(to) + LEADS_MORE_MIN;
         let balances = leads_more && !shard.is_chosen_leader && !self.has_restarting_voter();
@@ -179,7 +190,7 @@ impl<'a> Range<'a> {
     fn has_restarting_voter(&self) -> bool {
         let voters = self.shard.members.voters.iter();
         let mut placements = voters.filter_map(|voter| self.layout.placement(*voter));
-        placements.any(|voter| voter.is_reachable && !voter.ready.contains(self.first_slot))
+        placements.any(|voter| voter.is_reachable && !voter.ready.contains(self.group))
     }
 
     /// The voter that leads the fewest ranges, among those that can take over this one.
@@ -189,7 +200,7 @@ impl<'a> Range<'a> {
             placement.is_some_and(|placement| {
                 self.should_lead(placement)
                     && placement.is_reachable
-                    && placement.ready.contains(self.first_slot)
+                    && placement.ready.contains(self.group)
             }) && self.shard.caught_up.contains(node)
                 && self.wanted_voters.contains(node)
                 && *node != leader
@@ -215,7 +226,7 @@ impl<'a> Range<'a> {
 fn wanted_voters(shard: &ShardStatus, layout: &Layout) -> BTreeSet<NodeId> {
     let voters = shard.members.voters.as_slice();
     let is_able = |one: &NodePlacement| one.is_reachable || voters.contains(&one.node);
-    let able = layout.choose_among(shard.kind.into(), Slot::of_key(&shard.start), is_able);
+    let able = layout.choose_among(shard.kind.into(), layout.group_of_range(shard), is_able);
     let able = BTreeSet::from_iter(able);
     if able.len() == NODES_PER_SLICE {
         return able;

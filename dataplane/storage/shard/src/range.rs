@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use tessera_tenancy::{NodeId, TenantId};
 
 use crate::bytes_io::{Reader, put_part};
 
 /// A store. Each store has its own ordered keys.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum StoreKind {
     /// Routes: which receivers subscribe to which topics.
     Dist,
@@ -20,6 +22,8 @@ pub enum StoreKind {
 impl StoreKind {
     /// All stores.
     pub const ALL: [Self; 3] = [Self::Dist, Self::Inbox, Self::Retain];
+    /// The stores that a node can use without a replica. It cannot match topics without routes.
+    pub const OPTIONAL: [Self; 2] = [Self::Inbox, Self::Retain];
     /// The number of stores.
     pub(crate) const COUNT: usize = Self::ALL.len();
 

@@ -66,13 +66,9 @@ pub struct ShardStatus {
 }
 
 impl ShardStatus {
-    /// The slots that these replicas cover with all their data, and have caught up with since the start. They must be in
-    /// key order.
-    pub fn ready_slots(shards: &[Self]) -> Slots {
-        let ready = shards
-            .iter()
-            .filter(|shard| shard.has_joined && !shard.lag.is_starting());
-        Slots::covered_by(ready.map(|shard| (&shard.start[..], shard.end.as_deref())))
+    /// Whether the replica has all its data, and has caught up since the start.
+    pub const fn is_ready(&self) -> bool {
+        self.has_joined && !self.lag.is_starting()
     }
 
     /// The slots that have keys in the range.

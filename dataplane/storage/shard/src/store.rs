@@ -23,10 +23,10 @@ use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::remote::RemoteStore;
 use crate::replica::Replica;
 use crate::replicas::{MakeMachine, Replicas};
-use crate::slots::Slots;
+
+use crate::layout::{Layout, PlacementGroups};
 use crate::space::DiskState;
 use crate::state::Extent;
-use crate::status::ShardStatus;
 use crate::submission::{DiskUse, Submission};
 use crate::walks::Walks;
 
@@ -187,14 +187,12 @@ impl<M: StateMachine> Store<M> {
         }
     }
 
-    /// The slots whose tenants this node can use the store for: its replicas have caught up since its start, or it knows
+    /// The groups whose tenants this node can use the store for: its replicas have caught up since its start, or it knows
     /// the ranges of a remote store.
-    pub fn ready_slots(&self) -> Slots {
+    pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
         match self.0.replicas.remote() {
-            Some(remote) => remote.known_slots(),
-            None => {
-                ShardStatus::ready_slots(&Vec::from_iter(self.shards().map(|one| one.status())))
-            }
+            Some(remote) => PlacementGroups::of_slots(remote.known_slots()),
+            None => layout.groups_ready_in(&Vec::from_iter(self.shards().map(|one| one.status()))),
         }
     }
 

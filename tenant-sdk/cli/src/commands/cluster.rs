@@ -8,7 +8,7 @@ use std::num::ParseIntError;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use tessera_api_types::{Cluster, MemberState};
+use tessera_api_types::{Cluster, MemberState, TenantPlacement};
 use tessera_sdk::rest::{Client, Error};
 use tessera_tenancy::{ClusterRequest, NodeId};
 
@@ -36,6 +36,11 @@ enum Action {
     Status,
     /// Lists the key ranges, with their leaders and voters.
     Ranges,
+    /// Lists the nodes that have a tenant, with its load on each.
+    Placement {
+        /// The slug or id of the tenant. With `--data-dir`, only its id.
+        tenant: String,
+    },
     /// Waits until all nodes answer and all data is where it should be. Shows the progress.
     Wait {
         /// Fails after this time.
@@ -106,6 +111,10 @@ impl ClusterArgs {
                 let ranges = self.status().await?.ranges;
                 print(format, &ranges, || tables::ranges(&ranges))
             }
+            Action::Placement { ref tenant } => {
+                let placement = self.placement(tenant).await?;
+                print(format, &placement, || tables::placement(&placement))
+            }
             Action::Wait { timeout } => self.wait(Duration::from_secs(timeout)).await,
             Action::Leave { node } => self.set_state(NodeId(node), MemberState::Leaving).await,
             Action::Stay { node } => self.set_state(NodeId(node), MemberState::Active).await,
@@ -163,6 +172,27 @@ impl ClusterArgs {
 
     async fn status(&self) -> anyhow::Result<Cluster> {
         self.ask(ClusterRequest::Status, Client::cluster).await
+    }
+
+    async fn placement(&self, tenant: &str) -> anyhow::Result<TenantPlacement> {
+        #[cfg(feature = "server")]
+        if let Some(data_dir) = &self.data_dir {
+            let Ok(tenant) = tenant.parse() else {
+                anyhow::bail!(
+                    "with --data-dir, name the tenant by its id: only the control plane looks up slugs"
+                );
+            };
+            let answer =
+                tessera_node::request_cluster(data_dir, ClusterRequest::Placement { tenant })
+                    .await?;
+            return Ok(serde_json::from_value(answer)?);
+        }
+        Ok(self
+            .api
+            .client()?
+            .api()
+            .get_tenant_placement(tenant)
+            .await?)
     }
 
     async fn set_state(&self, node: NodeId, state: MemberState) -> anyhow::Result<()> {

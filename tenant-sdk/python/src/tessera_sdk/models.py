@@ -475,12 +475,16 @@ class ClusterMember(TypedDict):
     """Devices that it serves."""
     connections_passed_on: int
     """Devices that are connected to it, and that another node serves."""
+    dedicated_to: NotRequired[str | None]
+    """The id of the only tenant that it has, if it is a dedicated node."""
     disk: str
     """`ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead."""
     entries_behind: int
     """Committed log entries that it has not applied, in the range where these are most."""
     is_behind: NotRequired[bool]
     """Whether it needs more than a second to apply what is committed. The cluster is not settled then."""
+    is_ephemeral: NotRequired[bool]
+    """Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops."""
     is_reachable: bool
     """Whether it has answered."""
     level_max: int
@@ -2795,6 +2799,31 @@ class TenantEnsure(TypedDict):
     """
 
 
+class TenantNode(TypedDict):
+    """One tenant's load on one node. The figures are 0 if the node does not answer."""
+
+    address: str
+    """Where other nodes reach it."""
+    connections: int
+    """The tenant's devices that it serves."""
+    delivered_per_second: int
+    """Messages to these devices in the last second."""
+    is_reachable: bool
+    """Whether it has answered."""
+    node: str
+    """The id of the node: a number of 64 bits, as text."""
+    queued_bytes: int
+    """Bytes of the tenant's queued messages in its replicas, as the limit `session_bytes` counts them."""
+    received_per_second: int
+    """Messages from these devices in the last second."""
+    retained_bytes: int
+    """Bytes of the tenant's retained messages in its replicas."""
+    serves_devices: bool
+    """Whether it takes new connections of the tenant itself. Other nodes forward them."""
+    zone: NotRequired[str | None]
+    """Its zone, if it has one."""
+
+
 class TenantOrganizationPut(TypedDict):
     """`PUT /v1/platform/tenants/{tenant}/organization`"""
 
@@ -2830,6 +2859,17 @@ class TenantPatch(TypedDict):
     """The slug of another plan. Needs the scope `plans:assign`."""
     settings: NotRequired[TenantSettingsPatch]
     """Settings to change, by name; one that is null goes back to its default."""
+
+
+class TenantPlacement(TypedDict):
+    """Where a tenant is in its cluster."""
+
+    nodes: list[TenantNode]
+    """The nodes that serve its devices, or have a replica of one of its ranges."""
+    ranges: list[ClusterRange]
+    """The ranges that have its routes, sessions and retained messages. Other tenants share them, unless it has
+    had a dedicated node.
+    """
 
 
 class Token(TypedDict):

@@ -353,12 +353,16 @@ export interface ClusterMember {
   connections: number;
   /** Devices that are connected to it, and that another node serves. */
   connections_passed_on: number;
+  /** The id of the only tenant that it has, if it is a dedicated node. */
+  dedicated_to?: string | null | undefined;
   /** `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead. */
   disk: string;
   /** Committed log entries that it has not applied, in the range where these are most. */
   entries_behind: number;
   /** Whether it needs more than a second to apply what is committed. The cluster is not settled then. */
   is_behind?: boolean | undefined;
+  /** Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops. */
+  is_ephemeral?: boolean | undefined;
   /** Whether it has answered. */
   is_reachable: boolean;
   /** The highest level at which it can work. */
@@ -2570,6 +2574,30 @@ export interface TenantEnsure {
   spread?: boolean | undefined;
 }
 
+/** One tenant's load on one node. The figures are 0 if the node does not answer. */
+export interface TenantNode {
+  /** Where other nodes reach it. */
+  address: string;
+  /** The tenant's devices that it serves. */
+  connections: number;
+  /** Messages to these devices in the last second. */
+  delivered_per_second: number;
+  /** Whether it has answered. */
+  is_reachable: boolean;
+  /** The id of the node: a number of 64 bits, as text. */
+  node: string;
+  /** Bytes of the tenant's queued messages in its replicas, as the limit `session_bytes` counts them. */
+  queued_bytes: number;
+  /** Messages from these devices in the last second. */
+  received_per_second: number;
+  /** Bytes of the tenant's retained messages in its replicas. */
+  retained_bytes: number;
+  /** Whether it takes new connections of the tenant itself. Other nodes forward them. */
+  serves_devices: boolean;
+  /** Its zone, if it has one. */
+  zone?: string | null | undefined;
+}
+
 /** `PUT /v1/platform/tenants/{tenant}/organization` */
 export interface TenantOrganizationPut {
   /** The id or slug of the organization that is to own the tenant; null for none. */
@@ -2586,6 +2614,17 @@ export interface TenantPatch {
   plan?: PlanName | undefined;
   /** Settings to change, by name; one that is null goes back to its default. */
   settings?: TenantSettingsPatch | undefined;
+}
+
+/** Where a tenant is in its cluster. */
+export interface TenantPlacement {
+  /** The nodes that serve its devices, or have a replica of one of its ranges. */
+  nodes: TenantNode[];
+  /**
+   * The ranges that have its routes, sessions and retained messages. Other tenants share them, unless it has had a
+   * dedicated node.
+   */
+  ranges: ClusterRange[];
 }
 
 /** How a tenant behaves, as its owner wants it. */

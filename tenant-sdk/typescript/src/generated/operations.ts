@@ -1614,6 +1614,26 @@ export class Operations {
   }
 
   /**
+   * Gets the nodes and ranges that have a tenant, and its load on each node.
+   *
+   * It takes a second, in which the nodes count the tenant's messages. 404 if the node of this installation is
+   * alone.
+   *
+   * `GET /v1/platform/tenants/{tenant}/placement`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenantPlacement(tenant: string, options: CallOptions = {}): Promise<Result<models.TenantPlacement>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "tenants", tenant, "placement"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
    * Moves a tenant to another version of its plan. Its overrides stay.
    *
    * `PUT /v1/platform/tenants/{tenant}/plan-version`

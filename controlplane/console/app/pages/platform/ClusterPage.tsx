@@ -14,6 +14,7 @@ import { NodeTable } from "./cluster/NodeTable";
 import { RangePanel } from "./cluster/RangePanel";
 import { Ranges } from "./cluster/Ranges";
 import { latestOf, useCluster, useNodes } from "./cluster/reads";
+import { TenantPlacement } from "./cluster/TenantPlacement";
 
 export function ClusterPage(): ReactNode {
   const nodesRead = useNodes();
@@ -41,6 +42,7 @@ export function ClusterPage(): ReactNode {
           <Skeleton className="h-72" />
         </Section>
       )}
+      {cluster && <TenantPlacement />}
       {cluster && <Ranges ranges={cluster.ranges} machines={machines} />}
       {cluster && <Maintenance cluster={cluster} />}
       {nodeId !== undefined && (

@@ -4,6 +4,7 @@ import type { Plan } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
+import { Checkbox } from "../../ui/fields";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Panel } from "../../ui/Modal";
 import { Notice } from "../../ui/Notice";
@@ -39,8 +40,13 @@ export function NewTenantPanel({ allowedPlans, ...props }: Props): ReactNode {
 
 function TenantForm({ organization, plans, onClose }: Props & { plans: readonly Plan[] }): ReactNode {
   const navigate = useNavigate();
-  const [draft, bind] = useDraft({ slug: "", plan: proposedPlan(plans), organization: organization ?? "" });
-  const body = { ...draft, organization: draft.organization.trim() || undefined };
+  const [draft, bind] = useDraft({
+    slug: "",
+    plan: proposedPlan(plans),
+    organization: organization ?? "",
+    spread: false,
+  });
+  const body = { ...draft, organization: draft.organization.trim() || undefined, spread: draft.spread || undefined };
   return (
     <Form
       submit="Create tenant"
@@ -58,6 +64,13 @@ function TenantForm({ organization, plans, onClose }: Props & { plans: readonly 
           isOptional
           hint="The short name of the customer that owns it. Without one, only the platform manages the tenant."
           {...bind("organization")}
+        />
+      )}
+      {organization === undefined && (
+        <Checkbox
+          label="Spread it over all nodes"
+          hint="For a tenant that is too large for three nodes. Its stored messages cost more. This cannot be changed later."
+          {...bind("spread")}
         />
       )}
     </Form>

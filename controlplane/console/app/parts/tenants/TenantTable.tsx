@@ -22,7 +22,7 @@ const COLUMNS: readonly Column<Tenant>[] = [
   { title: "Name", cell: ({ slug }) => <Mono text={slug} /> },
   OWNER,
   { title: "Status", width: "w-32", cell: (tenant) => <TenantState tenant={tenant} /> },
-  { title: "Plan", width: "w-28", from: "sm", cell: ({ plan }) => plan },
+  { title: "Plan", width: "w-36", from: "sm", cell: ({ plan, spread }) => (spread ? `${plan}, spread` : plan) },
   { title: "Labels", from: "lg", cell: ({ labels }) => <LabelBadges labels={labels} /> },
   { title: "Created", width: "w-32", from: "md", cell: ({ created_at }) => <Time at={created_at} /> },
 ];

@@ -1,7 +1,7 @@
 //! A state that passes never reaches a device as a refusal.
 
 use tessera_mqtt::{Packet, Qos, ReasonCode};
-use tessera_shard::Slots;
+use tessera_shard::{Layout, PlacementGroups};
 
 use super::nodes::{Cluster, contains};
 use crate::client::Hello;
@@ -18,7 +18,8 @@ async fn a_publish_waits_for_the_lease_of_its_node() {
         .connected(3, &Hello::persistent(ACME, "writer"))
         .await;
     // The leader renews the lease of each node, but only its own hears of it.
-    let has_no_lease = || cluster.stores(3).ready_slots() == Slots::NONE;
+    let has_no_lease =
+        || cluster.stores(3).ready_groups(&Layout::default()) == PlacementGroups::NONE;
     cluster.deafen(3);
     let leads = || {
         cluster

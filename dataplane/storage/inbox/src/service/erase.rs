@@ -59,7 +59,7 @@ impl Inbox {
         tenant: TenantId,
         clients: Vec<ClientId>,
     ) -> Result<Vec<Option<SessionIncarnation>>, ReadError> {
-        if tenant.is_spread() {
+        if tenant.is_spread() || self.has_no_replicas() {
             let rows = clients.iter().map(|client| {
                 let client = client.as_bytes();
                 self.session_row(tenant.partition_of(client), client, Freshness::Committed)

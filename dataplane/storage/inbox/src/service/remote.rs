@@ -1,4 +1,5 @@
-//! The inbox as a node uses it without a replica: on ephemeral nodes, and for partitions. Notices take the place of the commits that a replica would apply.
+//! The inbox as a node uses it without a replica: on nodes that keep no sessions, and for partitions. Notices take the place
+//! of the commits that a replica would apply.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -57,8 +58,7 @@ pub(super) struct NoticeHandler {
 }
 
 impl Inbox {
-    /// Opens the store on a node that never has a replica of it. Such a node can serve connections. Lists, backups and
-    /// background work are left to the others.
+    /// Opens the store on a node that never has a replica of it. The event log and background work are left to the others.
     pub async fn open_remote(
         engine: &Engine,
         layout: watch::Receiver<Arc<Layout>>,
@@ -76,7 +76,7 @@ impl Inbox {
 
     /// Whether this node reads the tenant's sessions with queries.
     pub fn is_remote(&self, tenant: TenantId) -> bool {
-        self.inner.store.is_remote(tenant.partition_of(&[]))
+        tenant.partitions().any(|id| self.inner.store.is_remote(id))
     }
 
     /// Call it before this node routes messages of a tenant. Without a replica, it reads the tenant's registrations.
@@ -197,7 +197,8 @@ impl NoticeHandler {
         }
     }
 
-    fn is_remote(&self, id: TenantId) -> bool {
+    /// Whether no replica of this node wakes the readers of these rows.
+    fn relies_on_notices(&self, id: TenantId) -> bool {
         self.has_no_replicas || id.is_partition()
     }
 }
@@ -207,7 +208,7 @@ impl Watcher for NoticeHandler {
         let mut changes = Vec::new();
         for (tenant, notice) in notices.iter().filter_map(Notice::decode) {
             match notice {
-                _ if !self.is_remote(tenant) => {}
+                _ if !self.relies_on_notices(tenant) => {}
                 Notice::QueueChange(change) => changes.push((tenant, change)),
                 Notice::Registration(client, session) => {
                     if let Some(followed) = self.followed.get(tenant) {
@@ -222,7 +223,7 @@ impl Watcher for NoticeHandler {
     fn note_lost(&self, start: &[u8], end: Option<&[u8]>) {
         let is_in_range = |tenant: TenantId| {
             let key = tenant.as_bytes().as_slice();
-            self.is_remote(tenant) && start <= key && end.is_none_or(|end| key < end)
+            self.relies_on_notices(tenant) && start <= key && end.is_none_or(|end| key < end)
         };
         let has_rows_in_range = |tenant: TenantId| tenant.partitions().any(is_in_range);
         wake_all(&self.owners, &self.shared_members, has_rows_in_range);

@@ -25,7 +25,7 @@ impl Retain {
 
     /// Whether this node has any row of a tenant in this store, as far as this node has applied the log.
     pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
-        if self.store.has_no_replicas() {
+        if self.has_no_replicas() {
             return Ok(false);
         }
         let has_rows = |found, id| Ok(found || self.shard(id).read(|rows| has_rows(rows, id))?);

@@ -1,5 +1,6 @@
 //! Reads a spread tenant. All partitions that can have a match are asked at once, and their pages are merged in the order of
-//! keys. So callers get the same pages and cursors as for any other tenant.
+//! keys. So callers get the same pages and cursors as for any other tenant. That is its own only partition, so a node without
+//! a replica browses it in the same way.
 //!
 //! Each query sees all that was committed before it. So nobody has to catch up with partitions that a filter does not need.
 
@@ -50,7 +51,7 @@ impl Retain {
         tenant: TenantId,
         query: &PageQuery,
     ) -> Result<Matches, ReadError> {
-        let each = for_each_partition(query);
+        let each = for_each_partition(tenant, query);
         let read = |rows: &dyn Rows, partition| each.run(rows, partition);
         let found = self
             .ask(
@@ -92,7 +93,7 @@ impl Retain {
         query: &PageQuery,
         payload: &Range<usize>,
     ) -> Result<BrowsedPage, ReadError> {
-        let each = for_each_partition(query);
+        let each = for_each_partition(tenant, query);
         let read = |rows: &dyn Rows, partition| {
             with_excerpts(rows, partition, each.run(rows, partition)?, payload)
         };
@@ -183,9 +184,13 @@ fn partitions_for(tenant: TenantId, filter: &TopicFilter) -> Vec<TenantId> {
 }
 
 /// Topics are evenly spread, so twice its share from each partition nearly always fills a page.
-fn for_each_partition(query: &PageQuery) -> PageQuery {
+fn for_each_partition(tenant: TenantId, query: &PageQuery) -> PageQuery {
+    let limit = match tenant.is_spread() {
+        true => 2 * query.limit.div_ceil(PARTITIONS),
+        false => query.limit,
+    };
     PageQuery {
-        limit: 2 * query.limit.div_ceil(PARTITIONS),
+        limit,
         ..query.clone()
     }
 }

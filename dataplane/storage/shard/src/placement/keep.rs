@@ -1,6 +1,6 @@
 //! Takes the steps for all ranges that this node leads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::error::ChangeError;
 use crate::machine::Scope;
 use crate::notices::Audience;
 use crate::open_engine::OpenEngine;
-use crate::range::ShardId;
+use crate::range::{ShardId, StoreKind};
 use crate::replica::Replica;
 use crate::status::ShardStatus;
 use crate::submission::{DiskUse, Submission};
@@ -25,19 +25,22 @@ use crate::submission::{DiskUse, Submission};
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Takes steps until the engine is closed or fenced.
-pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receiver<Arc<Layout>>) {
+pub(crate) async fn keep_placed(
+    engine: Weak<OpenEngine>,
+    mut layouts: watch::Receiver<Arc<Layout>>,
+) {
     // Each range takes its steps by itself, so that a slow one does not delay the others.
     let mut steps = BTreeMap::new();
     let mut missing = MissingNodes::default();
     for round in 0.. {
-        tokio::time::sleep(STEP_INTERVAL).await;
+        until_next_round(&mut layouts).await;
         let Some(engine) = engine.upgrade() else {
             return;
         };
         if engine.stores.lock().is_stopping || engine.setup.fence.is_tripped() {
             return;
         }
-        let layout = Arc::clone(&layout.borrow());
+        let layout = Arc::clone(&layouts.borrow());
         steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
         let replicas = engine.replicas();
         let level = &engine.setup.options.level;
@@ -57,13 +60,39 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layout: watch::Receive
     }
 }
 
-/// Makes all replicas keep notices while there are ephemeral nodes or spread tenants, so that a new leader has those that
-/// the nodes have not got.
+/// Waits for [`STEP_INTERVAL`], or until an ephemeral node arrives. That one can do nothing before it has its routes.
+async fn until_next_round(layouts: &mut watch::Receiver<Arc<Layout>>) {
+    let ephemeral = |layout: &Layout| -> BTreeSet<NodeId> {
+        let placements = layout.placements().iter();
+        let present = placements.filter(|one| one.is_active_ephemeral() && one.is_reachable);
+        present.map(|one| one.node).collect()
+    };
+    let known = ephemeral(&layouts.borrow());
+    let arrives = async {
+        layouts
+            .wait_for(|layout| !ephemeral(layout).is_subset(&known))
+            .await
+            .is_ok()
+    };
+    tokio::select! {
+        biased;
+        () = tokio::time::sleep(STEP_INTERVAL) => {}
+        true = arrives => {}
+    }
+}
+
+/// Makes all replicas keep notices while there are nodes without replicas of the inbox or spread tenants, so that a new leader
+/// has those that the nodes have not got.
 fn keep_notices(replicas: &[Arc<Replica>], layout: &Layout, has_spread_tenants: bool) {
-    let mut placements = layout.placements().iter();
-    let has_others = placements.any(|one| one.is_ephemeral && one.state != PlacementState::Removed);
+    let members = layout
+        .placements()
+        .iter()
+        .filter(|one| one.state != PlacementState::Removed);
+    let (with_replicas, others): (Vec<_>, Vec<_>) =
+        members.partition(|one| one.keeps(StoreKind::Inbox));
+    let has_others = !others.is_empty();
     let audience = (has_others || has_spread_tenants).then(|| Audience {
-        permanent: Arc::new(layout.permanent_members().map(|one| one.node).collect()),
+        with_replicas: Arc::new(with_replicas.iter().map(|one| one.node).collect()),
         has_others,
     });
     for replica in replicas {
@@ -135,6 +164,7 @@ async fn take_step(replica: &Replica, step: &Step) -> Result<(), ChangeError> {
     match step {
         Step::Split(slot) => replica.split_at(&[slot.0]).await.map(drop),
         Step::SplitOffSpread => replica.split_at(&SPREAD_IDS_START).await.map(drop),
+        Step::Separate(key) => replica.split_at(key).await.map(drop),
         Step::AddLearner(node) => {
             // After a recovery, a former replica may have entries that the group has lost.
             replica.notify_removed(*node).await;

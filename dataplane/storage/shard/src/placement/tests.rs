@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use proptest::prelude::*;
+use tessera_tenancy::TenantId;
 
 use super::*;
 use crate::{Members, Replication, Role, ShardId};
@@ -62,6 +63,7 @@ impl Cluster {
         let (before, layout) = (self.ranges.clone(), self.layout());
         let mut handed_over = BTreeSet::new();
         let mut has_changed = false;
+        let mut children = Vec::new();
         for range in &mut self.ranges {
             let is_seen = |other: &&ShardStatus| other.members.contains(range.leader.unwrap());
             let seen: Vec<_> = before.iter().filter(is_seen).cloned().collect();
@@ -72,8 +74,18 @@ impl Cluster {
             if matches!(step, Step::HandOver(_)) && !handed_over.insert(range.leader) {
                 continue;
             }
+            if let Step::Separate(key) = step {
+                let start = Bytes::copy_from_slice(&key);
+                children.push(ShardStatus {
+                    start: start.clone(),
+                    ..range.clone()
+                });
+                range.end = Some(start);
+                continue;
+            }
             take(range, step);
         }
+        self.ranges.extend(children);
         has_changed
     }
 
@@ -169,6 +181,7 @@ impl Cluster {
 fn take(range: &mut ShardStatus, step: Step) {
     let Members { voters, learners } = &mut range.members;
     match step {
+        Step::Separate(_) => panic!("a split changes the list of ranges"),
         Step::Split(slot) => panic!("a range within one slot is split at {slot:?}"),
         Step::SplitOffSpread => panic!("a range is split although no tenant is spread"),
         Step::Forget(node) => panic!("node {node} is forgotten although it is in the layout"),
@@ -378,10 +391,76 @@ fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
 }
 
 #[test]
+fn a_tenant_gets_a_range_of_its_own_that_moves_to_its_dedicated_nodes_and_back() {
+    let tenant = TenantId::from_bytes([7; 16]);
+    let dedicated = |node| NodePlacement {
+        dedicated_to: Some(tenant),
+        ..active(node)
+    };
+    let mut cluster = one_range((1..=3).map(active).chain((4..=6).map(dedicated)).collect());
+    (cluster.ranges[0].start, cluster.ranges[0].end) = (Bytes::new(), None);
+    let members = |cluster: &Cluster, has_tenant: bool| {
+        let ranges = cluster
+            .ranges
+            .iter()
+            .filter(|range| range.has(tenant) == has_tenant);
+        Vec::from_iter(
+            ranges.map(|range| (range.members.voters.clone(), range.members.learners.len())),
+        )
+    };
+    let (common, own) = (
+        [1, 2, 3].map(NodeId).to_vec(),
+        [4, 5, 6].map(NodeId).to_vec(),
+    );
+    cluster.settle();
+    assert_eq!(members(&cluster, true), [(own, 0)]);
+    assert_eq!(
+        members(&cluster, false),
+        [(common.clone(), 0), (common.clone(), 0)]
+    );
+
+    // The common nodes are ready for all other tenants of the slot.
+    let (layout, mut others) = (cluster.layout(), cluster.ranges.clone());
+    others.retain(|range| !range.has(tenant));
+    let ready = layout.groups_ready_in(&others);
+    assert!(ready.contains(Slot::of(tenant)) && !ready.contains(layout.group_of(tenant)));
+
+    for placement in &mut cluster.placements[3..] {
+        placement.state = PlacementState::Leaving;
+    }
+    cluster.settle();
+    assert_eq!(members(&cluster, true), [(common, 0)]);
+}
+
+#[test]
+fn a_node_keeps_no_replica_of_a_store_that_it_uses_remotely() {
+    let mut placements = Vec::from_iter((1..=5).map(active));
+    for placement in &mut placements[3..] {
+        (placement.roles, placement.in_use) =
+            (vec![Role::Devices, Role::Retain], PlacementGroups::ALL);
+        placement.remote_stores = vec![StoreKind::Inbox];
+    }
+    for placement in &mut placements[..3] {
+        placement.roles = vec![Role::Inbox];
+    }
+    let mut cluster = one_range(placements);
+    cluster.ranges[0].members.learners = vec![NodeId(4)];
+    cluster.settle();
+    let Members { voters, learners } = &cluster.ranges[0].members;
+    assert_eq!(
+        (&voters[..], &learners[..]),
+        (&[1, 2, 3].map(NodeId)[..], &[][..])
+    );
+}
+
+#[test]
 fn a_replica_stays_while_its_node_uses_it() {
     let mut cluster = one_range((1..=4).map(active).collect());
     cluster.placements[0].state = PlacementState::Leaving;
-    for (in_use, learners) in [(Slots::ALL, &[NodeId(1)][..]), (Slots::NONE, &[])] {
+    for (in_use, learners) in [
+        (PlacementGroups::ALL, &[NodeId(1)][..]),
+        (PlacementGroups::NONE, &[]),
+    ] {
         cluster.placements[0].in_use = in_use;
         cluster.settle();
         assert_eq!(cluster.ranges[0].members.learners, learners);
@@ -392,7 +471,7 @@ fn a_replica_stays_while_its_node_uses_it() {
 fn leaders_are_not_balanced_while_a_voter_stops_or_starts() {
     let mut cluster = one_range((1..=3).map(active).collect());
     cluster.ranges = vec![cluster.ranges[0].clone(); 4];
-    cluster.placements[2].ready = Slots::NONE;
+    cluster.placements[2].ready = PlacementGroups::NONE;
     for (is_reachable, leads) in [(true, 4), (false, 2)] {
         cluster.placements[2].is_reachable = is_reachable;
         cluster.settle();

@@ -15,8 +15,9 @@ use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::{Counters, FILL, key_of, tenant};
 use crate::{
-    Capacity, DiskState, DiskUse, Engine, Faults, Freshness, Layout, NodePlacement, ProposeError,
-    Query, ReadError, Replication, Rows, Slots, Store, StoreKind, Submission, Watcher,
+    Capacity, DiskState, DiskUse, Engine, Faults, Freshness, Layout, NodePlacement,
+    PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind,
+    Submission, Watcher,
 };
 
 const NODES: [u64; 3] = [1, 2, 3];
@@ -73,7 +74,7 @@ impl WithRemote {
         let store = store.await.unwrap();
         cluster.network.connect(NodeId(REMOTE), engine.downgrade());
         until(|| (!told.lost.lock().is_empty()).then_some(())).await;
-        assert_eq!(store.ready_slots(), Slots::ALL);
+        assert_eq!(store.ready_groups(&Layout::default()), PlacementGroups::ALL);
         Self {
             cluster,
             layout,

@@ -1,15 +1,15 @@
 //! A cluster in words and tables.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use tessera_api_types::{Cluster, ClusterMember, ClusterRange, MemberState};
+use tessera_api_types::{Cluster, ClusterMember, ClusterRange, MemberState, TenantPlacement};
 
 use crate::output::Table;
 
 pub(super) fn members(cluster: &Cluster) -> Table {
     let mut table = Table::new(&[
         "node", "address", "state", "version", "roles", "devices", "ranges", "votes", "leads",
-        "behind", "bytes", "disk", "zone",
+        "behind", "bytes", "disk", "zone", "tenant",
     ]);
     for member in &cluster.members {
         let node = &member.node;
@@ -26,7 +26,11 @@ pub(super) fn members(cluster: &Cluster) -> Table {
             member.address.clone(),
             state(member).to_owned(),
             member.version.clone(),
-            member.roles.join(","),
+            if member.is_ephemeral {
+                "ephemeral".to_owned()
+            } else {
+                member.roles.join(",")
+            },
             member.connections.to_string(),
             member.replicas.to_string(),
             votes.count().to_string(),
@@ -35,6 +39,7 @@ pub(super) fn members(cluster: &Cluster) -> Table {
             member.bytes.to_string(),
             member.disk.clone(),
             member.zone.clone().unwrap_or_default(),
+            member.dedicated_to.clone().unwrap_or_default(),
         ]);
     }
     table
@@ -57,6 +62,48 @@ pub(super) fn ranges(ranges: &[ClusterRange]) -> Table {
             range.leader.clone().unwrap_or_default(),
             range.voters.join(","),
             range.learners.join(","),
+        ]);
+    }
+    table
+}
+
+pub(super) fn placement(placement: &TenantPlacement) -> Table {
+    let mut table = Table::new(&[
+        "node",
+        "address",
+        "state",
+        "stores",
+        "leads",
+        "devices",
+        "in/s",
+        "out/s",
+        "queued bytes",
+        "retained bytes",
+        "zone",
+    ]);
+    for one in &placement.nodes {
+        let ranges = || placement.ranges.iter();
+        let own = ranges()
+            .filter(|range| range.voters.contains(&one.node) || range.learners.contains(&one.node));
+        let stores = BTreeSet::from_iter(own.map(|range| range.store.as_str()));
+        let leads = ranges().filter(|range| range.leader.as_ref() == Some(&one.node));
+        let state = match (one.is_reachable, one.serves_devices) {
+            (false, _) => "down",
+            (true, true) => "serves",
+            (true, false) => "stores",
+        };
+        table.row([
+            one.node.clone(),
+            one.address.clone(),
+            state.to_owned(),
+            Vec::from_iter(stores).join(","),
+            leads.count().to_string(),
+            one.connections.to_string(),
+            one.received_per_second.to_string(),
+            one.delivered_per_second.to_string(),
+            one.queued_bytes.to_string(),
+            one.retained_bytes.to_string(),
+            one.zone.clone().unwrap_or_default(),
         ]);
     }
     table

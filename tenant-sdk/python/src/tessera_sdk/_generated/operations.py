@@ -1712,6 +1712,20 @@ class Operations:
         )
         return self._transport.send(call, read_versioned)
 
+    def get_tenant_placement(self, tenant: str, /) -> Response[models.TenantPlacement]:
+        """Gets the nodes and ranges that have a tenant, and its load on each node.
+
+        It takes a second, in which the nodes count the tenant's messages. 404 if the node of this installation is
+        alone.
+
+        `GET /v1/platform/tenants/{tenant}/placement`
+
+        Args:
+            tenant: Its id or slug.
+        """
+        call = Call("GET", ("v1", "platform", "tenants", tenant, "placement"), is_repeatable=True)
+        return self._transport.send(call, read_json)
+
     def put_plan_version(
         self,
         tenant: str,

@@ -69,6 +69,21 @@ impl Api<'_> {
         let path = PathAndQuery::new(&["v1", "platform", "cluster", "ranges", range, "leader"]);
         Call::new(self.client, Method::PUT, path, |_| Ok(())).body(body)
     }
+
+    /// Gets the nodes and ranges that have a tenant, and its load on each node.
+    ///
+    /// It takes a second, in which the nodes count the tenant's messages. 404 if the node of this installation is alone.
+    ///
+    /// `GET /v1/platform/tenants/{tenant}/placement`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_tenant_placement(
+        self,
+        tenant: &str,
+    ) -> Call<types::TenantPlacement, GetTenantPlacement> {
+        let path = PathAndQuery::new(&["v1", "platform", "tenants", tenant, "placement"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
 }
 
 /// The operation [`Api::get_cluster`].
@@ -90,3 +105,7 @@ pub enum PutMemberState {}
 /// The operation [`Api::put_range_leader`].
 #[derive(Debug)]
 pub enum PutRangeLeader {}
+
+/// The operation [`Api::get_tenant_placement`].
+#[derive(Debug)]
+pub enum GetTenantPlacement {}

@@ -66,8 +66,16 @@ function MemberFacts({ member }: { member: ClusterMember }): ReactNode {
       <Fact name="Version">
         {visible(member.version)}, which knows levels up to {member.level_max}
       </Fact>
-      <Fact name="Roles">{member.roles.map(titleOfStore).join(", ")}</Fact>
+      <Fact name="Roles">
+        {member.roles.map(titleOfStore).join(", ")}
+        {member.is_ephemeral && ", as an ephemeral node"}
+      </Fact>
       {member.zone ? <Fact name="Zone">{visible(member.zone)}</Fact> : null}
+      {member.dedicated_to ? (
+        <Fact name="Dedicated to">
+          <Copyable text={member.dedicated_to} />
+        </Fact>
+      ) : null}
       <Fact name="Connections">
         {formatNumber(member.connections)} served, {formatNumber(member.connections_passed_on)} forwarded to other nodes
       </Fact>

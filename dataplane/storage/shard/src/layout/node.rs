@@ -1,0 +1,142 @@
+//! What the layout knows of each node.
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{NodeId, TenantId, Zone};
+
+use super::groups::PlacementGroups;
+use super::ranking::Candidate;
+use crate::range::StoreKind;
+
+/// What a node may do for tenants.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    /// It serves devices.
+    Devices,
+    /// It votes for routes.
+    Dist,
+    /// It votes for sessions.
+    Inbox,
+    /// It votes for retained messages.
+    Retain,
+}
+
+impl Role {
+    /// Every role.
+    pub const ALL: [Self; 4] = [Self::Devices, Self::Dist, Self::Inbox, Self::Retain];
+
+    /// The name in options and messages.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Devices => "devices",
+            Self::Dist => "dist",
+            Self::Inbox => "inbox",
+            Self::Retain => "retain",
+        }
+    }
+}
+
+impl From<StoreKind> for Role {
+    fn from(kind: StoreKind) -> Self {
+        match kind {
+            StoreKind::Dist => Self::Dist,
+            StoreKind::Inbox => Self::Inbox,
+            StoreKind::Retain => Self::Retain,
+        }
+    }
+}
+
+/// A node of the cluster, and whether it may have replicas.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodePlacement {
+    /// The node.
+    pub node: NodeId,
+    /// `None`: it shares a zone with no other node.
+    pub zone: Option<Zone>,
+    /// Whether it only serves devices, and loses its disk when it stops. Such a node serves all slots. It never votes, and
+    /// is a learner in all ranges of dist.
+    pub is_ephemeral: bool,
+    /// The stores that it uses without a replica. It must not have their roles.
+    pub remote_stores: Vec<StoreKind>,
+    /// The only tenant that it has. `None`: it is a common node, which has slices.
+    pub dedicated_to: Option<TenantId>,
+    /// Whether it belongs to the cluster.
+    pub state: PlacementState,
+    /// Whether it answers. A node that does not answer keeps its replicas and its votes, but gets no more of them.
+    pub is_reachable: bool,
+    /// What it may do. Use none for a node that has been down for long: others replace it, if there are enough of them.
+    pub roles: Vec<Role>,
+    /// Whether it should lead ranges. Use `false` if its disk is slow or full.
+    pub may_lead: bool,
+    /// The groups for which it has all that it needs to serve devices and to lead.
+    pub ready: PlacementGroups,
+    /// The groups whose replicas it still uses. They stay, also if it should not have them any more.
+    pub in_use: PlacementGroups,
+}
+
+impl NodePlacement {
+    /// A node that answers, may do everything, and can give up any replica at once.
+    pub fn active(node: NodeId) -> Self {
+        Self {
+            node,
+            zone: None,
+            is_ephemeral: false,
+            remote_stores: Vec::new(),
+            dedicated_to: None,
+            state: PlacementState::Active,
+            is_reachable: true,
+            roles: Role::ALL.to_vec(),
+            may_lead: true,
+            ready: PlacementGroups::ALL,
+            in_use: PlacementGroups::NONE,
+        }
+    }
+
+    /// An ephemeral node that answers.
+    pub fn ephemeral(node: NodeId) -> Self {
+        Self {
+            is_ephemeral: true,
+            remote_stores: StoreKind::OPTIONAL.to_vec(),
+            roles: vec![Role::Devices],
+            ..Self::active(node)
+        }
+    }
+
+    /// Whether it should get tenants for this role.
+    pub fn takes(&self, role: Role) -> bool {
+        self.state == PlacementState::Active && !self.is_ephemeral && self.roles.contains(&role)
+    }
+
+    /// Whether it can have replicas of this store.
+    pub fn keeps(&self, kind: StoreKind) -> bool {
+        !self.remote_stores.contains(&kind)
+    }
+
+    /// Whether it is an ephemeral node that should serve devices.
+    pub fn is_active_ephemeral(&self) -> bool {
+        self.state == PlacementState::Active && self.is_ephemeral
+    }
+
+    pub(super) fn is_permanent_member(&self) -> bool {
+        self.state != PlacementState::Removed && !self.is_ephemeral
+    }
+
+    pub(super) const fn candidate(&self) -> Candidate<'_> {
+        Candidate {
+            node: self.node,
+            zone: self.zone.as_ref(),
+        }
+    }
+}
+
+/// Whether a node belongs to the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PlacementState {
+    /// It has replicas.
+    Active,
+    /// It gives its replicas away, and then has none.
+    Leaving,
+    /// It never comes back. Its replicas are replaced.
+    Removed,
+}

@@ -1,0 +1,81 @@
+//! A tenant moves to nodes of its own, with every command of `docs/dedicated-nodes.md`.
+
+use std::collections::BTreeSet;
+
+use rumqttc::QoS;
+use rustix::process::Signal;
+
+use super::{Operator, commands};
+use crate::clients::v311;
+use crate::cluster::publish;
+use crate::dev::{text, until};
+use crate::installation::Postgres;
+
+pub(super) const PAGE: &str = include_str!("../../../docs/dedicated-nodes.md");
+
+impl Operator {
+    async fn addresses_with(&self, tenant: &str) -> BTreeSet<String> {
+        let placement = self.json(&format!("cluster placement {tenant}")).await;
+        let nodes = placement["nodes"].as_array().unwrap().iter();
+        nodes
+            .map(|node| node["address"].as_str().unwrap().to_owned())
+            .collect()
+    }
+}
+
+#[tokio::test]
+async fn a_tenant_moves_to_its_dedicated_nodes_and_its_neighbour_stays_connected() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::new(&postgres).await;
+    operator.not_run = commands(PAGE).collect();
+    operator.start(1, "--init-cluster").await;
+    operator.json("tenant create neighbour --plan free").await;
+    let login = operator.logins("neighbour").await.remove(0);
+    let mut neighbour = v311::Client::connect(&login, "neighbour", true).await;
+    neighbour.subscribe("news", QoS::AtLeastOnce).await;
+    operator
+        .keeper()
+        .await
+        .subscribe("kept/#", QoS::AtLeastOnce)
+        .await;
+    operator.publish_through_each_node().await;
+
+    let shown = operator.run(0, "tenant get", &[]).await.unwrap();
+    let id = shown
+        .split_whitespace()
+        .find(|word| word.starts_with("ten_"));
+    operator.tenant_id = id.unwrap().to_owned();
+    operator.run(1, "cluster token", &[]).await.unwrap();
+    for machine in 2..=4 {
+        operator.spawn(machine, "--dedicated-to");
+    }
+    operator.settle().await;
+    let dedicated = BTreeSet::from([2, 3, 4].map(|machine| operator.address(machine)));
+    until("only the dedicated nodes have the tenant", async || {
+        operator.addresses_with("acme").await == dedicated
+    })
+    .await;
+    assert_eq!(
+        operator.addresses_with("neighbour").await,
+        BTreeSet::from([operator.address(1)])
+    );
+    assert_eq!(operator.member(2).await.replicas, 3);
+    operator.publish_through_each_node().await;
+    // This client does not connect again.
+    publish(&login, "news").await;
+    assert_eq!(text(&neighbour.next().await.payload), "news");
+
+    operator.stop(4, Signal::KILL).await;
+    operator.publish_through_each_node().await;
+    let refused = operator.run(4, "--join", &[]).await.unwrap_err();
+    assert!(
+        refused.contains("--dedicated-to cannot change"),
+        "{refused}"
+    );
+    let mut keeper = operator.keeper().await;
+    while !operator.published.is_empty() {
+        let arrived = text(&keeper.next().await.payload);
+        operator.published.retain(|topic| *topic != arrived);
+    }
+    assert!(operator.not_run.is_empty(), "{:?}", operator.not_run);
+}
