@@ -61,10 +61,13 @@ impl Stores {
     /// uses those that [`Engine::init_store`] made on one of them, and waits until it has a replica in
     /// each store; other nodes must be able to reach the engine before the call.
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, StoresError> {
-        Self::open_some(engine, ranges, |_| None).await
+        let stores = Self::open_some(engine, ranges, |_| None).await?;
+        stores.until_first_replicas().await;
+        Ok(stores)
     }
 
     /// The same for one of several nodes that has no replicas of the `remote` stores. It uses those on the nodes of the `layout`.
+    /// Use them only after [`until_first_replicas`](Self::until_first_replicas).
     pub async fn open_with_remote(
         engine: &Engine,
         remote: &[StoreKind],
@@ -82,6 +85,7 @@ impl Stores {
         layout: watch::Receiver<Arc<Layout>>,
     ) -> Result<Self, StoresError> {
         let stores = Self::open_with_remote(engine, &StoreKind::OPTIONAL, layout).await?;
+        stores.until_first_replicas().await;
         Ok(Self {
             is_ephemeral: true,
             ..stores
@@ -107,11 +111,14 @@ impl Stores {
             }
             None => Inbox::open(engine, ranges, nodes).await?,
         };
-        let stores = Self::new(engine, dist, inbox, retain);
-        while stores.awaits_first_replica() {
+        Ok(Self::new(engine, dist, inbox, retain))
+    }
+
+    /// Waits until this node has a replica in each store that is not remote. A node that leaves gets none any more.
+    pub async fn until_first_replicas(&self) {
+        while self.awaits_first_replica() {
             sleep(FIRST_REPLICA_PAUSE).await;
         }
-        Ok(stores)
     }
 
     fn awaits_first_replica(&self) -> bool {

@@ -347,11 +347,12 @@ impl ClusterMember {
         )
     }
 
-    /// Opens the stores, once the engine [answers other nodes](Self::open).
-    pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<Stores, StoresError> {
+    /// Opens the stores, once the engine [answers other nodes](Self::open). `None`: the node was told to leave before it
+    /// had its first replicas.
+    pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<Option<Stores>, StoresError> {
         let layouts = self.view.layouts.clone();
         if self.options.is_ephemeral {
-            return Stores::open_ephemeral(engine, layouts).await;
+            return Stores::open_ephemeral(engine, layouts).await.map(Some);
         }
         let mut remote = Vec::new();
         for kind in self.info.get().remote_stores {
@@ -362,7 +363,11 @@ impl ClusterMember {
         }
         self.info
             .change(|info| info.remote_stores.clone_from(&remote));
-        Stores::open_with_remote(engine, &remote, layouts).await
+        let stores = Stores::open_with_remote(engine, &remote, layouts).await?;
+        tokio::select! {
+            () = stores.until_first_replicas() => Ok(Some(stores)),
+            () = leave::until_left_unstarted(&self.view, engine) => Ok(None),
+        }
     }
 
     /// A function that returns the members whose clocks count. Ephemeral ones do not, because there may be many with the same

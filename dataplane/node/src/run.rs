@@ -120,6 +120,7 @@ async fn run_until(
         // Nothing is closed properly, as in a crash. A crash loses nothing.
         () = shutdown.as_mut() => return Ok(()),
     };
+    let Some(node) = node else { return Ok(()) };
     let served = node.serve(&options, on_ready, shutdown).await;
     node.engine.shutdown().await;
     if let Some(member) = &node.member {
@@ -169,7 +170,8 @@ struct Node {
 }
 
 impl Node {
-    async fn open(options: &NodeOptions) -> Result<Self, NodeError> {
+    /// `None`: the node has left its cluster before it could serve.
+    async fn open(options: &NodeOptions) -> Result<Option<Self>, NodeError> {
         let shards = shards_folder(&options.data_dir);
         // Frees some room: on a full disk the identity could not be written.
         release_reserve(&shards).map_err(not_opened)?;
@@ -183,11 +185,17 @@ impl Node {
         let engine = open_engine(shards, identity, &clock, link)?;
         let stores = if let Some(member) = &member {
             member.open(&engine, options.initial_ranges).await?;
-            member.open_stores(&engine).await
+            let Some(stores) = member.open_stores(&engine).await.map_err(not_opened)? else {
+                engine.shutdown().await;
+                member.leave().await;
+                return Ok(None);
+            };
+            stores
         } else {
-            Stores::open(&engine, options.initial_ranges).await
+            Stores::open(&engine, options.initial_ranges)
+                .await
+                .map_err(not_opened)?
         };
-        let stores = stores.map_err(not_opened)?;
         match &member {
             Some(member) => engine.keep_time(member.timekeeping_members()),
             None => engine.keep_time(Vec::new),
@@ -195,7 +203,7 @@ impl Node {
         let disk = engine.open_local_store(&options.data_dir.join("config.redb"));
         let disk = disk.map_err(not_opened)?;
         let config = Config::open(Arc::new(ConfigDisk(disk))).map_err(not_opened)?;
-        Ok(Self {
+        Ok(Some(Self {
             identity,
             engine,
             config,
@@ -203,7 +211,7 @@ impl Node {
             clock,
             member,
             acceptance: Acceptance::new(Verdict::Pending),
-        })
+        }))
     }
 
     async fn serve(

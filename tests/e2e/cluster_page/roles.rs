@@ -1,14 +1,16 @@
 //! Each role on a machine of its own.
 
 use rumqttc::QoS;
+use rustix::process::Signal;
 use serde_json::Value;
 use tessera_api_types::MemberState;
 use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use super::Operator;
 use crate::clients::v311;
 use crate::cluster::publish;
-use crate::dev::{text, until};
+use crate::dev::{TIMEOUT, text, until};
 use crate::installation::Postgres;
 
 const DEVICES: u8 = 2;
@@ -45,6 +47,27 @@ impl Operator {
         })
         .await;
         self.run(0, "cluster wait", &[]).await.unwrap();
+    }
+
+    async fn let_a_node_leave_that_gets_no_routes(&mut self) {
+        self.run(DEVICES, "cluster token", &[]).await.unwrap();
+        self.stop(DIST, Signal::KILL).await;
+        self.settings = "roles = ['devices']";
+        self.spawn(6, "--join");
+        until("it has joined", async || {
+            self.cluster().await.members.len() == 6
+        })
+        .await;
+        let node = self.member(6).await.node;
+        self.run(0, "cluster leave", &[&node]).await.unwrap();
+        let (mut process, _) = self.running.remove(&6).unwrap();
+        assert!(
+            timeout(TIMEOUT, process.wait())
+                .await
+                .unwrap()
+                .unwrap()
+                .success()
+        );
     }
 
     async fn output(&self, line: &str) -> String {
@@ -126,4 +149,5 @@ async fn sessions_and_retained_messages_are_only_on_the_nodes_with_their_roles()
     assert_eq!(text(&keeper.next().await.payload), "kept/queued");
     keeper.subscribe("state/#", QoS::AtLeastOnce).await;
     assert_eq!(text(&keeper.next().await.payload), "open");
+    operator.let_a_node_leave_that_gets_no_routes().await;
 }

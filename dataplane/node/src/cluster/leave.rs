@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use tessera_cluster::{MemberChange, Membership};
-use tessera_shard::Slots;
+use tessera_shard::{Engine, Slots};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
 
 use super::serving::Serving;
+use super::view::ClusterView;
 
 /// How long load balancers have to notice that the node is not ready.
 const NOTICE: Duration = Duration::from_secs(10);
@@ -23,16 +24,7 @@ pub(super) async fn until_left(
     ports: &CancellationToken,
 ) {
     let view = &serving.view;
-    let mut leaving_for = Duration::ZERO;
-    while leaving_for <= NOTICE {
-        sleep(LOOK_EVERY).await;
-        // The request may be taken back.
-        leaving_for = if view.is_leaving() {
-            leaving_for + LOOK_EVERY
-        } else {
-            Duration::ZERO
-        };
-    }
+    until_notice_is_over(view).await;
     info!("this node leaves the cluster: it hands over what it has");
     ports.cancel();
     view.draining.cancel();
@@ -44,6 +36,28 @@ pub(super) async fn until_left(
         sleep(LOOK_EVERY).await;
     }
     info!("this node has handed over everything");
+}
+
+/// The same for a node that still waits for its first replicas. It has no devices, but may vote in another store.
+pub(super) async fn until_left_unstarted(view: &ClusterView, engine: &Engine) {
+    until_notice_is_over(view).await;
+    while !view.is_leaving() || engine.voting_slots() != Slots::NONE {
+        sleep(LOOK_EVERY).await;
+    }
+    info!("this node leaves the cluster before it has served");
+}
+
+async fn until_notice_is_over(view: &ClusterView) {
+    let mut leaving_for = Duration::ZERO;
+    while leaving_for <= NOTICE {
+        sleep(LOOK_EVERY).await;
+        // The request may be taken back.
+        leaving_for = if view.is_leaving() {
+            leaving_for + LOOK_EVERY
+        } else {
+            Duration::ZERO
+        };
+    }
 }
 
 pub(super) fn has_work(serving: &Serving) -> bool {

@@ -12,6 +12,8 @@ use tessera_shard::{NodePlacement, PlacementGroups, PlacementState};
 use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::time::Instant;
 
+use crate::contract::Tenant;
+use crate::service::tenants;
 use crate::service::topology::{NodePlan, Topology};
 
 /// A node that has not answered for this time is unreachable.
@@ -191,7 +193,7 @@ impl Record {
             placement: NodePlacement {
                 roles: node.roles.clone(),
                 is_ephemeral: node.is_ephemeral,
-                dedicated_to: node.dedicated_to,
+                dedicated_to: node.is_dedicated.then(|| tenants::id(Tenant(1))),
                 remote_stores: node.remote_stores.clone(),
                 ready: PlacementGroups::NONE,
                 in_use: PlacementGroups::ALL,

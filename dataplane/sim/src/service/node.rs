@@ -344,7 +344,10 @@ impl Node {
                 Stores::open_ephemeral(engine, view.layouts()).await?
             }
             Some((view, own)) => {
-                Stores::open_with_remote(engine, &own.remote_stores, view.layouts()).await?
+                let stores =
+                    Stores::open_with_remote(engine, &own.remote_stores, view.layouts()).await?;
+                stores.until_first_replicas().await;
+                stores
             }
             None => Stores::open(engine, env.plan.ranges).await?,
         })

@@ -63,6 +63,10 @@ pub(crate) async fn resize(world: &Arc<World>) {
 
 /// The node hands over its devices and its votes, shuts down, and is removed.
 async fn leave(world: Arc<World>, node: Arc<Node>) {
+    // The simulated process cannot end while it waits for its first replicas, as the real one does.
+    while node.process().is_none() {
+        sleep(LOOK_EVERY).await;
+    }
     let members = &world.env.members;
     members.change(node.id, |own| own.state = PlacementState::Leaving);
     sleep(NOTICE).await;

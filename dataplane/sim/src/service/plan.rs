@@ -5,12 +5,11 @@ use std::time::Duration;
 use tessera_shard::{NODES_PER_SLICE, RaftTiming};
 use tessera_tenancy::{ClusterLevel, NodeId};
 
-use crate::contract::Tenant;
 use crate::disk::DiskProfile;
 use crate::net::NetFaults;
 use crate::plan::{EngineChoices, net_faults};
 use crate::rng::Rng;
-use crate::service::tenants;
+
 use crate::service::topology::{Size, Topology};
 
 /// The highest level that is released.
@@ -157,7 +156,7 @@ impl Plan {
         plan.has_spread_tenant = plan.raises_level_after.is_none() && rng.chance(SPREAD_PER_MILLE);
         if plan.raises_level_after.is_none() {
             if initial >= NODES_PER_SLICE as u64 && rng.chance(DEDICATED_PER_MILLE) {
-                plan.topology.add_dedicated(tenants::id(Tenant(1)), rng);
+                plan.topology.add_dedicated(rng);
             }
             let founders = plan.founders();
             plan.topology.use_remote_stores(&founders);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tessera_shard::{NODES_PER_SLICE, Role, StoreKind};
-use tessera_tenancy::{NodeId, TenantId};
+use tessera_tenancy::NodeId;
 
 use crate::rng::Rng;
 
@@ -46,7 +46,8 @@ pub(crate) struct NodePlan {
     pub(crate) is_ephemeral: bool,
     /// The stores that it uses without a replica.
     pub(crate) remote_stores: Vec<StoreKind>,
-    pub(crate) dedicated_to: Option<TenantId>,
+    /// It has only the first tenant.
+    pub(crate) is_dedicated: bool,
     /// `None`: it is a member from the start.
     pub(crate) joins_after: Option<Duration>,
     /// `None`: it stays.
@@ -76,7 +77,7 @@ impl Topology {
             id: NodeId(id),
             roles: Role::ALL.to_vec(),
             is_ephemeral: false,
-            dedicated_to: None,
+            is_dedicated: false,
             remote_stores: Vec::new(),
             joins_after: None,
             leaves_after: None,
@@ -130,7 +131,7 @@ impl Topology {
                 id: NodeId(self.0.len() as u64 + 1),
                 roles: vec![Role::Devices],
                 is_ephemeral: true,
-                dedicated_to: None,
+                is_dedicated: false,
                 remote_stores: StoreKind::OPTIONAL.to_vec(),
                 joins_after: changes_after.filter(|_| is_second),
                 leaves_after: changes_after.filter(|_| !is_second),
@@ -138,8 +139,8 @@ impl Topology {
         }
     }
 
-    /// Lets up to three nodes join that are dedicated to a tenant. In some runs they all leave again.
-    pub(crate) fn add_dedicated(&mut self, tenant: TenantId, rng: &mut Rng) {
+    /// Lets up to three nodes join that are dedicated to the first tenant. In some runs they all leave again.
+    pub(crate) fn add_dedicated(&mut self, rng: &mut Rng) {
         let leave = rng.chance(400);
         for _ in 0..rng.pick(&[1, 3, 3]) {
             self.0.push(NodePlan {
@@ -147,7 +148,7 @@ impl Topology {
                 roles: Role::ALL.to_vec(),
                 is_ephemeral: false,
                 remote_stores: Vec::new(),
-                dedicated_to: Some(tenant),
+                is_dedicated: true,
                 joins_after: Some(rng.millis(0, CHANGES_WITHIN_MS)),
                 leaves_after: leave
                     .then(|| rng.millis(3 * CHANGES_WITHIN_MS, 5 * CHANGES_WITHIN_MS)),

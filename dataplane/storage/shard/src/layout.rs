@@ -15,14 +15,12 @@ use std::collections::BTreeMap;
 
 use tessera_tenancy::{NodeId, TenantId};
 
-use self::groups::keys_of;
 pub use self::groups::{PlacementGroup, PlacementGroups};
 pub use self::node::{NodePlacement, PlacementState, Role};
 
 pub use self::ranking::NODES_PER_SLICE;
 use self::ranking::{rank, spread};
 use crate::slots::{SLOTS, Slot, Slots};
-use crate::status::ShardStatus;
 
 /// Which nodes have a replica of a range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -97,19 +95,13 @@ impl Layout {
         }
     }
 
-    /// The group whose nodes a range should have: that of its first keys.
-    pub(crate) fn group_of_range(&self, shard: &ShardStatus) -> PlacementGroup {
-        let first = <[u8; 16]>::try_from(&shard.start[..])
-            .ok()
-            .map(TenantId::from_bytes);
-        let is_alone = |tenant: &TenantId| shard.end.as_deref() == Some(&keys_of(*tenant)[1][..]);
-        let alone = first.filter(is_alone).map(|tenant| self.group_of(tenant));
-        alone.unwrap_or_else(|| Slot::of_key(&shard.start).into())
+    pub(crate) fn separated_tenants(&self) -> impl Iterator<Item = TenantId> {
+        self.separated.keys().copied()
     }
 
     /// All groups.
     pub fn groups(&self) -> impl Iterator<Item = PlacementGroup> {
-        let separated = self.separated.keys().copied();
+        let separated = self.separated_tenants();
         Slot::all()
             .map(PlacementGroup::Slot)
             .chain(separated.map(PlacementGroup::Separated))
@@ -118,49 +110,11 @@ impl Layout {
     /// The groups for which something is so.
     pub fn groups_where(&self, is_so: impl Fn(PlacementGroup) -> bool) -> PlacementGroups {
         let slots: Slots = Slot::all().filter(|slot| is_so((*slot).into())).collect();
-        let tenants = || self.separated.keys().copied();
+        let tenants = || self.separated_tenants();
         let with_separated: Slots = tenants().map(Slot::of).collect();
         let found = tenants().filter(|tenant| is_so(PlacementGroup::Separated(*tenant)));
         let separated = (slots & !with_separated) | found.map(Slot::of).collect();
         PlacementGroups { slots, separated }
-    }
-
-    /// The groups that have keys in a range.
-    pub fn groups_in(&self, shard: &ShardStatus) -> PlacementGroups {
-        let slots = match self.group_of_range(shard) {
-            PlacementGroup::Slot(_) => shard.slots(),
-            PlacementGroup::Separated(_) => Slots::NONE,
-        };
-        self.groups_where(|group| match group {
-            PlacementGroup::Slot(slot) => slots.contains(slot),
-            PlacementGroup::Separated(tenant) => shard.has(tenant),
-        })
-    }
-
-    /// The groups that have all their keys in [ready](ShardStatus::is_ready) ones of these replicas of one store.
-    pub fn groups_ready_in(&self, shards: &[ShardStatus]) -> PlacementGroups {
-        let ready = || shards.iter().filter(|shard| shard.is_ready());
-        let is_there = |tenant: TenantId| ready().any(|shard| shard.has(tenant));
-        // A slot is complete without its separated tenants.
-        let elsewhere = self
-            .separated
-            .keys()
-            .copied()
-            .filter(|tenant| !is_there(*tenant));
-        let elsewhere = Vec::from_iter(elsewhere.map(keys_of));
-        let mut ranges =
-            Vec::from_iter(ready().map(|shard| (&shard.start[..], shard.end.as_deref())));
-        ranges.extend(
-            elsewhere
-                .iter()
-                .map(|[start, end]| (&start[..], Some(&end[..]))),
-        );
-        ranges.sort_unstable();
-        let slots = Slots::covered_by(ranges);
-        self.groups_where(|group| match group {
-            PlacementGroup::Slot(slot) => slots.contains(slot),
-            PlacementGroup::Separated(tenant) => is_there(tenant),
-        })
     }
 
     /// Whether a node is ready for all groups that it should have.
@@ -257,15 +211,6 @@ impl Layout {
         let boundaries: Vec<_> = slots.iter().skip(1).filter(begins_slice).collect();
         let middle = boundaries.get(boundaries.len() / 2).copied();
         middle.filter(|_| self.replication == Replication::BySlice)
-    }
-
-    /// Where a range has to be split, because it has a separated tenant and other keys.
-    pub(crate) fn separated_boundary_within(&self, shard: &ShardStatus) -> Option<[u8; 16]> {
-        let inside = self.separated.keys().filter(|tenant| shard.has(**tenant));
-        let is_within = |key: &[u8; 16]| {
-            shard.start < key[..] && shard.end.as_ref().is_none_or(|end| *end > key[..])
-        };
-        inside.flat_map(|tenant| keys_of(*tenant)).find(is_within)
     }
 
     /// Up to three of the nodes that take a role and are able: the most wanted for this group, in different zones if possible.

@@ -86,8 +86,11 @@ impl Replica {
     /// Makes these members the voters, in one change. The former voters become learners. If this node
     /// is one of them, it goes on leading until it hands over.
     pub(crate) async fn set_voters(&self, voters: &BTreeSet<NodeId>) -> Result<(), ChangeError> {
-        let learners = self.members().learners.into_iter();
-        for node in learners.filter(|node| voters.contains(node)) {
+        let (learners, own) = (
+            self.members().learners.into_iter(),
+            self.link.node_link.node,
+        );
+        for node in learners.filter(|node| voters.contains(node) && *node != own) {
             self.await_caught_up(node).await?;
         }
         self.change(Change::SetVoters(voters.clone())).await

@@ -7,9 +7,11 @@
 //! one step. No plan is stored: after a crash the next leader sees the same and continues. A step that is
 //! based on outdated knowledge does no harm, because Raft refuses a change without a quorum.
 //!
-//! `keep` takes the steps. `forget` finds nodes whose rows can go. `leave` hands over what a node leads when it stops.
+//! `groups` says which tenants move with a range. `keep` takes the steps. `forget` finds nodes whose rows can go.
+//! `leave` hands over what a node leads when it stops.
 
 mod forget;
+mod groups;
 mod keep;
 mod leave;
 #[cfg(test)]
@@ -123,7 +125,10 @@ impl<'a> Range<'a> {
 
     fn change_of_voters(&self, leader: NodeId) -> Option<Step> {
         let (wanted, shard) = (&self.wanted_voters, self.shard);
-        let is_ready = |node| shard.members.voters.contains(node) || shard.caught_up.contains(node);
+        // The leader may be a learner that is wanted again.
+        let is_ready = |node: &NodeId| {
+            *node == leader || shard.members.voters.contains(node) || shard.caught_up.contains(node)
+        };
         if !wanted.iter().all(is_ready) {
             return None;
         }

@@ -85,9 +85,3 @@ impl BitOr for PlacementGroups {
         }
     }
 }
-
-/// The first key of a tenant, and the first key after its rows.
-pub(crate) fn keys_of(tenant: TenantId) -> [[u8; 16]; 2] {
-    let first = u128::from_be_bytes(*tenant.as_bytes());
-    [first, first.saturating_add(1)].map(u128::to_be_bytes)
-}

@@ -108,7 +108,10 @@ impl Cluster {
                 let mut placements = self.placements.iter();
                 placements.any(|placement| placement.node == *node && placement.is_reachable)
             };
-            range.caught_up = members.into_iter().filter(is_there).collect();
+            let others = members
+                .into_iter()
+                .filter(|node| Some(*node) != range.leader);
+            range.caught_up = others.filter(is_there).collect();
         }
     }
 
@@ -388,6 +391,18 @@ fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
     let Members { voters, learners } = &cluster.ranges[0].members;
     assert_eq!(voters, &[4, 5, 6].map(NodeId));
     assert_eq!(learners, &[1, 2, 3].map(NodeId));
+}
+
+#[test]
+fn a_learner_that_leads_gets_its_vote_back_when_it_is_wanted_again() {
+    let mut cluster = one_range((1..=4).map(active).collect());
+    cluster.placements[3].state = PlacementState::Leaving;
+    cluster.ranges[0] = ShardStatus {
+        leader: Some(NodeId(1)),
+        ..range(0, &[2, 3, 4], &[1])
+    };
+    cluster.settle();
+    assert_eq!(cluster.ranges[0].members.voters, [1, 2, 3].map(NodeId));
 }
 
 #[test]
