@@ -55,6 +55,22 @@ impl OwnSessions {
     pub(crate) fn lose(&self, start: &[u8], end: Option<&[u8]>) {
         self.change(start, end, |session| session.lease_until = None);
     }
+
+    /// All sessions are lost. Returns them as they were.
+    pub(crate) fn lose_all(&self) -> Self {
+        let mut entries = self.0.write();
+        let former = Self(RwLock::new(entries.clone()));
+        for session in entries.values_mut() {
+            session.lease_until = None;
+        }
+        former
+    }
+
+    /// Whether no key has a session.
+    pub(crate) fn are_all_lost(&self) -> bool {
+        let entries = self.0.read();
+        entries.values().all(|one| one.lease_until.is_none())
+    }
 }
 
 fn session_at(entries: &Entries, key: &[u8]) -> OwnSession {

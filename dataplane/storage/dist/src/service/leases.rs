@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use parking_lot::Mutex;
-use tessera_shard::{Scope, Shard, ShardId, ShardStatus};
+use tessera_shard::{ProposeError, Scope, Shard, ShardId, ShardStatus};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
@@ -246,23 +246,41 @@ impl Dist {
 
     /// Ends the sessions of this node, so that nobody waits until its leases are over. For a node that stops.
     pub async fn end_own_sessions(&self) -> Result<(), RouteError> {
-        self.own.lose(&[], None);
-        let ending = self.store.shards().map(async |shard| {
-            let session = self.session_of(self.own.get(&shard.status().start));
-            // The command has no effect if another leader was elected meanwhile.
-            loop {
-                let term = shard.status().term;
-                let command = Command::EndNodeSession { session, term };
-                done(&shard.propose(Scope::Group, &command).await?)?;
-                let is_live =
-                    shard.read_linearizable(|_rows| Ok(shard.machine().nodes().is_live(session)));
-                if is_live.await == Ok(false) {
-                    break;
+        let open = self.own.lose_all();
+        // The new shard of a split inherits the session, and has its replica here only a moment later.
+        loop {
+            let ending = self.store.shards().map(async |shard| {
+                self.end_own_session(&shard).await?;
+                let status = shard.status();
+                open.lose(&status.start, status.end.as_deref());
+                Ok(())
+            });
+            for ended in join_all(ending).await {
+                match ended {
+                    Ok(()) | Err(RouteError::Propose(ProposeError::RangeMoved { .. })) => {}
+                    Err(error) => return Err(error),
                 }
             }
-            end_former_sessions(&shard, self.node).await
-        });
-        join_all(ending).await.into_iter().collect()
+            if open.are_all_lost() {
+                return Ok(());
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn end_own_session(&self, shard: &Shard<Routes>) -> Result<(), RouteError> {
+        let session = self.session_of(self.own.get(&shard.status().start));
+        // The command has no effect if another leader was elected meanwhile.
+        loop {
+            let term = shard.status().term;
+            let command = Command::EndNodeSession { session, term };
+            done(&shard.propose(Scope::Group, &command).await?)?;
+            let is_live =
+                shard.read_linearizable(|_rows| Ok(shard.machine().nodes().is_live(session)));
+            if is_live.await == Ok(false) {
+                return end_former_sessions(shard, self.node).await;
+            }
+        }
     }
 
     /// Where this node is the leader: ends the sessions whose lease is over, and removes their

@@ -76,6 +76,27 @@ async fn a_node_that_stops_ends_its_session_also_if_the_leader_changes_meanwhile
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_node_that_stops_ends_its_session_also_in_a_shard_that_is_split_off_meanwhile() {
+    let folder = TempDir::new().unwrap();
+    let board = LocalNetwork::new(Arc::new(|| 0));
+    let nodes = start(folder.path(), &board, &Arc::default()).await;
+    let leads = |dist: &Dist| dist.shards()[0].is_leader;
+    let (_, leader) = nodes.iter().find(|(_, dist)| leads(dist)).unwrap();
+    let (_, stopping) = nodes.iter().find(|(_, dist)| !leads(dist)).unwrap();
+    let session = stopping.node_session(TENANT);
+    let (split, ended) =
+        tokio::join!(biased; leader.split_before(TENANT), stopping.end_own_sessions());
+    split.unwrap();
+    ended.unwrap();
+    assert_eq!(stopping.shards().len(), 2);
+    assert!(!stopping.is_live(TENANT, session));
+    for (engine, dist) in nodes {
+        drop(dist);
+        engine.shutdown().await;
+    }
+}
+
 fn len(routes: &TenantRoutes) -> usize {
     routes.snapshot().len()
 }
