@@ -249,11 +249,14 @@ impl Session {
         let (needs_flush, will) = (self.needs_flush, will_end(end));
         let detaching = async {
             if needs_flush {
-                // The flush can take long. A takeover or the end of this node must not publish the will meanwhile.
-                if will == WillEnd::Dropped
-                    && let Err(error) = state.inbox.end_will(&session, will).await
-                {
-                    tracing::debug!(tenant = %tenant.id, %error, "will not dropped before the flush");
+                // The flush can take long. A takeover or the end of this node must not change the fate of the will meanwhile.
+                let recorded = match will {
+                    WillEnd::Dropped => state.inbox.end_will(&session, will).await,
+                    WillEnd::Published => state.inbox.hold_will(&session).await,
+                    WillEnd::PublishedUnlessBack => Ok(()),
+                };
+                if let Err(error) = recorded {
+                    tracing::debug!(tenant = %tenant.id, %error, "the end of a will is not stored before the flush");
                 }
                 match state
                     .flush(&tenant, || state.inbox.is_owner(&session))

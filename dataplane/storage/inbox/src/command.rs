@@ -142,6 +142,8 @@ pub(crate) enum Command<'a> {
         number: u64,
         end: WillEnd,
     },
+    /// Records that a connection has ended without dropping its will. The will is not due before the detach.
+    HoldWill { client: &'a [u8], number: u64 },
     /// Removes a will: every receiver has it, or the policy does not allow it.
     ForgetWill { client: &'a [u8], number: u64 },
     /// Removes some rows of a deleted tenant. From the first such command on, other commands of the
@@ -309,6 +311,7 @@ impl<'a> Command<'a> {
             | Self::PublishRefused(_)
             | Self::PublishReleased { .. }
             | Self::EndWill { .. }
+            | Self::HoldWill { .. }
             | Self::ForgetWill { .. }
             | Self::RemoveParts
             | Self::FinishLoad
@@ -419,8 +422,9 @@ impl<'a> Command<'a> {
                 number,
                 end,
             } => write_end_will(out, client, *number, *end),
+            Self::HoldWill { client, number } => write_will(out, kind::HOLD_WILL, client, *number),
             Self::ForgetWill { client, number } => {
-                out.u8(kind::FORGET_WILL).name(client).varint(*number);
+                write_will(out, kind::FORGET_WILL, client, *number);
             }
             Self::Erase => write_without_fields(out, kind::ERASE),
             Self::Load { page } => write_load(out, page),
@@ -543,15 +547,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             fence: Fence::read(reader)?,
             id: reader.u16()?,
         },
-        kind::END_WILL => Command::EndWill {
-            client: reader.name()?,
-            number: reader.varint()?,
-            end: read_will_end(reader)?,
-        },
-        kind::FORGET_WILL => Command::ForgetWill {
-            client: reader.name()?,
-            number: reader.varint()?,
-        },
+        kind::END_WILL | kind::HOLD_WILL | kind::FORGET_WILL => read_will(kind, reader)?,
         kind::PUT_PART => Command::PutPart(Part::read(reader)?),
         kind::REMOVE_PARTS => Command::RemoveParts,
         kind::ERASE => Command::Erase,
@@ -565,6 +561,23 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         }
         _ => Command::Log(Box::new(LogCommand::read(kind, reader)?)),
     })
+}
+
+fn read_will<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    let (client, number) = (reader.name()?, reader.varint()?);
+    Some(match kind {
+        kind::HOLD_WILL => Command::HoldWill { client, number },
+        kind::FORGET_WILL => Command::ForgetWill { client, number },
+        _ => Command::EndWill {
+            client,
+            number,
+            end: read_will_end(reader)?,
+        },
+    })
+}
+
+fn write_will(out: &mut Writer, kind: u8, client: &[u8], number: u64) {
+    out.u8(kind).name(client).varint(number);
 }
 
 impl<'a> Fence<'a> {

@@ -315,7 +315,7 @@ pub(crate) fn earlier_wills(
     rows.scan(&from, &until, &mut |key, value| {
         let state = WillRow::decode(value).map(|row| row.state);
         if let Some((_, Row::Will { number, .. })) = Row::parse(key)
-            && state != Some(WillState::Armed)
+            && !matches!(state, Some(WillState::Armed | WillState::Held))
         {
             found.push(number);
         }

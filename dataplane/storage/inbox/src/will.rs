@@ -4,6 +4,7 @@
 //! ```text
 //! CONNECT ─> Armed ── the connection ends ──> Waiting ── due ──> (published, then removed)
 //!              │                                 └── the client resumes its session ──> (removed)
+//!              ├── the same, but a flush comes first ──> Held ── the detach ──> Waiting
 //!              ├── the server failed ──> Grace ── due ──> (published, then removed)
 //!              │                           └── the client comes back ──> (removed)
 //!              └── DISCONNECT 0x00 ──> (removed)
@@ -64,6 +65,8 @@ impl DueWill {
 pub(crate) enum WillState {
     /// Its connection is open.
     Armed,
+    /// Its connection has ended, and its last messages are being flushed. If its node fails now, the will still gets no grace.
+    Held,
     /// It will be published at this time.
     Waiting { due_ms: u64 },
     /// It will be published at this time. The server failed, not the client: any return of the
@@ -75,7 +78,7 @@ impl WillState {
     /// When it will be published.
     pub(crate) const fn due_ms(self) -> Option<u64> {
         match self {
-            Self::Armed => None,
+            Self::Armed | Self::Held => None,
             Self::Waiting { due_ms } | Self::Grace { due_ms } => Some(due_ms),
         }
     }
@@ -97,6 +100,7 @@ impl WillRow {
             WillState::Armed => row.u8(0),
             WillState::Waiting { due_ms } => row.u8(1).u64(due_ms),
             WillState::Grace { due_ms } => row.u8(2).u64(due_ms),
+            WillState::Held => row.u8(3),
         };
         row.u32(self.delay_seconds).raw(&self.body);
         row.finish()
@@ -112,6 +116,7 @@ impl WillRow {
                 0 => WillState::Armed,
                 1 => WillState::Waiting { due_ms: row.u64()? },
                 2 => WillState::Grace { due_ms: row.u64()? },
+                3 => WillState::Held,
                 _ => return None,
             },
             delay_seconds: row.u32()?,
@@ -154,11 +159,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_will_reads_back(due_ms: u64, state in 0..3, delay_seconds: u32, body: Vec<u8>) {
+        fn a_will_reads_back(due_ms: u64, state in 0..4, delay_seconds: u32, body: Vec<u8>) {
             let state = match state {
                 0 => WillState::Armed,
                 1 => WillState::Waiting { due_ms },
-                _ => WillState::Grace { due_ms },
+                2 => WillState::Grace { due_ms },
+                _ => WillState::Held,
             };
             let row = WillRow { state, delay_seconds, body };
             prop_assert_eq!(WillRow::decode(&row.encode()), Some(row));

@@ -37,7 +37,7 @@ pub(super) fn decide_earlier_wills(
         let is_cancelled = match row.state {
             // Its node has failed, and the client came back before anybody noticed.
             WillState::Armed if !attach.takes_over => true,
-            WillState::Armed => is_waited_for,
+            WillState::Armed | WillState::Held => is_waited_for,
             WillState::Waiting { due_ms } => is_waited_for && due_ms > back_ms,
             WillState::Grace { due_ms } => due_ms > back_ms,
         };
@@ -103,10 +103,20 @@ pub(super) fn end_will(
         Some(Presence::Offline { due_ms }) => due_ms,
         Some(Presence::Online | Presence::Ended) | None => Some(change.now_ms()),
     };
-    if row.state == WillState::Armed && session.is_none() {
+    if row.state.due_ms().is_none() && session.is_none() {
         change.delete(Row::Online { client })?;
     }
     end_one(change, client, number, row, end, ends_ms)?;
+    Ok(Reply::Done)
+}
+
+/// The connection of a will has ended because of its client, and is detached later.
+pub(super) fn hold(change: &mut Change<'_>, client: &[u8], number: u64) -> Result<Reply, RowError> {
+    let armed = will(change, client, number)?.filter(|row| row.state == WillState::Armed);
+    if let Some(mut row) = armed {
+        row.state = WillState::Held;
+        change.put(Row::Will { client, number }, &row.encode())?;
+    }
     Ok(Reply::Done)
 }
 
@@ -120,10 +130,10 @@ pub(super) fn is_forgotten(
     Ok(will(change, client, number)?.is_none())
 }
 
-/// Whether the client's present connection has a will.
+/// Whether the client has a will whose connection is not detached.
 pub(super) fn is_armed(change: &mut Change<'_>, client: &[u8]) -> Result<bool, RowError> {
     let wills = wills(change, client)?;
-    Ok(wills.iter().any(|(_, row)| row.state == WillState::Armed))
+    Ok(wills.iter().any(|(_, row)| row.state.due_ms().is_none()))
 }
 
 /// Every receiver has the will, or the policy does not allow it.
@@ -147,7 +157,7 @@ fn end_one(
     session_due_ms: Option<u64>,
 ) -> Result<(), RowError> {
     match row.state {
-        WillState::Armed | WillState::Grace { .. } => {}
+        WillState::Armed | WillState::Held | WillState::Grace { .. } => {}
         WillState::Waiting { .. } => return Ok(()),
     }
     let now_ms = change.now_ms();
@@ -156,7 +166,7 @@ fn end_one(
     let grace_ends_ms = now_ms.saturating_add(WILL_GRACE_MS);
     match end {
         WillEnd::Dropped => remove(change, client, number, &row),
-        WillEnd::PublishedUnlessBack if due_ms <= grace_ends_ms => {
+        WillEnd::PublishedUnlessBack if due_ms <= grace_ends_ms && row.state != WillState::Held => {
             let grace = WillState::Grace {
                 due_ms: grace_ends_ms,
             };

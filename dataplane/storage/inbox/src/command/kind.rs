@@ -47,3 +47,4 @@ pub(super) const BEGIN_TRANSFER: u8 = 80;
 pub(super) const FINISH_TRANSFER: u8 = 81;
 pub(super) const PAUSE_TRANSFERS: u8 = 82;
 pub(super) const REVIEW: u8 = 83;
+pub(super) const HOLD_WILL: u8 = 84;

@@ -300,6 +300,13 @@ fn golden_of_wills() -> Vec<(Command<'static>, &'static str)> {
             "011000026331 ac02 02",
         ),
         (
+            Command::HoldWill {
+                client,
+                number: 300,
+            },
+            "015400026331 ac02",
+        ),
+        (
             Command::ForgetWill {
                 client,
                 number: 300,

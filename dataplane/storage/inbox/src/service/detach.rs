@@ -1,5 +1,7 @@
 //! Connections leave their sessions.
 
+use tessera_tenancy::ClusterLevel;
+
 use super::abandoned::Abandoned;
 use super::owner::done;
 use super::{Inbox, key_of};
@@ -109,6 +111,28 @@ impl Inbox {
             return Ok(());
         }
         done(&reply)
+    }
+
+    /// Records that the will of a connection is to be published, but does not make it due. Call it if the detach has to wait for
+    /// a flush: a failure of this node meanwhile would otherwise let the client's return cancel the will.
+    pub async fn hold_will(&self, session: &SessionRef) -> Result<(), SessionError> {
+        let is_known = self
+            .inner
+            .store
+            .level()
+            .allows(ClusterLevel::ORDERED_DELIVERY);
+        // A node that is alone has nothing to flush.
+        let Some(number) = session
+            .will
+            .filter(|_| is_known && self.inner.nodes.is_some())
+        else {
+            return Ok(());
+        };
+        let command = Command::HoldWill {
+            client: session.client.as_bytes(),
+            number: number.0,
+        };
+        done(&self.propose(session.partition(), command).await?)
     }
 
     /// Removes the registration of a transient session.

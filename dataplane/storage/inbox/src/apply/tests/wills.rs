@@ -462,3 +462,39 @@ fn a_will_of_one_tenant_is_not_anothers() {
             .is_empty()
     );
 }
+
+#[test]
+fn a_held_will_is_not_due_and_no_failure_of_its_node_cancels_it() {
+    for kept in [Kept::Stored, Kept::Not] {
+        for is_failure_noticed in [false, true] {
+            let mut world = World::new();
+            let (outcome, number) = world.attach_with_will("c", kept, false, 0, "bye");
+            let client = b"c";
+            world.apply(tenant(ACME), &Command::HoldWill { client, number });
+            invariants::check(&world.rows);
+            assert_eq!((world.due_in(), world.wills()), (None, 1));
+            if is_failure_noticed {
+                world.leave("c", outcome, number, WillEnd::PublishedUnlessBack);
+                assert_eq!(world.due_in(), Some(0));
+            }
+            world.attach_by(Attach {
+                client,
+                principal: OWN,
+                clean_start: true,
+                create: false,
+                expiry_seconds: 0,
+                arrived_ms: u64::MAX,
+                will: None,
+                owner: None,
+                closed: None,
+                latest: None,
+                takes_over: false,
+            });
+            assert_eq!(
+                world.due_payloads(),
+                ["bye"],
+                "{kept:?} {is_failure_noticed}"
+            );
+        }
+    }
+}
