@@ -243,10 +243,7 @@ impl Connection {
                 Ok(())
             }
             Completion::Retained(page) => {
-                self.turn.note_rows(page.rows());
-                if let Some(session) = &mut self.session {
-                    session.replay.note_page(page);
-                }
+                self.note_retained_page(page);
                 Ok(())
             }
             Completion::RetainedQueued(failed) => {

@@ -212,6 +212,9 @@ impl Session {
         };
         let (number, filter) = (replay.number, replay.filter.clone());
         let after = replay.after.take();
+        // Throttling slows what is read from the client. But a search goes on by itself, for as long as the tenant has rows.
+        let work = &self.tenant.counts.work;
+        let rests = (after.is_some() && work.is_throttled()).then(|| Arc::clone(work));
         let (state, mark) = (
             Arc::clone(state),
             Mark::now(&self.tenant.retained_in_flight),
@@ -219,6 +222,10 @@ impl Session {
         let tenant = self.tenant.id;
         replays.is_reading = true;
         self.completions.push(async move {
+            if let Some(work) = rests {
+                // In a task of its own, because the tenant's other rests wait for it, also while this future is not polled.
+                drop(tokio::spawn(async move { work.rest().await }).await);
+            }
             mark.settled().await;
             let (read_at, found) = read_page(&state, tenant, &filter, after).await;
             Completion::Retained(Page {
@@ -390,6 +397,16 @@ fn detached(topic: &TopicName) -> TopicName {
 }
 
 impl Connection {
+    pub(super) fn note_retained_page(&mut self, page: Page) {
+        if let Some(session) = &mut self.session {
+            match self.state.retain.is_remote(session.tenant.id) {
+                true => self.turn.note_remote_rows(page.rows()),
+                false => self.turn.note_rows(page.rows()),
+            }
+            session.replay.note_page(page);
+        }
+    }
+
     /// Writes the SUBACK, then the retained messages that arrive within [`FIRST_WAIT_MAX`]. Only then the client's next
     /// packet is answered: many clients send a PINGREQ and take its answer for the end of the retained messages.
     pub(super) async fn send_first_retained(&mut self) -> Result<(), End> {

@@ -25,6 +25,8 @@ const SYSTEM_CALL_COST: usize = 10;
 const BYTES_PER_UNIT: usize = 512;
 /// The cost of a stored copy of a message.
 const STORED_COST: usize = 20;
+/// The cost of a row that is searched with a query. The leader copies and sends it, and this node decodes and searches it again.
+const REMOTE_ROW_COST: usize = 8;
 /// The cost of a connection's begin and end.
 pub(super) const CONNECT_COST: u16 = 100;
 /// The same if they need commands, for a will or a stored session.
@@ -78,6 +80,11 @@ impl Turn {
     /// Rows were searched for the client.
     pub(super) fn note_rows(&mut self, rows: usize) {
         add(&mut self.cost, rows);
+    }
+
+    /// The same for rows that came with a query.
+    pub(super) fn note_remote_rows(&mut self, rows: usize) {
+        self.note_rows(rows.saturating_mul(REMOTE_ROW_COST));
     }
 
     pub(super) fn take_cost(&mut self) -> u16 {

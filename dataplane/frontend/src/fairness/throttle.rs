@@ -131,6 +131,10 @@ impl TenantWork {
         }
     }
 
+    pub(crate) fn is_throttled(&self) -> bool {
+        self.rate_max.load(Ordering::Relaxed) > 0
+    }
+
     /// Waits until the tenant may do more, but not longer than [`REST_MAX`].
     pub(crate) async fn rest(&self) {
         let resting = async {
