@@ -1,43 +1,42 @@
 //! Starts a node, serves, and stops it. The parts stop in the reverse order of their start.
 
-use std::convert::Infallible;
+mod open;
+mod ports;
+mod tasks;
+
 use std::future::Future;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, LocalBoxFuture};
-use tessera_cluster::Link;
-use tessera_config::Config;
 use tessera_egress::HttpsClient;
-use tessera_frontend::{Environment, Frontend, LoginOptions, Services, Stores};
-use tessera_http::{HttpPort, Publisher};
-use tessera_listeners::{Listener, OpenError, TlsFailures};
-use tessera_shard::{ClusterClock, Engine, EngineOptions, NodeIdentity, Role, release_reserve};
+use tessera_frontend::{Environment, Frontend, LoginOptions, Services};
+use tessera_http::Publisher;
+use tessera_listeners::TlsFailures;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 use tracing::info;
 
-use crate::acceptance::{Acceptance, Verdict};
+pub(crate) use self::open::shards_folder;
+use self::open::{Node, not_opened};
+use self::ports::serve_devices;
+use self::tasks::Tasks;
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock;
-use crate::cluster::{CatchUp, ClusterLevel, ClusterMember, ServingMember};
+use crate::cluster::{CatchUp, ClusterLevel, ServingMember};
 use crate::control_plane::{
     CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, PushProblem,
     ReportSender, Reporter, RequestPoller,
 };
 use crate::credential_uses;
-use crate::disk::ConfigDisk;
 use crate::dispatch::Dispatcher;
 use crate::ephemeral::EphemeralFolder;
 use crate::eraser::Eraser;
 use crate::error::NodeError;
 use crate::events::Collectors;
 use crate::figures::TenantFigures;
-use crate::identity;
 use crate::load::DevicesLoad;
 use crate::metering::{BacklogFigures, Metering};
 use crate::metrics::NodeMetrics;
@@ -46,57 +45,8 @@ use crate::tenant_settings;
 use crate::unused_data::UnusedData;
 use crate::usage;
 
-/// How often a node that does not belong looks for devices that were still logging in when it closed its ports.
-const DISCONNECT_EVERY: Duration = Duration::from_millis(100);
 /// How long a node whose disk has failed tries to send DISCONNECT to its devices.
 const FENCED_SHUTDOWN_MAX: Duration = Duration::from_millis(300);
-
-/// The tasks of a node, and what ends them.
-#[derive(Debug, Clone, Default)]
-struct Tasks {
-    tracker: TaskTracker,
-    /// Cancelled when the ports for devices are open.
-    opened: CancellationToken,
-    /// Cancelled first: the ports for devices close.
-    stopping: CancellationToken,
-    /// Cancelled when no device is connected any more: all tasks end.
-    stop: CancellationToken,
-}
-
-impl Tasks {
-    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.tracker.spawn(task);
-    }
-
-    /// For a task that may end at any moment.
-    fn spawn_until_stop(&self, task: impl Future<Output = ()> + Send + 'static) {
-        let stop = self.stop.clone();
-        self.spawn(async move {
-            stop.run_until_cancelled(task).await;
-        });
-    }
-
-    /// For a task that begins when the node is known to be a member of the accepted cluster.
-    fn spawn_for_member(
-        &self,
-        acceptance: &Acceptance,
-        task: impl Future<Output = ()> + Send + 'static,
-    ) {
-        let (acceptance, stop) = (acceptance.clone(), self.stop.clone());
-        self.spawn(async move {
-            let accepted = stop.run_until_cancelled(acceptance.until(Verdict::is_member));
-            if accepted.await.is_some() {
-                task.await;
-            }
-        });
-    }
-
-    async fn end(&self) {
-        self.stop.cancel();
-        self.tracker.close();
-        self.tracker.wait().await;
-    }
-}
 
 /// Starts a node and serves until `shutdown` resolves. Calls `on_ready` when its ports are open.
 ///
@@ -158,62 +108,7 @@ enum Ending {
     Left,
 }
 
-struct Node {
-    identity: NodeIdentity,
-    engine: Engine,
-    config: Config,
-    stores: Stores,
-    clock: ClusterClock,
-    /// `None`: the node is alone.
-    member: Option<ClusterMember>,
-    acceptance: Acceptance,
-}
-
 impl Node {
-    /// `None`: the node has left its cluster before it could serve.
-    async fn open(options: &NodeOptions) -> Result<Option<Self>, NodeError> {
-        let shards = shards_folder(&options.data_dir);
-        // Frees some room: on a full disk the identity could not be written.
-        release_reserve(&shards).map_err(not_opened)?;
-        let identity = identity::open(options).await?;
-        let clock = clock::open(&options.data_dir);
-        info!(node = %identity.node, cluster = %identity.cluster,
-            incarnation = %identity.incarnation, server_key = ?options.server_key.short_fingerprints(),
-            push_key = ?options.push_key.short_fingerprints(), "opening");
-        let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
-        let link = member.as_ref().map(|member| &member.link);
-        let engine = open_engine(shards, identity, &clock, link)?;
-        let stores = if let Some(member) = &member {
-            member.open(&engine, options.initial_ranges).await?;
-            let Some(stores) = member.open_stores(&engine).await.map_err(not_opened)? else {
-                engine.shutdown().await;
-                member.leave().await;
-                return Ok(None);
-            };
-            stores
-        } else {
-            Stores::open(&engine, options.initial_ranges)
-                .await
-                .map_err(not_opened)?
-        };
-        match &member {
-            Some(member) => engine.keep_time(member.timekeeping_members()),
-            None => engine.keep_time(Vec::new),
-        }
-        let disk = engine.open_local_store(&options.data_dir.join("config.redb"));
-        let disk = disk.map_err(not_opened)?;
-        let config = Config::open(Arc::new(ConfigDisk(disk))).map_err(not_opened)?;
-        Ok(Some(Self {
-            identity,
-            engine,
-            config,
-            stores,
-            clock,
-            member,
-            acceptance: Acceptance::new(Verdict::Pending),
-        }))
-    }
-
     async fn serve(
         &self,
         options: &NodeOptions,
@@ -488,67 +383,6 @@ impl Node {
     }
 }
 
-/// Keeps the ports for devices open while this node may serve. Returns only if one cannot be opened.
-async fn serve_devices(
-    options: &NodeOptions,
-    (frontend, publisher): (&Frontend, &Arc<Publisher>),
-    (member, acceptance): (Option<&ServingMember>, &Acceptance),
-    tls_failures: &Arc<TlsFailures>,
-    tasks: &Tasks,
-    on_ready: fn(),
-) -> Result<Infallible, OpenError> {
-    if let Some(member) = member {
-        member.until_ready().await;
-    }
-    acceptance.until(Verdict::opens_ports).await;
-    loop {
-        let (ports, close) = (TaskTracker::new(), tasks.stopping.child_token());
-        for listener in open_ports(options)? {
-            info!(on = %listener.on(), "devices may connect");
-            let listener = listener.count_in(Arc::clone(tls_failures));
-            let takes_messages = listener.takes_http_messages();
-            let port = HttpPort::new(
-                Arc::clone(publisher),
-                takes_messages,
-                tasks.tracker.clone(),
-                close.clone(),
-            );
-            tasks.spawn(ports.track_future(listener.serve(port, close.clone())));
-        }
-        tasks.opened.cancel();
-        info!("serving");
-        on_ready();
-        acceptance.until(|verdict| !verdict.opens_ports()).await;
-        close.cancel();
-        ports.close();
-        ports.wait().await;
-        tokio::select! {
-            () = acceptance.until(Verdict::opens_ports) => {}
-            () = keep_disconnecting(frontend) => {}
-        }
-    }
-}
-
-/// Runs until it is dropped.
-async fn keep_disconnecting(frontend: &Frontend) {
-    loop {
-        for tenant in frontend.connected_tenants() {
-            frontend.end_part_of_connections(tenant, 0, 1);
-        }
-        tokio::time::sleep(DISCONNECT_EVERY).await;
-    }
-}
-
-/// All are open before the first one is served.
-fn open_ports(options: &NodeOptions) -> Result<Vec<Listener>, OpenError> {
-    let takes_devices = options
-        .cluster
-        .as_ref()
-        .is_none_or(|cluster| cluster.roles.contains(&Role::Devices));
-    let listeners = options.listeners.iter().filter(|_| takes_devices);
-    listeners.cloned().map(Listener::open).collect()
-}
-
 /// Returns when the node is to stop at once. An ephemeral one with devices leaves instead, so that they go a few at a time.
 async fn until_stopped(
     shutdown: impl Future<Output = ()> + Send,
@@ -579,37 +413,6 @@ fn control_plane(options: &NodeOptions) -> Result<ControlPlane, NodeError> {
 async fn admin_listener(address: SocketAddr) -> Result<TcpListener, NodeError> {
     let listener = TcpListener::bind(address).await;
     listener.map_err(|source| NodeError::Listen { address, source })
-}
-
-/// Where the shard engine has its files.
-pub(crate) fn shards_folder(data_dir: &Path) -> PathBuf {
-    data_dir.join("shards")
-}
-
-fn open_engine(
-    folder: PathBuf,
-    identity: NodeIdentity,
-    clock: &ClusterClock,
-    link: Option<&Link>,
-) -> Result<Engine, NodeError> {
-    let mut options = EngineOptions::new(
-        folder,
-        identity.node,
-        identity.cluster,
-        identity.incarnation,
-        clock.time(),
-    )
-    .with_cluster_clock(clock);
-    options.has_reserve = true;
-    if let Some(link) = link {
-        options.level = link.level().clone();
-        options.transport = Some(link.transport());
-    }
-    Engine::open(options).map_err(not_opened)
-}
-
-fn not_opened(error: impl std::fmt::Display) -> NodeError {
-    NodeError::Open(error.to_string())
 }
 
 fn fence_error(cause: Option<&Option<tessera_shard::FenceCause>>) -> NodeError {

@@ -1,0 +1,106 @@
+//! Opens what a node has on its disk, and joins its cluster.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use tessera_cluster::Link;
+use tessera_config::Config;
+use tessera_frontend::Stores;
+use tessera_shard::{ClusterClock, Engine, EngineOptions, NodeIdentity, release_reserve};
+use tracing::info;
+
+use crate::acceptance::{Acceptance, Verdict};
+use crate::cluster::ClusterMember;
+use crate::disk::ConfigDisk;
+use crate::error::NodeError;
+use crate::options::NodeOptions;
+use crate::{clock, identity};
+
+/// A node whose data is open.
+pub(super) struct Node {
+    pub(super) identity: NodeIdentity,
+    pub(super) engine: Engine,
+    pub(super) config: Config,
+    pub(super) stores: Stores,
+    pub(super) clock: ClusterClock,
+    /// `None`: the node is alone.
+    pub(super) member: Option<ClusterMember>,
+    pub(super) acceptance: Acceptance,
+}
+
+impl Node {
+    /// `None`: the node has left its cluster before it could serve.
+    pub(super) async fn open(options: &NodeOptions) -> Result<Option<Self>, NodeError> {
+        let shards = shards_folder(&options.data_dir);
+        // Frees some room: on a full disk the identity could not be written.
+        release_reserve(&shards).map_err(not_opened)?;
+        let identity = identity::open(options).await?;
+        let clock = clock::open(&options.data_dir);
+        info!(node = %identity.node, cluster = %identity.cluster,
+            incarnation = %identity.incarnation, server_key = ?options.server_key.short_fingerprints(),
+            push_key = ?options.push_key.short_fingerprints(), "opening");
+        let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
+        let link = member.as_ref().map(|member| &member.link);
+        let engine = open_engine(shards, identity, &clock, link)?;
+        let stores = if let Some(member) = &member {
+            member.open(&engine, options.initial_ranges).await?;
+            let Some(stores) = member.open_stores(&engine).await.map_err(not_opened)? else {
+                engine.shutdown().await;
+                member.leave().await;
+                return Ok(None);
+            };
+            stores
+        } else {
+            Stores::open(&engine, options.initial_ranges)
+                .await
+                .map_err(not_opened)?
+        };
+        match &member {
+            Some(member) => engine.keep_time(member.timekeeping_members()),
+            None => engine.keep_time(Vec::new),
+        }
+        let disk = engine.open_local_store(&options.data_dir.join("config.redb"));
+        let disk = disk.map_err(not_opened)?;
+        let config = Config::open(Arc::new(ConfigDisk(disk))).map_err(not_opened)?;
+        Ok(Some(Self {
+            identity,
+            engine,
+            config,
+            stores,
+            clock,
+            member,
+            acceptance: Acceptance::new(Verdict::Pending),
+        }))
+    }
+}
+
+/// Where the shard engine has its files.
+pub(crate) fn shards_folder(data_dir: &Path) -> PathBuf {
+    data_dir.join("shards")
+}
+
+fn open_engine(
+    folder: PathBuf,
+    identity: NodeIdentity,
+    clock: &ClusterClock,
+    link: Option<&Link>,
+) -> Result<Engine, NodeError> {
+    let mut options = EngineOptions::new(
+        folder,
+        identity.node,
+        identity.cluster,
+        identity.incarnation,
+        clock.time(),
+    )
+    .with_cluster_clock(clock);
+    options.has_reserve = true;
+    if let Some(link) = link {
+        options.level = link.level().clone();
+        options.transport = Some(link.transport());
+    }
+    Engine::open(options).map_err(not_opened)
+}
+
+pub(super) fn not_opened(error: impl std::fmt::Display) -> NodeError {
+    NodeError::Open(error.to_string())
+}

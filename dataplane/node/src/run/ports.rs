@@ -1,0 +1,81 @@
+//! Opens and closes the ports for devices.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_frontend::Frontend;
+use tessera_http::{HttpPort, Publisher};
+use tessera_listeners::{Listener, OpenError, TlsFailures};
+use tessera_shard::Role;
+use tokio_util::task::TaskTracker;
+use tracing::info;
+
+use super::tasks::Tasks;
+use crate::acceptance::{Acceptance, Verdict};
+use crate::cluster::ServingMember;
+use crate::options::NodeOptions;
+
+/// How often a node that does not belong looks for devices that were still logging in when it closed its ports.
+const DISCONNECT_EVERY: Duration = Duration::from_millis(100);
+
+/// Keeps the ports for devices open while this node may serve. Returns only if one cannot be opened.
+pub(super) async fn serve_devices(
+    options: &NodeOptions,
+    (frontend, publisher): (&Frontend, &Arc<Publisher>),
+    (member, acceptance): (Option<&ServingMember>, &Acceptance),
+    tls_failures: &Arc<TlsFailures>,
+    tasks: &Tasks,
+    on_ready: fn(),
+) -> Result<Infallible, OpenError> {
+    if let Some(member) = member {
+        member.until_ready().await;
+    }
+    acceptance.until(Verdict::opens_ports).await;
+    loop {
+        let (ports, close) = (TaskTracker::new(), tasks.stopping.child_token());
+        for listener in open_ports(options)? {
+            info!(on = %listener.on(), "devices may connect");
+            let listener = listener.count_in(Arc::clone(tls_failures));
+            let takes_messages = listener.takes_http_messages();
+            let port = HttpPort::new(
+                Arc::clone(publisher),
+                takes_messages,
+                tasks.tracker.clone(),
+                close.clone(),
+            );
+            tasks.spawn(ports.track_future(listener.serve(port, close.clone())));
+        }
+        tasks.opened.cancel();
+        info!("serving");
+        on_ready();
+        acceptance.until(|verdict| !verdict.opens_ports()).await;
+        close.cancel();
+        ports.close();
+        ports.wait().await;
+        tokio::select! {
+            () = acceptance.until(Verdict::opens_ports) => {}
+            () = keep_disconnecting(frontend) => {}
+        }
+    }
+}
+
+/// Runs until it is dropped.
+async fn keep_disconnecting(frontend: &Frontend) {
+    loop {
+        for tenant in frontend.connected_tenants() {
+            frontend.end_part_of_connections(tenant, 0, 1);
+        }
+        tokio::time::sleep(DISCONNECT_EVERY).await;
+    }
+}
+
+/// All are open before the first one is served.
+fn open_ports(options: &NodeOptions) -> Result<Vec<Listener>, OpenError> {
+    let takes_devices = options
+        .cluster
+        .as_ref()
+        .is_none_or(|cluster| cluster.roles.contains(&Role::Devices));
+    let listeners = options.listeners.iter().filter(|_| takes_devices);
+    listeners.cloned().map(Listener::open).collect()
+}
