@@ -93,7 +93,7 @@ pub use metrics::{
 };
 pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
 pub use served_slots::ServedSlots;
-pub use stores::{Stores, StoresError};
+pub use stores::{OpeningStores, Stores, StoresError};
 pub use stream::DeviceStream;
 pub use tessera_events::{Events, LogEvent, LogReaders};
 pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails};

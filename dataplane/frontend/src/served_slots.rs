@@ -87,12 +87,9 @@ impl ServedSlots {
     }
 
     fn groups_with_votes(&self, layout: &Layout) -> PlacementGroups {
-        let (node, shards) = (self.engine.node(), self.engine.shards());
-        let voting = shards
-            .iter()
-            .filter(|shard| shard.is_leader || shard.members.voters.contains(&node));
+        let voting = self.engine.voting_shards().into_iter();
         voting
-            .map(|shard| layout.groups_in(shard))
+            .map(|shard| layout.groups_in(&shard))
             .fold(PlacementGroups::NONE, BitOr::bitor)
     }
 

@@ -89,15 +89,12 @@ impl FrontendState {
             .await
     }
 
-    /// Whether this node answers requests about all that the tenant has stored: it has its replicas, of the stores that it keeps.
-    /// Ephemeral nodes do not, because there may be many, and each would list the same.
-    pub(crate) fn answers_for_stored(&self, tenant: TenantId) -> bool {
-        let (inbox, retain) = (&self.inbox, &self.retain);
-        self.peers.is_none()
-            || (!self.is_ephemeral
-                && self.dist.has(tenant)
-                && (inbox.has(tenant) || inbox.has_no_replicas())
-                && (retain.has(tenant) || retain.has_no_replicas()))
+    /// Whether this node lists all that the tenant has stored: it has its replicas, of the stores that it keeps. Ephemeral nodes
+    /// do not, because there may be many, and each would list the same.
+    pub(crate) fn lists_stored_data(&self, tenant: TenantId) -> bool {
+        let has_replicas =
+            || self.dist.has(tenant) && !self.inbox.lacks(tenant) && !self.retain.lacks(tenant);
+        self.peers.is_none() || (!self.is_ephemeral && has_replicas())
     }
 
     /// Whether this node can use all stores for the tenant's connections.

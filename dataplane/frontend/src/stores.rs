@@ -40,6 +40,32 @@ pub struct Stores {
     pub(crate) is_ephemeral: bool,
 }
 
+/// Stores that may still lack their first replicas, and cannot be used until they have them.
+#[derive(Debug)]
+pub struct OpeningStores(Stores);
+
+impl OpeningStores {
+    /// Waits until this node has a replica in each store that is not remote. A node that leaves gets none any more.
+    pub async fn until_first_replicas(self) -> Stores {
+        while self.awaits_first_replica() {
+            sleep(FIRST_REPLICA_PAUSE).await;
+        }
+        self.0
+    }
+
+    fn awaits_first_replica(&self) -> bool {
+        let Stores {
+            dist,
+            inbox,
+            retain,
+            ..
+        } = &self.0;
+        dist.shards().is_empty()
+            || (!inbox.has_no_replicas() && inbox.shards().is_empty())
+            || (!retain.has_no_replicas() && retain.shards().is_empty())
+    }
+}
+
 /// Why the stores could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum StoresError {
@@ -61,18 +87,16 @@ impl Stores {
     /// uses those that [`Engine::init_store`] made on one of them, and waits until it has a replica in
     /// each store; other nodes must be able to reach the engine before the call.
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, StoresError> {
-        let stores = Self::open_some(engine, ranges, |_| None).await?;
-        stores.until_first_replicas().await;
-        Ok(stores)
+        let opening = Self::open_some(engine, ranges, |_| None).await?;
+        Ok(opening.until_first_replicas().await)
     }
 
     /// The same for one of several nodes that has no replicas of the `remote` stores. It uses those on the nodes of the `layout`.
-    /// Use them only after [`until_first_replicas`](Self::until_first_replicas).
     pub async fn open_with_remote(
         engine: &Engine,
         remote: &[StoreKind],
         layout: watch::Receiver<Arc<Layout>>,
-    ) -> Result<Self, StoresError> {
+    ) -> Result<OpeningStores, StoresError> {
         Self::open_some(engine, 1, |kind| {
             remote.contains(&kind).then(|| layout.clone())
         })
@@ -83,13 +107,10 @@ impl Stores {
     pub async fn open_ephemeral(
         engine: &Engine,
         layout: watch::Receiver<Arc<Layout>>,
-    ) -> Result<Self, StoresError> {
-        let stores = Self::open_with_remote(engine, &StoreKind::OPTIONAL, layout).await?;
-        stores.until_first_replicas().await;
-        Ok(Self {
-            is_ephemeral: true,
-            ..stores
-        })
+    ) -> Result<OpeningStores, StoresError> {
+        let mut opening = Self::open_with_remote(engine, &StoreKind::OPTIONAL, layout).await?;
+        opening.0.is_ephemeral = true;
+        Ok(opening)
     }
 
     /// `layout_if_remote` gives the layout for each store that is remote.
@@ -97,7 +118,7 @@ impl Stores {
         engine: &Engine,
         ranges: usize,
         layout_if_remote: impl Fn(StoreKind) -> Option<watch::Receiver<Arc<Layout>>>,
-    ) -> Result<Self, StoresError> {
+    ) -> Result<OpeningStores, StoresError> {
         let dist = Dist::open(engine, ranges).await?;
         let retain = match layout_if_remote(StoreKind::Retain) {
             Some(layout) => Retain::open_remote(engine, layout).await?,
@@ -111,20 +132,7 @@ impl Stores {
             }
             None => Inbox::open(engine, ranges, nodes).await?,
         };
-        Ok(Self::new(engine, dist, inbox, retain))
-    }
-
-    /// Waits until this node has a replica in each store that is not remote. A node that leaves gets none any more.
-    pub async fn until_first_replicas(&self) {
-        while self.awaits_first_replica() {
-            sleep(FIRST_REPLICA_PAUSE).await;
-        }
-    }
-
-    fn awaits_first_replica(&self) -> bool {
-        self.dist.shards().is_empty()
-            || (!self.inbox.has_no_replicas() && self.inbox.shards().is_empty())
-            || (!self.retain.has_no_replicas() && self.retain.shards().is_empty())
+        Ok(OpeningStores(Self::new(engine, dist, inbox, retain)))
     }
 
     fn new(engine: &Engine, dist: Dist, inbox: Inbox, retain: Retain) -> Self {

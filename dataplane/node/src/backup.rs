@@ -314,8 +314,7 @@ impl Backups {
     /// Sessions are most of the data, so a node with their replica does the work.
     fn has(&self, tenant: TenantId) -> bool {
         let stores = &self.parts.stores;
-        let can_use_retain = stores.retain.has(tenant) || stores.retain.has_no_replicas();
-        stores.dist.has(tenant) && stores.inbox.has(tenant) && can_use_retain
+        stores.dist.has(tenant) && stores.inbox.has(tenant) && !stores.retain.lacks(tenant)
     }
 
     /// Whether this node has the tenant, and its figures suggest that it is small.

@@ -282,6 +282,9 @@ impl ClusterMember {
             }
         }
         engine.keep_placed(self.view.layouts.clone());
+        let info = self.info.clone();
+        let announce = move |new| info.change(|info| info.reassignments = new);
+        engine.rebalance(self.view.layouts.clone(), Box::new(announce));
         // Nobody joins before there are ranges.
         let address = self.options.listen;
         let listener = TcpListener::bind(address).await;
@@ -350,10 +353,6 @@ impl ClusterMember {
     /// Opens the stores, once the engine [answers other nodes](Self::open). `None`: the node was told to leave before it
     /// had its first replicas.
     pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<Option<Stores>, StoresError> {
-        let layouts = self.view.layouts.clone();
-        if self.options.is_ephemeral {
-            return Stores::open_ephemeral(engine, layouts).await.map(Some);
-        }
         let mut remote = Vec::new();
         for kind in self.info.get().remote_stores {
             // The first node has made the ranges of all stores, whatever its roles are.
@@ -363,9 +362,13 @@ impl ClusterMember {
         }
         self.info
             .change(|info| info.remote_stores.clone_from(&remote));
-        let stores = Stores::open_with_remote(engine, &remote, layouts).await?;
+        let layouts = self.view.layouts.clone();
+        let opening = match self.options.is_ephemeral {
+            true => Stores::open_ephemeral(engine, layouts).await?,
+            false => Stores::open_with_remote(engine, &remote, layouts).await?,
+        };
         tokio::select! {
-            () = stores.until_first_replicas() => Ok(Some(stores)),
+            stores = opening.until_first_replicas() => Ok(Some(stores)),
             () = leave::until_left_unstarted(&self.view, engine) => Ok(None),
         }
     }
@@ -472,6 +475,9 @@ fn first_member_info(
             .collect(),
         zone: options.zone.clone(),
         dedicated_to: options.dedicated_to,
+        reassignments: former
+            .map(|former| former.reassignments)
+            .unwrap_or_default(),
         // It does not know yet which replicas it needs.
         in_use: Slots::ALL,
         ..MemberInfo::default()

@@ -138,7 +138,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 6] {
+    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 7] {
         let layout = self
             .cluster
             .as_ref()
@@ -160,6 +160,11 @@ impl NodeMetrics {
                 "tessera_cluster_members_relayed",
                 "members of the cluster that this node reaches only through another one",
                 number(relayed.count()),
+            ),
+            (
+                "tessera_cluster_slots_reassigned",
+                "those of the 256 slots of tenants that have moved to other nodes because of load or size",
+                number(layout.reassigned_slots()),
             ),
             (
                 "tessera_raft_replicas",

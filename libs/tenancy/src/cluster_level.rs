@@ -41,6 +41,10 @@ impl ClusterLevel {
     pub const SPREAD_TENANTS: Self = Self(4);
     /// A tenant can have nodes of its own.
     pub const DEDICATED_NODES: Self = Self(4);
+    /// A node that joins without the role of a store has no replicas of it.
+    pub const REMOTE_STORES: Self = Self(4);
+    /// Nodes that serve no devices reassign slots to each other, by load and size.
+    pub const REBALANCING: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

@@ -16,10 +16,10 @@ const FORGOTTEN_AFTER: Duration = Duration::from_mins(15);
 const MEMBERS_MAX: usize = 1_000;
 /// Longest address: a host name and a port.
 const ADDRESS_BYTES_MAX: usize = 262;
-/// Most bytes of what else a node says about itself.
-const INFO_BYTES_MAX: usize = 768;
-/// Members in one message. The others follow with the next one.
-const NEWS_MAX: usize = 100;
+/// Most bytes of what else a node says about itself. Release 3d58365 refuses a list in which one has more than 768.
+const INFO_BYTES_MAX: usize = 2_048;
+/// Members in one message, so that it fits the urgent lane. The others follow with the next one.
+const NEWS_MAX: usize = 50;
 /// The current form of an encoded list.
 const FORM: u8 = 1;
 
@@ -318,6 +318,18 @@ mod tests {
             let bytes = [&[FORM][..], &bytes].concat();
             let _any = (decode_members(&bytes), decode_versions(&bytes));
         }
+    }
+
+    #[test]
+    fn the_longest_news_fit_the_urgent_lane() {
+        let mut longest = list().members[&OWN].clone();
+        longest.record.address = "a".repeat(ADDRESS_BYTES_MAX);
+        longest.record.info = vec![0; INFO_BYTES_MAX];
+        longest.record.life = Life::new(tessera_tenancy::Incarnation(u64::MAX), u64::MAX);
+        let members = (0..200).map(|at| (NodeId(u64::MAX - at), longest.clone()));
+        let news = encode(&merged(&[&members.collect()]).news_for(&Versions::new()));
+        let lane = crate::limits::LaneLimits::of(tessera_shard::Lane::Urgent);
+        assert!(news.len() < lane.body_bytes_max && decode_members(&news).is_some());
     }
 
     #[test]

@@ -36,7 +36,7 @@ impl Frontend {
     ) -> Result<ClientPage, ReadError> {
         let inbox = &self.state.inbox;
         let connected = self.connected_after(tenant, after.clone().map(ListedClient::from), max);
-        let stored = if self.state.answers_for_stored(tenant) {
+        let stored = if self.state.lists_stored_data(tenant) {
             inbox.clients(tenant, after.as_ref(), max).await?
         } else {
             // Other nodes list all other sessions.
@@ -74,7 +74,7 @@ impl Frontend {
             .state
             .connections
             .client(tenant, &ListedClient::from(client.clone()));
-        if outbox.is_none() && !self.state.answers_for_stored(tenant) {
+        if outbox.is_none() && !self.state.lists_stored_data(tenant) {
             return Ok(ClientPage::default());
         }
         let stored = self

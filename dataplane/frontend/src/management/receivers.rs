@@ -89,7 +89,7 @@ impl Frontend {
         };
         let walks = self.state.dist.walks();
         let mut count = walks.run(tenant, search).await.ok_or(ReadError::Closed)?;
-        if !self.state.answers_for_stored(tenant) {
+        if !self.state.lists_stored_data(tenant) {
             count.keep_own_transient().await?;
         } else if self.state.inbox.is_remote(tenant) {
             count.query_sessions().await?;

@@ -1,7 +1,6 @@
 //! Handles the requests of the control plane about a tenant's clients.
 
 use tessera_mqtt::ClientId;
-
 use tessera_tenancy::stored::StoredRequest;
 use tessera_tenancy::{
     ClientPage, ClientRequest, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
@@ -74,7 +73,7 @@ impl Frontend {
                 }
         );
         matches!(kind, NodeRequestKind::Diagnosis { .. })
-            || self.state.answers_for_stored(tenant)
+            || self.state.lists_stored_data(tenant)
             || (is_about_connections && self.state.can_use_stores(tenant))
     }
 

@@ -65,6 +65,7 @@ impl DownTimes {
                 zone: info.zone.filter(|_| has_zones),
                 is_ephemeral: info.is_ephemeral,
                 remote_stores: info.remote_stores,
+                reassignments: info.reassignments,
                 state,
                 is_reachable: member.is_reachable,
                 roles: if is_gone { Vec::new() } else { info.roles },

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tessera_cluster::{MemberChange, Membership};
-use tessera_shard::{Engine, Slots};
+use tessera_shard::Engine;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
@@ -41,7 +41,7 @@ pub(super) async fn until_left(
 /// The same for a node that still waits for its first replicas. It has no devices, but may vote in another store.
 pub(super) async fn until_left_unstarted(view: &ClusterView, engine: &Engine) {
     until_notice_is_over(view).await;
-    while !view.is_leaving() || engine.voting_slots() != Slots::NONE {
+    while !view.is_leaving() || !engine.voting_shards().is_empty() {
         sleep(LOOK_EVERY).await;
     }
     info!("this node leaves the cluster before it has served");
@@ -63,5 +63,5 @@ async fn until_notice_is_over(view: &ClusterView) {
 pub(super) fn has_work(serving: &Serving) -> bool {
     let metrics = serving.frontend.metrics();
     let connections = metrics.connections.get() + metrics.connections_forwarded.get();
-    connections > 0 || serving.engine.voting_slots() != Slots::NONE
+    connections > 0 || !serving.engine.voting_shards().is_empty()
 }

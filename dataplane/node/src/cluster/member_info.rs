@@ -5,7 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
-use tessera_shard::{PlacementGroups, Replication, Role, Slots, StoreKind};
+use tessera_shard::{PlacementGroups, Reassignments, Replication, Role, Slots, StoreKind};
 pub use tessera_tenancy::ClusterLevel;
 use tessera_tenancy::{TenantId, Zone};
 
@@ -31,7 +31,7 @@ pub(super) fn remote_stores(
 ) -> Vec<StoreKind> {
     let was_remote = |kind: &StoreKind| match former {
         Some(former) => former.remote_stores.contains(kind),
-        None => level >= ClusterLevel::EPHEMERAL_NODES,
+        None => level >= ClusterLevel::REMOTE_STORES,
     };
     let lacking = StoreKind::OPTIONAL
         .into_iter()
@@ -80,6 +80,9 @@ pub(super) struct MemberInfo {
     /// The same two for separated tenants, if they differ.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) separated: Option<[Slots; 2]>,
+    /// See [`NodePlacement::reassignments`](tessera_shard::NodePlacement::reassignments).
+    #[serde(skip_serializing_if = "Reassignments::is_empty")]
+    pub(super) reassignments: Reassignments,
 }
 
 impl MemberInfo {
@@ -207,8 +210,25 @@ pub(super) mod tests {
             in_use: Slots::ALL,
             separated: Some([Slots::ALL; 2]),
             dedicated_to: Some(TenantId::from_bytes([7; 16])),
+            reassignments: Reassignments::default(),
         };
         assert!(info.encode().len() <= 768);
+
+        // These need a level that only the versions with the larger bound know.
+        let substitute = |slot: tessera_shard::Slot| {
+            (slot.0 >= 224).then(|| NodeId(u64::MAX - u64::from(slot.0)))
+        };
+        let reassignments = Reassignments::from_fn(substitute).unwrap();
+        assert_eq!(Reassignments::ENTRIES_MAX, 256 - 224);
+        assert!(
+            MemberInfo {
+                reassignments,
+                ..info
+            }
+            .encode()
+            .len()
+                <= 2_048
+        );
     }
 
     #[test]

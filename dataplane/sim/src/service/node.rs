@@ -15,8 +15,7 @@ use tessera_cluster::Service;
 use tessera_config::{Config, MemoryDisk};
 use tessera_frontend::{Events, Frontend, LoginOptions, Services, Stores};
 use tessera_shard::{
-    ClusterClock, Engine, EngineOptions, KnownLevel, LogPosition, ShardStatus, Slots, StoreKind,
-    Workers,
+    ClusterClock, Engine, EngineOptions, KnownLevel, LogPosition, ShardStatus, StoreKind, Workers,
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 use tokio::sync::mpsc;
@@ -128,7 +127,7 @@ impl Process {
 
     /// Whether it still has connections or votes, and so cannot leave yet.
     pub(crate) fn has_work(&self) -> bool {
-        self.frontend.metrics().connections.get() > 0 || self.engine.voting_slots() != Slots::NONE
+        self.frontend.metrics().connections.get() > 0 || !self.engine.voting_shards().is_empty()
     }
 
     /// The state of its replicas, as text.
@@ -340,14 +339,14 @@ impl Node {
             link.serve(Service::Engine, engine.downgrade());
         }
         Ok(match view.zip(env.plan.topology.node(self.id)) {
-            Some((view, own)) if own.is_ephemeral => {
-                Stores::open_ephemeral(engine, view.layouts()).await?
-            }
             Some((view, own)) => {
-                let stores =
-                    Stores::open_with_remote(engine, &own.remote_stores, view.layouts()).await?;
-                stores.until_first_replicas().await;
-                stores
+                let opening = match own.is_ephemeral {
+                    true => Stores::open_ephemeral(engine, view.layouts()).await?,
+                    false => {
+                        Stores::open_with_remote(engine, &own.remote_stores, view.layouts()).await?
+                    }
+                };
+                opening.until_first_replicas().await
             }
             None => Stores::open(engine, env.plan.ranges).await?,
         })

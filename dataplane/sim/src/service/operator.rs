@@ -1,15 +1,17 @@
-//! What an operator does on purpose: adds nodes, lets nodes leave, and raises the level.
+//! What an operator does on purpose: adds nodes, lets nodes leave, and raises the level. Slots are reassigned here too, at
+//! random, because the load of a run is too even for nodes to do it by themselves.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tessera_shard::PlacementState;
+use tessera_shard::{PlacementState, Reassignments, Role, Slot};
 use tessera_tenancy::ClusterLevel;
 use tokio::time::{sleep, timeout};
 
 use crate::journal::FaultKind;
 use crate::service::node::Node;
+use crate::service::tenants;
 use crate::service::world::World;
 
 /// For how long a node that leaves keeps its ports open. Real nodes give load balancers more time.
@@ -28,7 +30,7 @@ pub(crate) async fn raise_level(world: &World) {
     }
 }
 
-/// Makes nodes join and leave at the times of the plan. Then waits for a limited time until the ranges have moved.
+/// Makes nodes join, reassign slots and leave at the times of the plan. Then waits for a limited time until the ranges have moved.
 pub(crate) async fn resize(world: &Arc<World>) {
     let topology = &world.env.plan.topology;
     if !topology.changes() {
@@ -45,6 +47,11 @@ pub(crate) async fn resize(world: &Arc<World>) {
                 world.env.members.join(plan);
                 tokio::spawn(Arc::clone(node).supervise(Arc::clone(&world.env)));
             }
+            let reassigning = plan.reassigns_after.iter().map(async |after| {
+                sleep(*after).await;
+                reassign(world, node);
+            });
+            join_all(reassigning).await;
             if let Some(after) = plan.leaves_after {
                 sleep(after).await;
                 note(world, "leave", node);
@@ -59,6 +66,30 @@ pub(crate) async fn resize(world: &Arc<World>) {
         }
     };
     timeout(MOVED_WITHIN, moved).await.unwrap_or_default();
+}
+
+/// The node names a peer that does not have them for the slots of the tenants. That may be itself, or a node that another
+/// owner has just named.
+fn reassign(world: &World, node: &Node) {
+    let Some(view) = node.process().and_then(|process| process.view) else {
+        return;
+    };
+    let layout = view.layout();
+    let slots = Vec::from_iter(tenants::all(&world.env.plan).map(|one| Slot::of(tenants::id(one))));
+    let substitute = |slot: Slot| {
+        let mut peers = layout
+            .placements()
+            .iter()
+            .filter(|one| one.roles == Role::STORES);
+        let free = peers.find(|one| slots.contains(&slot) && !layout.should_have(one, slot))?;
+        (free.node != node.id).then_some(free.node)
+    };
+    let new = Reassignments::from_fn(substitute).unwrap_or_default();
+    note(world, "reassign", node);
+    world
+        .env
+        .members
+        .change(node.id, |own| own.reassignments = new);
 }
 
 /// The node hands over its devices and its votes, shuts down, and is removed.

@@ -65,6 +65,9 @@ impl Fault {
 /// How many of a thousand clusters have ephemeral nodes, if their level allows it.
 const EPHEMERAL_PER_MILLE: u64 = 400;
 
+/// How many of a thousand runs have nodes that reassign slots.
+const REASSIGNING_PER_MILLE: u64 = 40;
+
 /// How many of a thousand runs have a spread tenant, if their level allows it.
 const SPREAD_PER_MILLE: u64 = 300;
 
@@ -129,7 +132,12 @@ impl Plan {
     /// What the seed chooses.
     pub(crate) fn of(seed: u64) -> Self {
         let rng = &mut Rng::of_part(seed, 7);
-        let mut plan = Self::of_size(seed, Size::choose(rng));
+        let size = Size::choose(rng);
+        let reassigns = Rng::of_part(seed, 11).chance(REASSIGNING_PER_MILLE);
+        let mut plan = match reassigns {
+            true => Self::with_reassignments(seed),
+            false => Self::of_size(seed, size),
+        };
         let initial = u64::try_from(plan.topology.initial().count()).unwrap_or(0);
         if initial > 1 && rng.chance(300) {
             plan.pair_cut = Some(PairCut::choose(initial, rng));
@@ -140,7 +148,7 @@ impl Plan {
         }
         // Nodes relay calls only at the latest level.
         let needs_relay = plan.is_cut_for(CutSpan::WholeRun);
-        if plan.is_cluster() && !needs_relay && rng.chance(200) {
+        if plan.is_cluster() && !needs_relay && !reassigns && rng.chance(200) {
             plan.raises_level_after = Some(rng.millis(0, 500));
         }
         if rng.chance(400) {
@@ -202,6 +210,13 @@ impl Plan {
             pause: rng.millis(if is_large { 40 } else { 10 }, 60),
             pipe_bytes: vec![200, 4_000, 100_000],
         }
+    }
+
+    /// The same for four nodes that only store and reassign slots, and two for devices.
+    pub(crate) fn with_reassignments(seed: u64) -> Self {
+        let mut plan = Self::of_size(seed, Size::new(6, 0, 0));
+        plan.topology.separate_stores(&mut Rng::of_part(seed, 12));
+        plan
     }
 
     /// So many nodes with the product's own timing, fast disks and no faults.

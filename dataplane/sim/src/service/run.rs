@@ -353,6 +353,18 @@ mod tests {
     }
 
     #[test]
+    fn slots_are_reassigned_under_load_without_a_loss_or_a_refusal() {
+        let plan = Plan {
+            clients: 4,
+            pause: Duration::from_millis(100),
+            ..Plan::with_reassignments(0)
+        };
+        let ran = run(plan.briefly().without_faults(), false).unwrap();
+        assert_eq!(ran.record.violation, None);
+        assert!(ran.record.faults[&FaultKind::MembersChanged] >= 4);
+    }
+
+    #[test]
     fn a_node_is_replaced_under_load_without_a_loss_or_a_refusal() {
         let plan = Plan {
             clients: 4,

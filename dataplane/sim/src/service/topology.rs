@@ -52,6 +52,8 @@ pub(crate) struct NodePlan {
     pub(crate) joins_after: Option<Duration>,
     /// `None`: it stays.
     pub(crate) leaves_after: Option<Duration>,
+    /// When it reassigns the slots of the tenants to a peer, or takes them back.
+    pub(crate) reassigns_after: Vec<Duration>,
 }
 
 impl Size {
@@ -81,6 +83,7 @@ impl Topology {
             remote_stores: Vec::new(),
             joins_after: None,
             leaves_after: None,
+            reassigns_after: Vec::new(),
         };
         Self((1..=nodes).map(node).collect())
     }
@@ -120,6 +123,22 @@ impl Topology {
         }
     }
 
+    /// Makes the last two nodes serve the devices. The others only store, and each reassigns slots once or twice.
+    pub(crate) fn separate_stores(&mut self, rng: &mut Rng) {
+        let for_stores = self.0.len() - 2;
+        for (at, node) in self.0.iter_mut().enumerate() {
+            if at < for_stores {
+                node.roles = Role::STORES.to_vec();
+                let times = 0..rng.between(1, 2);
+                node.reassigns_after = times
+                    .map(|_| rng.millis(0, 4 * CHANGES_WITHIN_MS))
+                    .collect();
+            } else {
+                node.roles = vec![Role::Devices];
+            }
+        }
+    }
+
     /// Adds one or two ephemeral nodes. The first is there from the start, and may leave. The second may join later.
     pub(crate) fn add_ephemeral(&mut self, rng: &mut Rng) {
         for is_second in [false, true] {
@@ -135,6 +154,7 @@ impl Topology {
                 remote_stores: StoreKind::OPTIONAL.to_vec(),
                 joins_after: changes_after.filter(|_| is_second),
                 leaves_after: changes_after.filter(|_| !is_second),
+                reassigns_after: Vec::new(),
             });
         }
     }
@@ -152,6 +172,7 @@ impl Topology {
                 joins_after: Some(rng.millis(0, CHANGES_WITHIN_MS)),
                 leaves_after: leave
                     .then(|| rng.millis(3 * CHANGES_WITHIN_MS, 5 * CHANGES_WITHIN_MS)),
+                reassigns_after: Vec::new(),
             });
         }
     }
@@ -177,10 +198,12 @@ impl Topology {
         self.0.iter().filter(|node| node.joins_after.is_none())
     }
 
-    /// Whether a node joins or leaves.
+    /// Whether a node joins, leaves or reassigns slots.
     pub(crate) fn changes(&self) -> bool {
         let mut nodes = self.0.iter();
-        nodes.any(|node| node.joins_after.or(node.leaves_after).is_some())
+        nodes.any(|node| {
+            node.joins_after.or(node.leaves_after).is_some() || !node.reassigns_after.is_empty()
+        })
     }
 }
 

@@ -195,6 +195,11 @@ impl Inbox {
         self.inner.store.has(tenant)
     }
 
+    /// See [`Store::lacks`](tessera_shard::Store::lacks).
+    pub fn lacks(&self, tenant: TenantId) -> bool {
+        self.inner.store.lacks(tenant)
+    }
+
     /// See [`Store::ready_groups`].
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
         self.inner.store.ready_groups(layout)

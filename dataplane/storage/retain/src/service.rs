@@ -98,6 +98,11 @@ impl Retain {
         self.store.has(tenant)
     }
 
+    /// See [`Store::lacks`](tessera_shard::Store::lacks).
+    pub fn lacks(&self, tenant: TenantId) -> bool {
+        self.store.lacks(tenant)
+    }
+
     /// Whether this node never has a replica of the store.
     pub fn has_no_replicas(&self) -> bool {
         self.store.has_no_replicas()

@@ -17,7 +17,7 @@ use crate::error::{ChangeError, OpenError};
 use crate::fence::{Fence, FenceCause};
 use crate::figures::{Figures, StoreFigures};
 use crate::folder::Folder;
-use crate::layout::Layout;
+use crate::layout::{Layout, Reassignments};
 use crate::level::KnownLevel;
 use crate::link::{Loopback, NodeLink};
 use crate::local::{LocalStore, LocalStoreError};
@@ -28,11 +28,12 @@ use crate::open_engine::{OpenEngine, keep_measuring};
 use crate::options::EngineOptions;
 use crate::placement::{hand_over_all, keep_placed};
 use crate::range::{ShardId, StoreKind};
+use crate::rebalance::Rebalancer;
 use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::ReplicaSetup;
 use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
-use crate::slots::Slots;
+
 use crate::snapshot::TRANSFERS_MAX;
 use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
 use crate::status::ShardStatus;
@@ -266,6 +267,16 @@ impl Engine {
         tokio::spawn(keep_placed(Arc::downgrade(&self.0), layout));
     }
 
+    /// Reassigns slots of this node to others when load or data are uneven, until the engine is closed. `announce` must put
+    /// its argument into this node's [placement](crate::NodePlacement::reassignments) in the layouts of all members.
+    pub fn rebalance(
+        &self,
+        layout: watch::Receiver<Arc<Layout>>,
+        announce: Box<dyn Fn(Reassignments) + Send + Sync>,
+    ) {
+        tokio::spawn(Rebalancer::new(&self.0, layout).run(announce));
+    }
+
     /// Sets the engine's [`ClusterClock`](crate::ClusterClock), and keeps it in step with those of the `members` until the
     /// engine is closed. Call it once, when all stores are open. The clock of a node that is alone is set on return.
     pub fn keep_time(&self, members: impl Fn() -> Vec<NodeId> + Send + Sync + 'static) {
@@ -293,12 +304,11 @@ impl Engine {
         replicas.map(|replica| replica.status()).collect()
     }
 
-    /// The slots in which this node votes or leads, in any store.
-    pub fn voting_slots(&self) -> Slots {
-        let shards = self.shards().into_iter();
-        let voting =
-            shards.filter(|shard| shard.is_leader || shard.members.voters.contains(&self.node()));
-        voting.fold(Slots::NONE, |all, shard| all | shard.slots())
+    /// The replicas that vote or lead, in any store.
+    pub fn voting_shards(&self) -> Vec<ShardStatus> {
+        let mut shards = self.shards();
+        shards.retain(|shard| shard.is_leader || shard.members.voters.contains(&self.node()));
+        shards
     }
 
     /// What the replicas of a store have counted.

@@ -45,12 +45,10 @@ impl Replica {
     /// Splits the range near the middle of its bytes if it has more than `bytes`. Returns `None` if
     /// it is smaller, or if no suitable key exists. Only on the leader. Reads all rows.
     pub(crate) async fn split_if_larger(&self, bytes: u64) -> Result<Option<ShardId>, ChangeError> {
-        let epoch = self.state.group.extent().epoch;
         let size = self
-            .measure_size()
+            .count_bytes()
             .await
             .map_err(|error| self.measure_error(&error))?;
-        self.state.group.set_live_bytes(epoch, size.bytes);
         if size.bytes <= bytes {
             return Ok(None);
         }
@@ -60,6 +58,21 @@ impl Replica {
             return Ok(None);
         };
         self.split_at(&at).await.map(Some)
+    }
+
+    /// Counts the bytes of the range, if a split has left them unknown. Otherwise only the leader does that.
+    pub(crate) async fn ensure_bytes_counted(&self) -> Result<(), ReadError> {
+        match self.state.group.live_bytes() {
+            Some(_) => Ok(()),
+            None => self.count_bytes().await.map(drop),
+        }
+    }
+
+    async fn count_bytes(&self) -> Result<RangeSize, ReadError> {
+        let epoch = self.state.group.extent().epoch;
+        let size = self.measure_size().await?;
+        self.state.group.set_live_bytes(epoch, size.bytes);
+        Ok(size)
     }
 
     fn measure_error(&self, error: &ReadError) -> ChangeError {

@@ -6,10 +6,14 @@
 //!
 //! A tenant with dedicated nodes is **separated** from its slice. Those nodes come first for it, and the nodes of its slice
 //! fill up to three.
+//!
+//! Nodes that serve no devices can give slots to each other, as `substitutes` describes.
 
 mod groups;
 mod node;
 mod ranking;
+mod reassignment;
+mod substitutes;
 
 use std::collections::BTreeMap;
 
@@ -17,10 +21,14 @@ use tessera_tenancy::{NodeId, TenantId};
 
 pub use self::groups::{PlacementGroup, PlacementGroups};
 pub use self::node::{NodePlacement, PlacementState, Role};
-
 pub use self::ranking::NODES_PER_SLICE;
 use self::ranking::{rank, spread};
+pub use self::reassignment::Reassignments;
+use self::substitutes::first_three;
 use crate::slots::{SLOTS, Slot, Slots};
+
+/// For each role, all nodes that take it, the most wanted first.
+type Rankings = [Vec<NodeId>; Role::ALL.len()];
 
 /// Which nodes have a replica of a range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,8 +48,10 @@ pub struct Layout {
     slots_per_slice: usize,
     /// For each role and slice, all nodes that take the role. The first three should have it.
     rankings: [Vec<Vec<NodeId>>; Role::ALL.len()],
-    /// The same for each separated tenant and role.
-    separated: BTreeMap<TenantId, [Vec<NodeId>; Role::ALL.len()]>,
+    /// Those of the slots that have a substitute.
+    reassigned: BTreeMap<Slot, Rankings>,
+    /// Those of the separated tenants.
+    separated: BTreeMap<TenantId, Rankings>,
 }
 
 impl Layout {
@@ -64,8 +74,10 @@ impl Layout {
             replication,
             slots_per_slice: SLOTS / slices,
             rankings,
+            reassigned: BTreeMap::new(),
             separated: BTreeMap::new(),
         };
+        layout.reassigned = layout.rank_reassigned();
         let tenants = layout.placements.iter().filter_map(|one| one.dedicated_to);
         let ranked = |tenant| (tenant, Role::ALL.map(|role| layout.rank_for(tenant, role)));
         layout.separated = tenants.map(ranked).collect();
@@ -205,11 +217,24 @@ impl Layout {
         }
     }
 
-    /// Where a range with these slots has to be split, because they belong to several slices.
+    /// Whether both want every slot on the same nodes.
+    pub(crate) fn has_same_rankings(&self, other: &Self) -> bool {
+        self.rankings == other.rankings && self.reassigned == other.reassigned
+    }
+
+    pub(crate) const fn slots_per_slice(&self) -> usize {
+        self.slots_per_slice
+    }
+
+    /// Where a range with these slots has to be split, because they belong to several slices, or have different substitutes.
     pub(crate) fn boundary_within(&self, slots: Slots) -> Option<Slot> {
-        let begins_slice = |slot: &Slot| usize::from(slot.0).is_multiple_of(self.slots_per_slice);
-        let boundaries: Vec<_> = slots.iter().skip(1).filter(begins_slice).collect();
-        let middle = boundaries.get(boundaries.len() / 2).copied();
+        let is_boundary = |(before, slot): &(Slot, Slot)| {
+            usize::from(slot.0).is_multiple_of(self.slots_per_slice)
+                || self.reassigned.get(before) != self.reassigned.get(slot)
+        };
+        let neighbours = slots.iter().zip(slots.iter().skip(1));
+        let boundaries: Vec<_> = neighbours.filter(is_boundary).collect();
+        let middle = boundaries.get(boundaries.len() / 2).map(|(_, slot)| *slot);
         middle.filter(|_| self.replication == Replication::BySlice)
     }
 
@@ -233,12 +258,19 @@ impl Layout {
         {
             return &own[role as usize];
         }
-        &self.rankings[role as usize][usize::from(group.slot().0) / self.slots_per_slice]
+        match self.reassigned.get(&group.slot()) {
+            Some(rankings) => &rankings[role as usize],
+            None => self.slice_ranking(role, group.slot()),
+        }
+    }
+
+    /// The same without any exception.
+    fn slice_ranking(&self, role: Role, slot: Slot) -> &[NodeId] {
+        &self.rankings[role as usize][usize::from(slot.0) / self.slots_per_slice]
     }
 
     fn chosen(&self, role: Role, group: PlacementGroup) -> &[NodeId] {
-        let ranking = self.ranking(role, group);
-        ranking.get(..NODES_PER_SLICE).unwrap_or(ranking)
+        first_three(self.ranking(role, group))
     }
 }
 

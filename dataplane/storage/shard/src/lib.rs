@@ -24,6 +24,7 @@
 //! - `members`, `split`, `growth`, `snapshot`: changing the members of a group; splitting a range;
 //!   finding ranges that are too large; sending snapshots to replicas that are far behind.
 //! - [`Engine::keep_placed`], `layout`, `placement`: which nodes have replicas, vote and lead.
+//!   [`Engine::rebalance`], `rebalance`, `work`: how ranges follow their load and size.
 //! - [`Engine::open_remote_store`], `remote`, `remote_range`: using a store without a replica. [`Query`], [`Extract`]: how
 //!   such a node reads rows. [`Watcher`], `notices`: how it learns of commits.
 //! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
@@ -161,6 +162,7 @@ mod raft;
 mod raft_formats;
 mod raft_types;
 mod range;
+mod rebalance;
 mod recover;
 mod remote;
 mod remote_range;
@@ -185,6 +187,7 @@ mod transport;
 mod walks;
 mod watched;
 mod wire;
+mod work;
 mod workers;
 
 pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
@@ -201,7 +204,7 @@ pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
 pub use lag::{CAUGHT_UP_WITHIN, Lag};
 pub use layout::{
     Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,
-    Replication, Role,
+    Reassignments, Replication, Role,
 };
 pub use level::KnownLevel;
 pub use local::{LocalStore, LocalStoreError};
@@ -211,7 +214,8 @@ pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit};
 pub use members::Members;
 pub use notices::{NewNotices, Watcher};
 pub use options::{
-    COMMAND_BYTES_MAX, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming, VALUE_BYTES_MAX,
+    COMMAND_BYTES_MAX, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming, Rebalancing,
+    VALUE_BYTES_MAX,
 };
 pub use proposal::Proposal;
 pub use range::{ShardId, StoreKind};

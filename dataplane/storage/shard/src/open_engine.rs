@@ -16,9 +16,10 @@ use crate::range::{StoreKind, initial_ranges};
 use crate::replica::{Replica, ReplicaSetup};
 use crate::replicas::{OpenStore, stripe_path};
 use crate::serve::serve;
-use crate::space::{KeptFree, MEASURE_INTERVAL, MEASURE_PAUSE, SharedDiskGauge};
+use crate::slots::{SLOTS, Slot};
+use crate::space::{DiskState, KeptFree, MEASURE_INTERVAL, MEASURE_PAUSE, SharedDiskGauge};
 use crate::walks::Walks;
-use crate::wire::{Refusal, Request};
+use crate::wire::{Refusal, RemoteRequest, Request, WeightReport, answer};
 
 /// An open engine. Closed when it is dropped, or by [`Engine::shutdown`](crate::Engine::shutdown).
 pub(crate) struct OpenEngine {
@@ -190,6 +191,27 @@ impl OpenEngine {
         times.max().unwrap_or(0)
     }
 
+    /// `None` while the bytes of a range are unknown. They are counted for the whole range, so each of its slots gets an equal part.
+    fn weigh(&self) -> Option<WeightReport> {
+        let (mut work, mut bytes) = (vec![0; SLOTS], vec![0; SLOTS]);
+        for replica in self.replicas() {
+            for (slot, sum) in Slot::all().zip(&mut work) {
+                *sum += replica.state.group.work.of(slot);
+            }
+            let status = replica.status();
+            let (all, slots) = (status.live_bytes?, Vec::from_iter(status.slots().iter()));
+            for slot in &slots {
+                bytes[usize::from(slot.0)] += all / slots.len() as u64;
+            }
+        }
+        Some(WeightReport {
+            incarnation: self.setup.options.incarnation.0,
+            has_room: *self.setup.gauge.subscribe().borrow() == DiskState::Normal,
+            work,
+            bytes,
+        })
+    }
+
     fn store(&self, kind: StoreKind) -> Option<Arc<OpenStore>> {
         let stores = self.stores.lock();
         stores
@@ -209,6 +231,9 @@ impl OpenEngine {
         }
         if matches!(request, Request::CreateReplica(..)) && self.stores.lock().is_stopping {
             return Err(Refusal::Unavailable);
+        }
+        if matches!(request, Request::Remote(RemoteRequest::Weights)) {
+            return Ok(answer(&self.weigh().ok_or(Refusal::Unavailable)?));
         }
         let store = self.store(envelope.kind).ok_or(Refusal::Unavailable)?;
         serve(store, &self.walks, envelope.shard, request).await

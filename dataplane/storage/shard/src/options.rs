@@ -69,6 +69,8 @@ pub struct EngineOptions {
     /// size. Each replica needs half a mebibyte of memory and some CPU time even when it is idle.
     /// Default: 128.
     pub ranges_max: usize,
+    /// When slots move by load and size.
+    pub rebalancing: Rebalancing,
     /// Number of state files of a new store, 1 to 8. Default: one per core.
     pub stripes: usize,
     /// How much may be stored. Default: as much as the file system can hold.
@@ -113,6 +115,7 @@ impl EngineOptions {
             laggard_log_bytes_max: 1024 * 1024 * 1024,
             range_bytes_max: Some(4 * 1024 * 1024 * 1024),
             ranges_max: 128,
+            rebalancing: Rebalancing::default(),
             stripes: cores.min(STRIPES_MAX),
             capacity: Capacity::Measured,
             has_reserve: false,
@@ -142,6 +145,28 @@ impl fmt::Debug for EngineOptions {
             .field("cluster", &self.cluster)
             .field("incarnation", &self.incarnation)
             .finish_non_exhaustive()
+    }
+}
+
+/// When [`Engine::rebalance`](crate::Engine::rebalance) moves slots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rebalancing {
+    /// The time over which load is averaged. One reassignment is made in this time at most. Default: one minute.
+    pub window: Duration,
+    /// The mean load of the nodes counts as at least this, so that nothing moves in a quiet cluster. Load is commands per
+    /// second plus their kibibytes per second. Default: 500.
+    pub load_min: u64,
+    /// The same for their bytes of keys and values. Default: 256 mebibytes.
+    pub bytes_min: u64,
+}
+
+impl Default for Rebalancing {
+    fn default() -> Self {
+        Self {
+            window: Duration::from_mins(1),
+            load_min: 500,
+            bytes_min: 256 * 1024 * 1024,
+        }
     }
 }
 

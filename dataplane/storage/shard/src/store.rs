@@ -138,6 +138,11 @@ impl<M: StateMachine> Store<M> {
         self.find_shard(tenant, &[]).is_some()
     }
 
+    /// Whether this node keeps replicas of the store, but not that of the tenant.
+    pub fn lacks(&self, tenant: TenantId) -> bool {
+        !self.has_no_replicas() && !self.has(tenant)
+    }
+
     /// Which store it is.
     pub fn kind(&self) -> StoreKind {
         self.0.kind

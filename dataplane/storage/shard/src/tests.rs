@@ -19,6 +19,7 @@ mod members;
 mod new_files;
 mod placement;
 mod reading;
+mod rebalance;
 mod recover;
 mod remote;
 mod silence;

@@ -18,6 +18,7 @@ mod request;
 
 pub(crate) use remote::{
     Extracted, FrozenView, Proposed, RangeReport, RangeReports, RemoteRequest, Watched,
+    WeightReport,
 };
 pub(crate) use request::{
     Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,

@@ -80,7 +80,7 @@ impl Frontend {
     async fn is_up_to_date(&self, tenant: TenantId, client: &ClientId) -> bool {
         let (state, client) = (&self.state, ListedClient::from(client.clone()));
         let is_connected = state.connections.client(tenant, &client).is_some();
-        (state.answers_for_stored(tenant) || (is_connected && state.can_use_stores(tenant)))
+        (state.lists_stored_data(tenant) || (is_connected && state.can_use_stores(tenant)))
             && state.dist.holds_lease(tenant)
             && timeout(WAIT_MAX, state.inbox.catch_up_tenant(tenant))
                 .await

@@ -114,8 +114,9 @@ impl Cluster {
             let transport = cluster.peers.transport_of(NodeId(node), &cluster.engines);
             let engine = open_engine(cluster.folder.path(), node, transport, &level);
             cluster.engines.connect(NodeId(node), engine.downgrade());
-            let stores = Stores::open_ephemeral(&engine, layout.clone()).await;
-            let started = Node::start(engine, stores.unwrap(), &cluster.peers, &cluster.told);
+            let opening = Stores::open_ephemeral(&engine, layout.clone()).await;
+            let stores = opening.unwrap().until_first_replicas().await;
+            let started = Node::start(engine, stores, &cluster.peers, &cluster.told);
             cluster.nodes.insert(node, started.await);
         }
         for node in EPHEMERAL {

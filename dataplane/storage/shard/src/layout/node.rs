@@ -5,6 +5,7 @@ use tessera_tenancy::{NodeId, TenantId, Zone};
 
 use super::groups::PlacementGroups;
 use super::ranking::Candidate;
+use super::reassignment::Reassignments;
 use crate::range::StoreKind;
 
 /// What a node may do for tenants.
@@ -24,6 +25,8 @@ pub enum Role {
 impl Role {
     /// Every role.
     pub const ALL: [Self; 4] = [Self::Devices, Self::Dist, Self::Inbox, Self::Retain];
+    /// Those of the three stores.
+    pub const STORES: [Self; 3] = [Self::Dist, Self::Inbox, Self::Retain];
 
     /// The name in options and messages.
     pub const fn name(self) -> &'static str {
@@ -72,6 +75,8 @@ pub struct NodePlacement {
     pub ready: PlacementGroups,
     /// The groups whose replicas it still uses. They stay, also if it should not have them any more.
     pub in_use: PlacementGroups,
+    /// The slots that other nodes have in its place.
+    pub reassignments: Reassignments,
 }
 
 impl NodePlacement {
@@ -89,6 +94,7 @@ impl NodePlacement {
             may_lead: true,
             ready: PlacementGroups::ALL,
             in_use: PlacementGroups::NONE,
+            reassignments: Reassignments::default(),
         }
     }
 
@@ -115,6 +121,17 @@ impl NodePlacement {
     /// Whether it is an ephemeral node that should serve devices.
     pub fn is_active_ephemeral(&self) -> bool {
         self.state == PlacementState::Active && self.is_ephemeral
+    }
+
+    /// Whether the two can reassign slots to each other: they are common nodes with the same roles, and serve no devices. A node
+    /// that served devices would have to keep its replicas, or disconnect them.
+    pub(crate) fn is_peer_of(&self, other: &Self) -> bool {
+        let only_stores = |one: &Self| {
+            one.dedicated_to.is_none()
+                && !one.roles.contains(&Role::Devices)
+                && Role::STORES.iter().any(|role| one.takes(*role))
+        };
+        only_stores(self) && only_stores(other) && self.roles == other.roles
     }
 
     pub(super) fn is_permanent_member(&self) -> bool {

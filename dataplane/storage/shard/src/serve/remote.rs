@@ -68,6 +68,8 @@ pub(super) async fn serve(
             let extracted = frozen.ok_or(Refusal::Unavailable)?.extract(query).await;
             answer(&extracted.map_err(|_failed| Refusal::Unavailable)?)
         }
+        // The engine answers it, because it is about all stores.
+        RemoteRequest::Weights => return Err(Refusal::Malformed),
     })
 }
 

@@ -18,11 +18,13 @@ use crate::machine::{ApplyContext, Scope, StateMachine};
 use crate::notices::Notices;
 use crate::raft_types::{BatchReply, Entry, LogId, StoredMembership};
 use crate::range::{FIRST_EPOCH, ShardId};
+use crate::slots::Slot;
 use crate::state::extent::Extent;
 use crate::state::meta::GroupMeta;
 use crate::state::rows::{Tables, View};
 use crate::state::split_command::SplitCommand;
 use crate::state::table::Version;
+use crate::work::WorkCounters;
 
 /// The state of this node's replica of a group.
 pub(crate) struct Group {
@@ -36,6 +38,7 @@ pub(crate) struct Group {
     /// The index in `meta`, for those who must not wait while entries are applied.
     applied_index: AtomicU64,
     pub(crate) notices: Notices,
+    pub(crate) work: WorkCounters,
     last_apply_time: Mutex<Duration>,
     /// The last checkpoint. It keeps a read transaction open, which can be used as a snapshot.
     pub(super) checkpoint: Mutex<Option<Checkpoint>>,
@@ -95,6 +98,7 @@ impl Group {
             machine,
             applied_index: AtomicU64::new(index_of(meta.applied)),
             notices: Notices::new(index_of(meta.applied)),
+            work: WorkCounters::new(),
             meta: Mutex::new(meta),
             last_apply_time: Mutex::default(),
             checkpoint: Mutex::new(Some(checkpoint)),
@@ -318,6 +322,9 @@ impl Group {
                 && let Some(ForgetNode(node)) = ForgetNode::decode(command)
             {
                 return self.forget_node(meta, tables, node).map(|()| Bytes::new());
+            }
+            if let Scope::Tenant(tenant) = scope {
+                self.work.note_command(Slot::of(tenant), command);
             }
             let cx = ApplyContext {
                 shard: self.shard,

@@ -17,7 +17,8 @@ use super::disk::TestDisk;
 use super::kit::{Counters, key_of, options, tenant};
 use crate::{
     Capacity, Engine, EngineOptions, Environment, Faults, LocalNetwork, OpenError, ProposeError,
-    RaftTiming, Random, ReadError, Scope, Shard, StateDigest, Store, StoreKind, Workers,
+    RaftTiming, Random, ReadError, Rebalancing, Scope, Shard, StateDigest, Store, StoreKind,
+    Workers,
 };
 
 /// Short timeouts, so that elections are fast.
@@ -25,6 +26,13 @@ const TIMING: RaftTiming = RaftTiming {
     heartbeat: Duration::from_millis(60),
     election_min: Duration::from_millis(250),
     election_max: Duration::from_millis(500),
+};
+
+/// Short windows, and little load or data is enough.
+pub(super) const REBALANCING: Rebalancing = Rebalancing {
+    window: Duration::from_secs(2),
+    load_min: 10,
+    bytes_min: 10_000,
 };
 
 /// Returns a new number in each call. The same seed returns the same numbers.
@@ -139,6 +147,7 @@ impl Cluster {
         options.capacity = self.capacity;
         options.range_bytes_max = self.range_bytes_max;
         options.ranges_max = self.ranges_max;
+        options.rebalancing = REBALANCING;
         options.stripes = 2;
         if let Some(simulated) = &self.simulated {
             options.propose_timeout = Duration::from_secs(2);

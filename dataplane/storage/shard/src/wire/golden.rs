@@ -270,6 +270,7 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
     );
     for (request, fields) in [
         (RemoteRequest::Ranges, "00".to_owned()),
+        (RemoteRequest::Weights, "06".to_owned()),
         (
             RemoteRequest::Propose(vec![bytes(b"b")]),
             "01 01 0162".to_owned(),

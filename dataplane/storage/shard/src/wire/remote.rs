@@ -31,6 +31,8 @@ pub(crate) enum RemoteRequest {
         view: FrozenView,
         query: Query,
     },
+    /// Answered with a [`WeightReport`]. It is about all stores.
+    Weights,
 }
 
 /// Names rows of one moment that a node keeps.
@@ -59,6 +61,19 @@ pub(crate) struct RangeReport {
     pub(crate) term: u64,
     pub(crate) leader: Option<u64>,
     pub(crate) applied: u64,
+}
+
+/// What each slot weighs on a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct WeightReport {
+    /// The next life of its process counts from zero.
+    pub(crate) incarnation: u64,
+    /// Whether its disk has room for more ranges.
+    pub(crate) has_room: bool,
+    /// The [work](crate::work) so far, in the order of the slots.
+    pub(crate) work: Vec<u64>,
+    /// The bytes of keys and values, in the same order.
+    pub(crate) bytes: Vec<u64>,
 }
 
 /// The outcomes of batches.

@@ -210,6 +210,7 @@ impl Request {
                 RemoteRequest::Query { .. }
                 | RemoteRequest::Watch { .. }
                 | RemoteRequest::Freeze { .. }
+                | RemoteRequest::Weights
                 | RemoteRequest::ReadFrozen { .. },
             ) => Lane::Messages,
         }
