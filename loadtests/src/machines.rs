@@ -24,6 +24,8 @@ use crate::contract_rounds::tenants;
 use crate::target::kill;
 
 const MQTT_PORT: u16 = 1883;
+/// Where an ephemeral node takes messages over HTTP.
+pub(crate) const HTTP_PORT: u16 = 8083;
 const ADMIN_PORT: u16 = 7881;
 /// Where a node listens for the others.
 pub(crate) const CLUSTER_PORT: u16 = 7882;
@@ -144,6 +146,7 @@ impl Machines {
     pub(crate) async fn start_ephemeral(&mut self, node: usize) -> anyhow::Result<()> {
         let mut options = self.first_options().await?;
         options.push("--ephemeral".to_owned());
+        options.push(format!("--listen=ws://{}", address(node, HTTP_PORT)));
         self.start_with(node, options).await
     }
 
@@ -155,6 +158,17 @@ impl Machines {
     ) -> anyhow::Result<()> {
         let mut options = self.first_options().await?;
         options.push(format!("--dedicated-to={tenant}"));
+        self.start_with(node, options).await
+    }
+
+    /// The same for a new node with these roles, separated by commas.
+    pub(crate) async fn start_with_roles(
+        &mut self,
+        node: usize,
+        roles: &str,
+    ) -> anyhow::Result<()> {
+        let mut options = self.first_options().await?;
+        options.push(format!("--roles={roles}"));
         self.start_with(node, options).await
     }
 

@@ -14,7 +14,7 @@
 //!   received.
 //! - `cluster_rounds`: the same with a cluster and all kinds of faults. `cluster_cost`: what each node of a cluster
 //!   costs. `ephemeral_start`: how soon a new ephemeral node serves. `spread_tenant`: what one tenant puts on each node.
-//!   `machines`: the cluster of these four.
+//!   `rebalancing`: how ranges follow the load. `machines`: the cluster of these five.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
@@ -52,6 +52,7 @@ mod memory;
 mod noisy_neighbour;
 mod pairs;
 mod read_your_subscribe;
+mod rebalancing;
 mod report;
 mod spread_tenant;
 mod target;
@@ -109,6 +110,8 @@ enum Scenario {
     ClusterCost(cluster_cost::ClusterCostOptions),
     /// Fills a cluster, and measures how soon a new ephemeral node serves a stored session. Needs root
     EphemeralStart(ephemeral_start::EphemeralOptions),
+    /// Loads two tenants that have the same nodes, and watches the cluster move them apart. Needs root
+    Rebalancing(rebalancing::RebalancingOptions),
     /// Fills one spread tenant on clusters of several sizes, and compares what the fullest node stores. Needs root
     SpreadTenant(spread_tenant::SpreadOptions),
     /// Kills a process with shard engines under load, and looks for writes that are missing, applied twice or were
@@ -170,6 +173,7 @@ async fn main() -> anyhow::Result<()> {
         Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
         Scenario::EphemeralStart(options) => options.run().await,
         Scenario::SpreadTenant(options) => options.run().await,
+        Scenario::Rebalancing(options) => options.run().await,
         Scenario::ContractRounds(options) => {
             let ready = arguments
                 .target

@@ -9,7 +9,7 @@ mod quiet;
 mod table;
 pub(crate) mod tenant;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::ensure;
@@ -23,10 +23,13 @@ use crate::compare::broker::Transport;
 use crate::compare::programs::{self, Program, ProgramPaths};
 use crate::compare::{say, source};
 use crate::interruption;
+use crate::machines::{self, Machines, Version};
 use crate::report::print_json;
 
 /// How long the load runs before a measurement, so that all its clients are connected.
 const LEAD: Duration = Duration::from_millis(500);
+/// Those of the cluster of `--ephemeral`, and so the number of its ephemeral node.
+const PERMANENT_NODES: usize = 3;
 
 #[derive(Debug, Args)]
 pub(crate) struct NeighbourOptions {
@@ -51,6 +54,9 @@ pub(crate) struct NeighbourOptions {
     /// Measures no other broker
     #[arg(long)]
     only_tessera: bool,
+    /// Both tenants connect to an ephemeral node of a cluster with three permanent ones. Measures no other broker. Needs root
+    #[arg(long, conflicts_with = "tessera")]
+    ephemeral: bool,
     #[command(flatten)]
     paths: ProgramPaths,
 }
@@ -58,14 +64,10 @@ pub(crate) struct NeighbourOptions {
 impl NeighbourOptions {
     /// Every process that it starts has ended when it returns.
     pub(crate) async fn run(&self, ready_file: Option<PathBuf>) -> anyhow::Result<()> {
-        let folder = tempfile::tempdir()?;
-        let tessera = source(ready_file, self.tessera.clone());
-        let found = programs::find(tessera, &self.paths, folder.path());
         let mut table = Table::default();
-        for mut program in found.programs {
-            let outcome = interruption::watch(self.measure(&mut program, &mut table)).await;
-            program.end().await?;
-            outcome.or_exit()?;
+        match self.ephemeral {
+            true => self.measure_ephemeral(&mut table).await?,
+            false => self.measure_programs(ready_file, &mut table).await?,
         }
         say(&table.to_string());
         print_json(&table);
@@ -74,19 +76,54 @@ impl NeighbourOptions {
         Ok(())
     }
 
+    async fn measure_programs(
+        &self,
+        ready_file: Option<PathBuf>,
+        table: &mut Table,
+    ) -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let tessera = source(ready_file, self.tessera.clone());
+        for mut program in programs::find(tessera, &self.paths, folder.path()).programs {
+            let outcome = interruption::watch(self.measure(&mut program, table)).await;
+            program.end().await?;
+            outcome.or_exit()?;
+        }
+        Ok(())
+    }
+
+    async fn measure_ephemeral(&self, table: &mut Table) -> anyhow::Result<()> {
+        machines::enter_namespaces().await?;
+        let folder = tempfile::tempdir()?;
+        let mut machines = Machines::new(folder.path(), Version::current()?).await?;
+        let measuring = async {
+            machines.start_up_to(PERMANENT_NODES).await?;
+            machines.start_ephemeral(PERMANENT_NODES).await?;
+            machines.serves(PERMANENT_NODES).await?;
+            let installation = Installation::on_ephemeral_node(&machines, PERMANENT_NODES);
+            self.measure_tessera(&installation, table).await
+        };
+        let measured = measuring.await;
+        machines.end().await?;
+        measured
+    }
+
     async fn measure(&self, program: &mut Program, table: &mut Table) -> anyhow::Result<()> {
         match program {
             Program::Tessera(tessera) => {
                 tessera.start(Transport::Tcp).await?;
-                self.measure_tessera(tessera.ready_file(), table).await
+                let installation = Installation::open(tessera.ready_file())?;
+                self.measure_tessera(&installation, table).await
             }
             Program::Peer(_) if self.only_tessera => Ok(()),
             Program::Peer(_) => self.measure_peer(program, table).await,
         }
     }
 
-    async fn measure_tessera(&self, ready_file: &Path, table: &mut Table) -> anyhow::Result<()> {
-        let installation = Installation::open(ready_file)?;
+    async fn measure_tessera(
+        &self,
+        installation: &Installation,
+        table: &mut Table,
+    ) -> anyhow::Result<()> {
         let quiet = installation.create_tenant("quiet", "dev").await?;
         for round in 0..self.rounds {
             for plan in &self.plans {

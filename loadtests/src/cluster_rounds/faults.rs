@@ -34,8 +34,8 @@ const WAIT_MAX: Duration = Duration::from_secs(3);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Fault {
-    /// The control plane is upgraded. Each node is restarted as the new version, as the old one, and as the new one again.
-    /// Then the level is raised
+    /// The cluster grows to five nodes, and the control plane is upgraded. Each node is restarted as the new version, as the
+    /// old one, and as the new one again. Then the level is raised, and two nodes leave
     Upgrade,
     /// One node after the other is restarted, as soon as `tessera cluster wait` ends. No publisher may wait more than 3 s
     RollingUpdate,
@@ -102,7 +102,7 @@ impl Round<'_> {
         let isolated = [(node, next), (node, last), (next, node), (last, node)];
         match fault {
             Fault::Upgrade => self.upgrade().await?,
-            Fault::RollingUpdate => self.restart_all().await?,
+            Fault::RollingUpdate => self.restart_all(NODES).await?,
             Fault::Kill => self.kill().await?,
             Fault::PowerOff => {
                 network::cut(&isolated).await?;
@@ -146,19 +146,25 @@ impl Round<'_> {
 
     async fn upgrade(&mut self) -> anyhow::Result<()> {
         let (old, new) = (self.machines.version.clone(), Version::current()?);
+        self.machines.start_up_to(NODES_GROWN).await?;
         self.machines.control_plane.restart_as(&new.program).await?;
         for version in [new.clone(), old, new] {
             self.machines.version = version;
-            self.restart_all().await?;
+            self.restart_all(NODES_GROWN).await?;
         }
         let level = ClusterLevel::LATEST.0.to_string();
         let raise = ["raise-level", level.as_str(), "--yes"];
         self.machines.cluster_command(self.node, &raise).await?;
-        Ok(())
+        self.machines.settled().await?;
+        self.let_leave(NODES..NODES_GROWN).await
     }
 
-    async fn restart_all(&mut self) -> anyhow::Result<()> {
-        for node in (0..NODES).map(|step| (self.node + step) % NODES) {
+    async fn restart_all(&mut self, nodes: usize) -> anyhow::Result<()> {
+        for node in (0..nodes).map(|step| (self.node + step) % nodes) {
+            if nodes > NODES {
+                // The connections that other nodes forward to it end too.
+                self.clients.cut_off_for(Duration::ZERO);
+            }
             self.clients.node_ends(node);
             self.machines.restart(node).await?;
         }

@@ -28,6 +28,11 @@ pub(crate) struct Access {
 }
 
 impl Access {
+    /// The name of the tenant, with which the user name begins.
+    pub(crate) fn slug(&self) -> &str {
+        self.username.split('.').next().unwrap_or_default()
+    }
+
     /// This tenant on the node at an address.
     pub(crate) fn at(&self, address: String) -> Target {
         Target {

@@ -13,6 +13,7 @@ use tessera_tenancy::LimitCode;
 
 use crate::compare::broker::Broker;
 use crate::http_client::HttpTarget;
+use crate::machines::{HTTP_PORT, Machines, address, mqtt_address};
 use crate::target::{Target, TargetOptions};
 
 /// How long the removal of a tenant's data may take. It would disturb the next measurement.
@@ -91,6 +92,22 @@ impl Installation {
             broker,
             http_url: file.http_url,
         })
+    }
+
+    /// Its devices connect to this node of a cluster.
+    pub(super) fn on_ephemeral_node(machines: &Machines, node: usize) -> Self {
+        let broker = Target {
+            address: mqtt_address(node),
+            addresses: vec![mqtt_address(node)],
+            username: None,
+            password: None,
+            pids: Vec::new(),
+        };
+        Self {
+            platform: machines.api.clone(),
+            broker,
+            http_url: Some(format!("http://{}", address(node, HTTP_PORT))),
+        }
     }
 
     pub(crate) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
