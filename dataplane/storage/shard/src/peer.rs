@@ -1,20 +1,23 @@
 //! Sends Raft's requests to the replicas on other nodes.
 
 use std::future::Future;
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::alias::SnapshotOf;
 use openraft::error::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
-use openraft::network::RPCOption;
+use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2, impls::EmptyNode};
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
+use tokio::time::Instant;
 
 use crate::link::{CallError, GroupLink};
 use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
@@ -32,6 +35,7 @@ impl RaftNetworkFactory<Types> for GroupLink {
             target: NodeId(target),
             group: self.clone(),
             sender: None,
+            failed_at: Arc::default(),
         }
     }
 }
@@ -43,6 +47,8 @@ pub(crate) struct Peer {
     group: GroupLink,
     /// Has the permits for the next snapshot.
     sender: Option<Sender>,
+    /// When the last call failed. `None`: the last one was answered.
+    failed_at: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Peer {
@@ -57,6 +63,7 @@ impl Peer {
         let calling = self.group.call(to, &request, within);
         let called = tokio::time::timeout(within, calling).await;
         let called = called.unwrap_or_else(|_late| Err(TransportError::Timeout { to }.into()));
+        *self.failed_at.lock() = called.is_err().then(Instant::now);
         called.map_err(|error| match error {
             CallError::Transport(TransportError::Timeout { .. }) => RPCError::Timeout(Timeout {
                 action,
@@ -124,6 +131,18 @@ impl RaftNetworkV2<Types> for Peer {
         let request = Request::Append(request);
         let response = self.call(RPCTypes::AppendEntries, request, within).await;
         response.map(WireAppendResponse::into)
+    }
+
+    /// Each pause counts from the failure. Raft begins it only when it has something to send, which may be long after the node
+    /// has returned.
+    fn backoff(&self) -> Option<Backoff> {
+        let (timing, failed_at) = (self.group.node_link.timing, Arc::clone(&self.failed_at));
+        let doubled = move |pause: &Duration| Some((*pause * 2).min(timing.election_min));
+        let pauses = std::iter::successors(Some(timing.heartbeat / 2), doubled);
+        Some(Backoff::new(pauses.map(move |pause| {
+            let passed = failed_at.lock().map_or(Duration::ZERO, |at| at.elapsed());
+            pause.saturating_sub(passed)
+        })))
     }
 
     async fn vote(

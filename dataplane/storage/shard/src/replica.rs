@@ -378,8 +378,6 @@ fn raft_config(
         heartbeat_interval: heartbeat,
         election_timeout_min: election_min,
         election_timeout_max: millis(timing.election_max),
-        // An unreachable node is tried again at least once per election timeout.
-        backoff: format!("{}ms ...{election_min}ms", (heartbeat / 2).max(1)),
         // The engine creates snapshots and purges logs itself.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,

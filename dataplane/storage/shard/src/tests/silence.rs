@@ -40,6 +40,34 @@ fn a_call_ends_at_the_soft_timeout() {
 }
 
 #[test]
+fn the_pause_after_a_failed_call_counts_from_the_failure() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(73);
+        cluster.begin(&[1], 1).await;
+        cluster.leader(1, 7).await;
+        let shard = cluster.shard(1, 7).await;
+        let mut link = shard.replica().link.clone();
+        let mut absent = link.new_client(2, &EmptyNode {}).await;
+        let vote = shard.replica().raft.metrics().borrow_watched().vote;
+        let option = RPCOption::new(Duration::from_secs(4));
+        assert!(
+            absent
+                .vote(VoteRequest::new(vote, None), option)
+                .await
+                .is_err()
+        );
+        let mut pauses = absent.backoff().unwrap().map(|pause| pause.as_millis());
+        assert_eq!(
+            Vec::from_iter(pauses.by_ref().take(5)),
+            [30, 60, 120, 240, 250]
+        );
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(pauses.next(), Some(0));
+        cluster.end().await;
+    });
+}
+
+#[test]
 fn the_others_count_a_new_leader_and_the_time_of_their_commits() {
     simulate(async {
         let mut cluster = Cluster::simulated(72);
