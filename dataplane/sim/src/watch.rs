@@ -50,7 +50,17 @@ pub(crate) async fn look_at(world: &World, node: &Node, process: &Process, is_th
 async fn read_log(world: &World, node: &Node, shard: &Shard<Registers>, status: &ShardStatus) {
     match shard.log_checksums(0, u64::MAX).await {
         Ok(entries) => {
-            let (number, committed) = (shard.id().as_u64(), status.committed);
+            // Until the committed entry is on disk, the disk may still have entries of a former leader, which the replica has
+            // replaced in memory. They are judged at a later look.
+            let is_on_disk = entries
+                .iter()
+                .any(|entry| Some(entry.position) == status.committed);
+            let committed = if is_on_disk {
+                status.committed
+            } else {
+                status.applied
+            };
+            let number = shard.id().as_u64();
             let observer = world.observer();
             observer.note_log(node.id.0, number, committed, &entries);
         }
