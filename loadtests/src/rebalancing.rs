@@ -197,7 +197,7 @@ async fn work(
     }))
 }
 
-/// Sends numbered messages to a stored session, one at a time. About once a second, it also subscribes to a new filter.
+/// Sends numbered messages to a stored session, one at a time. About once a second, it also subscribes and unsubscribes.
 async fn exchange(
     tenant: Target,
     pause: Duration,
