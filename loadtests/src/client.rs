@@ -69,15 +69,29 @@ pub(crate) struct Client {
 impl Client {
     /// Connects with a clean session.
     pub(crate) async fn connect(target: &Target, client_id: &str) -> anyhow::Result<Self> {
-        Ok(Self::open(target, client_id, true).await?.0)
+        Ok(Self::open(target, client_id, |_| {}).await?.0)
     }
 
     /// Connects with a persistent session. Returns whether the session was present.
     pub(crate) async fn resume(target: &Target, client_id: &str) -> anyhow::Result<(Self, bool)> {
-        Self::open(target, client_id, false).await
+        Self::open(target, client_id, |connect| connect.clean_start = false).await
     }
 
-    async fn open(target: &Target, client_id: &str, clean: bool) -> anyhow::Result<(Self, bool)> {
+    /// The same for a client that may stay silent for any time.
+    pub(crate) async fn resume_without_keep_alive(
+        target: &Target,
+        client_id: &str,
+    ) -> anyhow::Result<Self> {
+        let silent =
+            |connect: &mut Connect| (connect.clean_start, connect.keep_alive_seconds) = (false, 0);
+        Ok(Self::open(target, client_id, silent).await?.0)
+    }
+
+    async fn open(
+        target: &Target,
+        client_id: &str,
+        change: fn(&mut Connect),
+    ) -> anyhow::Result<(Self, bool)> {
         let stream = TcpStream::connect(&target.address)
             .await
             .with_context(|| format!("connecting to {}", target.address))?;
@@ -91,7 +105,8 @@ impl Client {
         };
         let mut client = Self { receiver, sender };
         let mut connect = Connect::new(VERSION, Some(ClientId::try_from(client_id)?));
-        connect.clean_start = clean;
+        connect.clean_start = true;
+        change(&mut connect);
         connect.username = target
             .username
             .as_deref()

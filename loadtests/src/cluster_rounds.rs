@@ -253,6 +253,7 @@ impl Rounds<'_> {
         after: Duration,
     ) -> anyhow::Result<()> {
         let begun = Instant::now();
+        let ranges_before = self.machines.settled().await?.ranges.len();
         clients.work();
         let number = self.seen.values().map(Vec::len).sum();
         let probes = Probes::start(&self.probed, NODES, number).await?;
@@ -271,10 +272,15 @@ impl Rounds<'_> {
         round.run(fault).await?;
         let (on_others, on_it) = probes.end(node).await?;
         clients.set_health(Health::Healthy);
+        let ranges = self.machines.settled().await?.ranges.len();
+        ensure!(
+            ranges <= ranges_before || !self.seen.contains_key(&fault),
+            "{fault:?} has added ranges although it has happened before: {ranges} after {ranges_before}"
+        );
         self.seen.entry(fault).or_default().push((on_others, on_it));
         clients.settle().await?;
         note(&format!(
-            "{fault:?} of node {node} took {} s: on it {on_it:?}, on the others {on_others:?}",
+            "{fault:?} of node {node} took {} s, and left {ranges} ranges: on it {on_it:?}, on the others {on_others:?}",
             begun.elapsed().as_secs()
         ));
         Ok(())

@@ -14,7 +14,7 @@
 //!   received.
 //! - `cluster_rounds`: the same with a cluster and all kinds of faults. `cluster_cost`: what each node of a cluster
 //!   costs. `ephemeral_start`: how soon a new ephemeral node serves. `spread_tenant`: what one tenant puts on each node.
-//!   `rebalancing`: how ranges follow the load. `machines`: the cluster of these five.
+//!   `ephemeral_share`: the same for ephemeral nodes. `rebalancing`: how ranges follow the load. `machines`: the cluster of these six.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
@@ -38,6 +38,7 @@ mod cpu;
 mod engine_host;
 mod engine_rounds;
 mod engine_wire;
+mod ephemeral_share;
 mod ephemeral_start;
 mod fan_out;
 mod http_client;
@@ -110,6 +111,8 @@ enum Scenario {
     ClusterCost(cluster_cost::ClusterCostOptions),
     /// Fills a cluster, and measures how soon a new ephemeral node serves a stored session. Needs root
     EphemeralStart(ephemeral_start::EphemeralOptions),
+    /// Connects one tenant's devices to 3, 6 and 9 ephemeral nodes, and measures each node's share. Needs root
+    EphemeralShare(ephemeral_share::ShareOptions),
     /// Loads two tenants that have the same nodes, and watches the cluster move them apart. Needs root
     Rebalancing(rebalancing::RebalancingOptions),
     /// Fills one spread tenant on clusters of several sizes, and compares what the fullest node stores. Needs root
@@ -172,6 +175,7 @@ async fn main() -> anyhow::Result<()> {
         }
         Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
         Scenario::EphemeralStart(options) => options.run().await,
+        Scenario::EphemeralShare(options) => options.run().await,
         Scenario::SpreadTenant(options) => options.run().await,
         Scenario::Rebalancing(options) => options.run().await,
         Scenario::ContractRounds(options) => {

@@ -30,7 +30,7 @@ use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
-use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, inbox_bounds};
+use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX, inbox_bounds};
 use crate::outbox::keep_alive::{TICK, Wheel};
 use crate::peers::Peers;
 use crate::peers::forward::Forwarder;
@@ -259,6 +259,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         retain,
         level,
         received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
+        storing_payloads: MemoryBudgets::new(STORING_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
         is_ephemeral,
         forwarder: OnceLock::new(),

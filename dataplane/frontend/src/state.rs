@@ -55,6 +55,8 @@ pub(crate) struct FrontendState {
     pub(crate) level: KnownLevel,
     /// The memory for large payloads that clients send.
     pub(crate) received_payloads: MemoryBudgets,
+    /// The same for those that are being stored.
+    pub(crate) storing_payloads: MemoryBudgets,
     pub(crate) methods: Arc<AuthMethods>,
     pub(crate) tenants: Tenants,
     pub(crate) connections: ConnectionIndex,

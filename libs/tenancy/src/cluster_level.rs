@@ -21,6 +21,8 @@ impl ClusterLevel {
     pub const LARGE_MESSAGES: Self = Self(4);
     /// Nothing that a node sends outlives its lease, and wills and retained messages keep their order across nodes.
     pub const ORDERED_DELIVERY: Self = Self(4);
+    /// The loss of a connection is stored with its will, before the will is due.
+    pub const HELD_WILLS: Self = Self(4);
     /// A third node relays the calls between two nodes that cannot reach each other.
     pub const RELAY: Self = Self(4);
     /// A refused QoS 2 publish keeps its number, for the case that its client does not get the refusal.

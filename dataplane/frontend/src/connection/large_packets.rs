@@ -1,4 +1,4 @@
-//! Messages with a large payload: reading them from the client, and loading them from the inbox for it
+//! Messages with a large payload: reading them from the client, their permits, and loading them from the inbox for it
 //! (PROTOCOLS.md, Large messages).
 
 use std::pin::pin;
@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use tessera_mqtt::{PacketType, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, packet_len};
+use tessera_mqtt::{Message, PacketType, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, packet_len};
 use tessera_session::{Event, Refusal};
-use tessera_store_base::MemoryPermit;
 use tessera_store_base::payloads::PayloadRef;
+use tessera_store_base::{MemoryBudgets, MemoryPermit};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::completions::Completion;
@@ -18,9 +18,12 @@ use super::session::Session;
 use super::steps::Step;
 use super::{Connection, End};
 use crate::outbox::buffers::READ_BYTES_MIN;
+use crate::publish::route::FanOut;
 use crate::state::FrontendState;
+use crate::tenant::Tenant;
+use crate::tenant::retained_in_flight::RetainedPublish;
 
-/// How long a packet waits for memory. The client's acknowledgements are not read meanwhile, and they may be what frees
+/// How long a packet waits for a permit. The client's acknowledgements are not read meanwhile, and they may be what frees
 /// the memory.
 const PERMIT_WAIT_MAX: Duration = Duration::from_secs(60);
 /// How often the connection does its other work during that time.
@@ -38,7 +41,9 @@ impl Connection {
         let len = packet_len(&self.unread)
             .filter(|_| is_publish)
             .ok_or_else(too_large)?;
-        let permit = self.wait_for_memory(len).await?;
+        let permit = self
+            .wait_for_permit(|state| &state.received_payloads, len)
+            .await?;
         let mut whole = BytesMut::with_capacity(len + READ_BYTES_MIN);
         whole.extend_from_slice(&self.unread);
         self.unread = whole;
@@ -59,10 +64,32 @@ impl Connection {
         self.handle_event(event)
     }
 
-    async fn wait_for_memory(&mut self, bytes: usize) -> Result<MemoryPermit, End> {
+    /// Waits until the stores may get a large payload. Its receivers must be searched afterwards.
+    pub(super) async fn wait_to_store(
+        &mut self,
+        tenant: &Tenant,
+        message: &Message,
+        fan_out: &mut FanOut,
+    ) -> Result<MemoryPermit, End> {
+        // New subscribers wait for each retained message that has begun.
+        fan_out.retained = None;
+        let permit = self
+            .wait_for_permit(|state| &state.storing_payloads, message.payload.len())
+            .await?;
+        fan_out.retained = RetainedPublish::begin(&tenant.retained_in_flight, message);
+        self.now = self.state.clock.now();
+        Ok(permit)
+    }
+
+    /// Waits until one of the tenant's budgets has so many bytes free. The connection does its other work meanwhile.
+    async fn wait_for_permit(
+        &mut self,
+        budgets: fn(&FrontendState) -> &MemoryBudgets,
+        bytes: usize,
+    ) -> Result<MemoryPermit, End> {
         let tenant = self.session.as_ref().ok_or(End::Lost)?.tenant.id;
         let (state, deadline) = (Arc::clone(&self.state), Instant::now() + PERMIT_WAIT_MAX);
-        let mut acquiring = pin!(state.received_payloads.acquire(tenant, bytes));
+        let mut acquiring = pin!(budgets(&state).acquire(tenant, bytes));
         while Instant::now() < deadline {
             if let Ok(permit) = self
                 .write_during(timeout(CHECK_EVERY, &mut acquiring))

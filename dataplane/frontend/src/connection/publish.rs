@@ -170,7 +170,8 @@ impl Connection {
             origin: qos2.as_ref().map(|qos2| qos2.origin.clone()),
             refusable: true,
         };
-        if let Some(targets) = &targets {
+        // A large payload needs a permit to be stored.
+        if let Some(targets) = targets.as_ref().filter(|_| !publication.message.is_large()) {
             let receivers = targets.len();
             self.turn.note_work(receivers);
             if targets.local.len() >= BURST_RECEIVERS_MIN && !self.unread.is_empty() {
@@ -214,6 +215,11 @@ impl Connection {
             Some(targets) => targets,
             None => self.find_targets(&publication.message).await?,
         };
+        let (message, mut permit) = (&publication.message, None);
+        if message.is_large() && fan_out.needs_store(message, &targets) {
+            permit = Some(Box::pin(self.wait_to_store(&tenant, message, &mut fan_out)).await?);
+            targets = self.find_targets(message).await?;
+        }
         fan_out.is_room_checked = false;
         let mut blocked_since = None;
         while !fan_out.turn(&self.state, &tenant, &publication, &targets, self.now) {
@@ -227,6 +233,11 @@ impl Connection {
                 self.next_turn().await;
             }
             self.now = self.state.clock.now();
+        }
+        if let Some(permit) = permit {
+            fan_out
+                .routed
+                .keep_until_stored(&self.state, tenant, permit);
         }
         self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())?;
         Ok(None)

@@ -28,6 +28,9 @@ const HELD_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Further publishers wait.
 pub(crate) const RECEIVED_PAYLOAD_BYTES_MAX: u32 = 256 * 1024 * 1024;
 
+/// How many of those bytes are on their way to the stores. The tenant's other commands wait behind them.
+pub(crate) const STORING_PAYLOAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
+
 /// The bounds of one client together.
 pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     window_max: WINDOW_MAX,

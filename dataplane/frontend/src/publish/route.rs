@@ -22,6 +22,7 @@ use tessera_inbox::{PublishOrigin, SharedTarget, Target, WillNumber};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{Message, Qos};
 use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
+use tessera_store_base::MemoryPermit;
 use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
@@ -46,6 +47,33 @@ pub(crate) struct Routed {
     pub(crate) store_futures: Vec<StoreFuture>,
     /// How many stored queues get the message, and 1 more if it is retained.
     pub(crate) stored_copies: usize,
+}
+
+impl Routed {
+    /// Keeps a permit until all store futures have finished. They run in a task of their own, because the connection may pause or
+    /// end meanwhile.
+    pub(crate) fn keep_until_stored(
+        &mut self,
+        state: &Arc<FrontendState>,
+        tenant: Arc<Tenant>,
+        permit: MemoryPermit,
+    ) {
+        let forward = |future: &mut StoreFuture| {
+            let (sender, outcome) = oneshot::channel();
+            let ended = || Err(Transient::Timeout.into());
+            let outcome = Box::pin(async move { outcome.await.unwrap_or_else(|_| ended()) });
+            (std::mem::replace(future, outcome), sender)
+        };
+        let forwarded = Vec::from_iter(self.store_futures.iter_mut().map(forward));
+        let task_state = Arc::clone(state);
+        state.detach(async move {
+            for (future, sender) in forwarded {
+                sender.send(future.await).unwrap_or_default();
+            }
+            drop(permit);
+            task_state.tenants.release(tenant);
+        });
+    }
 }
 
 /// A message and its publisher.
@@ -80,7 +108,8 @@ pub(crate) fn route(
 /// A message that is being handed to its receivers, some of them in each turn.
 #[derive(Default)]
 pub(crate) struct FanOut {
-    retained: Option<RetainedPublish>,
+    /// See [`FanOut::new`].
+    pub(crate) retained: Option<RetainedPublish>,
     /// The number of receivers that have had their turn.
     done: usize,
     pub(crate) routed: Routed,
@@ -114,6 +143,11 @@ impl FanOut {
     /// Whether the last turn has ended because the publisher has to wait.
     pub(crate) const fn is_blocked(&self) -> bool {
         self.is_blocked
+    }
+
+    /// Whether the message will be retained or queued. Only valid before the first turn.
+    pub(crate) fn needs_store(&self, message: &Message, targets: &Targets) -> bool {
+        self.retained.is_some() || needs_inbox(message, targets)
     }
 
     /// Whether a receiver has had its turn. Until then, the next turn may get other targets.
@@ -170,17 +204,20 @@ impl FanOut {
         publication: &Publication,
         targets: &Targets,
     ) -> bool {
-        let needs_inbox = || {
-            publication.message.qos > Qos::AtMostOnce
-                && (!targets.inboxes.is_empty()
-                    || targets.groups.iter().any(|group| !group.stored.is_empty()))
-        };
         self.can_wait
             && !self.is_room_checked
             && self.done == 0
             && ((self.retained.is_some() && !state.retain.accepts_more(tenant.id))
-                || (needs_inbox() && !state.inbox.accepts_more(tenant.id)))
+                || (needs_inbox(&publication.message, targets)
+                    && !state.inbox.accepts_more(tenant.id)))
     }
+}
+
+#[inline]
+fn needs_inbox(message: &Message, targets: &Targets) -> bool {
+    message.qos > Qos::AtMostOnce
+        && (!targets.inboxes.is_empty()
+            || targets.groups.iter().any(|group| !group.stored.is_empty()))
 }
 
 /// Without its lease this node may not know all receivers, so none of them gets the message.

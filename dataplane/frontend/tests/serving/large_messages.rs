@@ -103,6 +103,28 @@ async fn the_largest_message_is_queued_and_retained_over_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn more_publishers_than_may_store_at_once_all_get_their_turn() {
+    let harness = start().await;
+    let mut away = harness.connected(&Hello::persistent(ACME, "away")).await;
+    away.subscribe("pictures", Qos::AtLeastOnce).await;
+    away.farewell().await;
+    let picture = picture(6 * MIB);
+    let camera = async |name, qos| {
+        let mut camera = harness.connected(&Hello::persistent(ACME, name)).await;
+        camera
+            .publish_message(with_payload("pictures", &picture, qos))
+            .await;
+    };
+    tokio::join!(
+        camera("a", Qos::AtLeastOnce),
+        camera("b", Qos::ExactlyOnce),
+        camera("c", Qos::AtLeastOnce),
+    );
+    let mut back = harness.connected(&Hello::persistent(ACME, "away")).await;
+    assert!(receives(&mut back, &[&picture; 3]).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn answers_do_not_break_into_a_large_packet() {
     const PINGS: usize = 50;
     let harness = start().await;

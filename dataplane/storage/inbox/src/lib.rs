@@ -26,7 +26,7 @@
 //!   does.
 //! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
 //!   limits.
-//! - `query`, `scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
+//! - `query`, `scan`, `full_scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
 //!   in memory. `wake`: tells connections of changed queues.
 //! - `lookup`, `notice`, `directory`, `service/remote.rs`: how a node without a replica reads rows and learns of commits.
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
@@ -108,6 +108,7 @@ mod command;
 mod directory;
 mod error;
 mod event_log;
+mod full_scan;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod handoff;

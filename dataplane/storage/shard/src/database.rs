@@ -10,6 +10,7 @@ use redb::{Builder, Database};
 
 use crate::disk::Storage;
 use crate::error::{OpenError, RowError};
+use crate::writeback::Writeback;
 
 /// An open database. Closing one clone closes all.
 #[derive(Debug, Clone)]
@@ -22,19 +23,19 @@ impl SharedDatabase {
         storage: &Storage,
         path: &Path,
         cache_bytes: usize,
+        writeback: Writeback,
         begin: impl FnOnce(&Self) -> Result<(), RowError>,
     ) -> Result<Self, OpenError> {
         let failed = |source| OpenError::io(path, source);
         let new_file = NewFile::begin(storage, path).map_err(failed)?;
         let mut builder = Builder::new();
         builder.set_cache_size(cache_bytes);
-        let database =
-            storage
-                .open_database(path, &builder)
-                .map_err(|error| OpenError::Database {
-                    path: path.to_owned(),
-                    text: error.to_string(),
-                })?;
+        let database = storage
+            .open_database(path, &builder, writeback)
+            .map_err(|error| OpenError::Database {
+                path: path.to_owned(),
+                text: error.to_string(),
+            })?;
         let database = Self(Arc::new(RwLock::new(Some(Arc::new(database)))));
         begin(&database)?;
         new_file.map_or(Ok(()), |new_file| new_file.end(storage).map_err(failed))?;

@@ -17,6 +17,7 @@ pub(crate) use self::direct::BLOCK_BYTES_MIN;
 use self::direct::DirectFile;
 use crate::folder::{Format, sync_names, write_format};
 use crate::reserve::{Reserve, ReservedFile};
+use crate::writeback::Writeback;
 
 /// The unit in which stat(2) counts blocks, on all file systems.
 const STAT_BLOCK_BYTES: u64 = 512;
@@ -97,11 +98,12 @@ impl Storage {
         &self,
         path: &Path,
         builder: &Builder,
+        writeback: Writeback,
     ) -> Result<Database, DatabaseError> {
         match self {
             Self::Files(reserve) => {
                 let file = FileBackend::new(open_real(path)?)?;
-                builder.create_with_backend(ReservedFile::new(file, reserve.clone()))
+                builder.create_with_backend(ReservedFile::new(file, reserve.clone(), writeback))
             }
             Self::Other(disk) => {
                 let file = disk.open(path)?;

@@ -93,6 +93,21 @@ impl<T> FairQueue<T> {
         self.bytes
     }
 
+    /// The bytes of their attachments.
+    pub(crate) const fn attached_bytes(&self) -> usize {
+        self.bytes - self.held_bytes
+    }
+
+    /// Whether a batch without attachments would get an item.
+    pub(crate) fn has_next_without_attachment(&self) -> bool {
+        let is_free = |scope| {
+            self.flows
+                .get(scope)
+                .is_some_and(|flow| !flow.is_at_attachment())
+        };
+        self.ring.iter().any(is_free)
+    }
+
     /// Whether `scope` may queue an item that costs `bytes`. No scope gets more than would be left of `bytes_max`, so
     /// one alone gets half. An empty queue takes any item.
     pub(crate) fn has_room(&self, scope: Scope, bytes: usize, bytes_max: usize) -> bool {
@@ -121,12 +136,24 @@ impl<T> FairQueue<T> {
     /// Takes the items of the next batch: at most `count_max` items and `bytes_max` bytes, but at
     /// least one item if there is any.
     pub(crate) fn take_batch(&mut self, bytes_max: usize, count_max: usize) -> Vec<(Scope, T)> {
+        self.take_batch_with_attachments(bytes_max, count_max, usize::MAX)
+    }
+
+    /// The same with at most `attachments_max` attachments. A scope whose next item would exceed that misses its turn.
+    pub(crate) fn take_batch_with_attachments(
+        &mut self,
+        bytes_max: usize,
+        count_max: usize,
+        attachments_max: usize,
+    ) -> Vec<(Scope, T)> {
         let mut batch = Batch {
             items: Vec::new(),
             bytes: 0,
             bytes_max,
             count_max,
+            attachments_left: attachments_max,
         };
+        let mut deferred = Vec::new();
         while let Some(scope) = self.ring.pop_front() {
             let Some(flow) = self.flows.get_mut(&scope) else {
                 continue;
@@ -139,12 +166,14 @@ impl<T> FairQueue<T> {
                     self.flows.remove(&scope);
                 }
                 TurnEnd::Spent => self.ring.push_back(scope),
+                TurnEnd::Deferred => deferred.push(scope),
                 TurnEnd::BatchFull => {
                     self.ring.push_front(scope);
                     break;
                 }
             }
         }
+        self.ring.extend(deferred);
         self.bytes -= batch.bytes;
         batch.items
     }
@@ -166,6 +195,7 @@ struct Batch<T> {
     bytes: usize,
     bytes_max: usize,
     count_max: usize,
+    attachments_left: usize,
 }
 
 impl<T> Batch<T> {
@@ -181,12 +211,24 @@ enum TurnEnd {
     Empty,
     /// The rest of the quantum is too small for the next item.
     Spent,
+    /// The next item has an attachment, and the batch takes no more of those.
+    Deferred,
     /// The next item does not fit into the batch. The turn continues in the next batch.
     BatchFull,
 }
 
 impl<T> Flow<T> {
+    fn is_at_attachment(&self) -> bool {
+        self.waiting
+            .front()
+            .is_some_and(|item| item.bytes > item.held_bytes)
+    }
+
     fn serve(&mut self, batch: &mut Batch<T>) -> TurnEnd {
+        // A missed turn earns no quantum, or the scope could send a burst afterwards.
+        if batch.attachments_left == 0 && self.is_at_attachment() {
+            return TurnEnd::Deferred;
+        }
         if !self.mid_turn {
             self.deficit += QUANTUM_BYTES;
         }
@@ -195,6 +237,10 @@ impl<T> Flow<T> {
             bytes, held_bytes, ..
         }) = self.waiting.front()
         {
+            let attachments = usize::from(bytes > held_bytes);
+            if attachments > batch.attachments_left {
+                return TurnEnd::Deferred;
+            }
             if !batch.has_room(bytes) {
                 self.mid_turn = true;
                 return TurnEnd::BatchFull;
@@ -205,6 +251,7 @@ impl<T> Flow<T> {
             self.deficit -= bytes;
             self.held_bytes -= held_bytes;
             batch.bytes += bytes;
+            batch.attachments_left -= attachments;
             batch.items.extend(
                 self.waiting
                     .pop_front()
@@ -237,6 +284,36 @@ mod tests {
         assert_eq!(queue.take_batch(1_000, 9), [(tenant(2), 9)]);
         assert_eq!(queue.take_batch(1_000, 9), [(tenant(1), 0)]);
         assert!(queue.has_room(tenant(1), 940, 1_000) && !queue.has_room(tenant(1), 941, 1_000));
+    }
+
+    #[test]
+    fn others_pass_a_deferred_attachment_and_its_own_scope_does_not() {
+        let mut queue = FairQueue::new();
+        queue.push(tenant(1), 10, 'a');
+        queue.push_with_attachment(tenant(1), 10, 100_000, 'B');
+        queue.push(tenant(1), 10, 'c');
+        queue.push(tenant(2), 10, 'x');
+        let mut take = |attachments_max| {
+            let batch = queue.take_batch_with_attachments(usize::MAX, 9, attachments_max);
+            let items = String::from_iter(batch.into_iter().map(|(_, item)| item));
+            (items, queue.has_next_without_attachment(), queue.is_empty())
+        };
+        assert_eq!(take(0), ("ax".into(), false, false));
+        assert_eq!(take(0), (String::new(), false, false));
+        assert_eq!(take(1), ("Bc".into(), false, true));
+    }
+
+    #[test]
+    fn scopes_take_turns_with_one_attachment_in_each_batch() {
+        let mut queue = FairQueue::new();
+        for scope in [1, 1, 1, 2, 2, 2] {
+            queue.push_with_attachment(tenant(scope), 10, 100_000, scope);
+        }
+        let batches = [(); 6].map(|()| queue.take_batch_with_attachments(usize::MAX, 9, 1));
+        let mut scopes =
+            batches.map(|batch| Vec::from_iter(batch.into_iter().map(|(_, scope)| scope)));
+        scopes.chunks_mut(2).for_each(<[_]>::sort);
+        assert_eq!(scopes, [[1], [2], [1], [2], [1], [2]]);
     }
 
     #[test]

@@ -189,6 +189,7 @@ mod watched;
 mod wire;
 mod work;
 mod workers;
+mod writeback;
 
 pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
 pub use digest::StateDigest;

@@ -13,10 +13,10 @@ use tokio::sync::Semaphore;
 
 use crate::options::RaftTiming;
 use crate::raft_types::LogId;
-use crate::range::{RangeRecord, StoreKind};
+use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::state::Group;
 use crate::transport::{Transport, TransportError};
-use crate::wire::{Envelope, Refusal, Request, read_answer};
+use crate::wire::{Envelope, Refusal, RemoteRequest, Request, read_answer};
 use crate::workers::Workers;
 
 /// Sends requests to all other nodes.
@@ -74,6 +74,25 @@ impl NodeLink {
         let answered = tokio::time::timeout(within, called).await;
         let answer = answered.map_err(|_elapsed| TransportError::Timeout { to })??;
         read_answer(&answer).map_err(CallError::Refused)
+    }
+
+    /// Sends a request for which this node needs no replica of the shard.
+    pub(crate) async fn call_remote<T: DeserializeOwned>(
+        &self,
+        to: NodeId,
+        (kind, shard): (StoreKind, ShardId),
+        request: RemoteRequest,
+        within: Duration,
+    ) -> Result<T, CallError> {
+        let envelope = Envelope {
+            cluster: self.cluster,
+            kind,
+            shard,
+            // Batches have their own epoch, and a query fails if its tenant is not in the range.
+            epoch: 0,
+        };
+        self.call(to, &envelope, &Request::Remote(request), within)
+            .await
     }
 }
 

@@ -12,6 +12,7 @@ use crate::checksum::{Definition, Tag, insert_sealed, unseal};
 use crate::disk::Storage;
 use crate::folder::{folder_of, sync_names};
 use crate::machine::Visit;
+use crate::writeback::Writeback;
 
 const ROWS: Definition = Definition::new("configuration");
 /// Size of the cache. The users of the file have caches of their own.
@@ -86,7 +87,7 @@ impl LocalStore {
     fn open_file(storage: &Storage, path: &Path) -> Result<Self, LocalStoreError> {
         let mut builder = Builder::new();
         builder.set_cache_size(CACHE_BYTES);
-        let opened = storage.open_database(path, &builder);
+        let opened = storage.open_database(path, &builder, Writeback::AtCommit);
         let store = match opened {
             Ok(database) => Self {
                 database,

@@ -5,10 +5,12 @@
 //! collected until then. And while commands arrive all the time, batches keep a short distance
 //! (`pace`). Under load, batches therefore become larger. The number of batches in
 //! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
+//! Parts of large payloads keep a distance from each other (`attachments`).
 //!
 //! Batches are sent to the leader, on this or another node. A batch is sent again with the same
 //! number if the leader did not accept it, lost it or did not answer in time; see `in_flight`.
 
+mod attachments;
 mod destination;
 mod in_flight;
 mod pace;
@@ -35,6 +37,7 @@ use crate::log::{GroupLog, WrittenBatches};
 use crate::machine::Scope;
 use crate::options::{COMMAND_BYTES_MAX, EngineOptions};
 use crate::proposal::{Proposal, Responder};
+use crate::proposer::attachments::AttachmentPace;
 use crate::proposer::destination::Destination;
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
 use crate::proposer::pace::Pace;
@@ -94,6 +97,7 @@ struct Queue {
     in_flight: BatchesInFlight,
     window: Window,
     pace: Pace,
+    attachments: AttachmentPace,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
     /// When a batch was last answered, or when a command was queued while nothing was in flight.
@@ -172,6 +176,7 @@ impl Proposer {
                 in_flight: BatchesInFlight::default(),
                 window: Window::new(limits.in_flight_bytes_max, Instant::now()),
                 pace: Pace::new(Instant::now()),
+                attachments: AttachmentPace::Ready,
                 redirect: None,
                 progress_at: Instant::now(),
             }),
@@ -238,7 +243,7 @@ impl Proposer {
             queue.progress_at = now;
         }
         queue.pace.note_command(now);
-        let (is_first, was_full) = (queue.waiting.is_empty(), queue.has_full_batch());
+        let (is_first, was_full) = (!queue.has_ready_commands(), queue.has_full_batch());
         let pending = Pending {
             command: submission.command.clone(),
             attachment: submission.attachment.clone(),
@@ -369,12 +374,31 @@ impl Queue {
         let batch = self.in_flight.complete(number)?;
         self.window
             .note_answer(batch.formed_at, self.progress_at, wanted_bytes);
+        self.attachments
+            .note_answer(number, batch.formed_at, self.progress_at);
         Some(batch)
+    }
+
+    /// How many attachments the next batch may have.
+    fn attachments_allowed(&self) -> usize {
+        self.attachments.allowed(self.waiting.attached_bytes())
+    }
+
+    /// Whether a batch would get a command now.
+    fn has_ready_commands(&self) -> bool {
+        match self.attachments_allowed() {
+            0 => self.waiting.has_next_without_attachment(),
+            1.. => !self.waiting.is_empty(),
+        }
     }
 
     /// Whether the waiting commands fill a batch.
     fn has_full_batch(&self) -> bool {
-        self.waiting.bytes() >= self.window.batch_bytes()
+        let deferred_bytes = match self.attachments_allowed() {
+            0 => self.waiting.attached_bytes(),
+            1.. => 0,
+        };
+        self.waiting.bytes() - deferred_bytes >= self.window.batch_bytes()
     }
 
     /// Until when the waiting commands wait for more, if they do.

@@ -23,7 +23,7 @@ use crate::link::NodeLink;
 use crate::open_engine::OpenEngine;
 use crate::options::Rebalancing;
 use crate::range::{ShardId, StoreKind};
-use crate::wire::{Envelope, RemoteRequest, Request, WeightReport};
+use crate::wire::{RemoteRequest, WeightReport};
 use crate::work::WORK_PER_COMMAND;
 
 /// How long a peer may take to answer.
@@ -118,14 +118,11 @@ impl Rebalancer {
     }
 
     async fn ask(&self, node: NodeId) -> Option<(NodeId, WeightReport)> {
-        let envelope = Envelope {
-            cluster: self.link.cluster,
-            kind: StoreKind::Dist,
-            shard: ShardId::from_u64(0),
-            epoch: 0,
-        };
-        let request = Request::Remote(RemoteRequest::Weights);
-        let report = self.link.call(node, &envelope, &request, ANSWER_WAIT_MAX);
+        // Each request names a store and a shard. The receiver of this one looks at neither.
+        let unused = (StoreKind::Dist, ShardId::from_u64(0));
+        let report = self
+            .link
+            .call_remote(node, unused, RemoteRequest::Weights, ANSWER_WAIT_MAX);
         Some((node, report.await.ok()?))
     }
 

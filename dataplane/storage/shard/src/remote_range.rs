@@ -14,7 +14,7 @@ use crate::link::{CallError, NodeLink};
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::space::DiskRoom;
 use crate::state::Extent;
-use crate::wire::{Envelope, ForwardOutcome, Proposed, RangeReport, RemoteRequest, Request};
+use crate::wire::{ForwardOutcome, Proposed, RangeReport, RemoteRequest};
 
 /// Sends requests about one store to the nodes that have its replicas. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -33,15 +33,9 @@ impl StoreLink {
         request: RemoteRequest,
         within: Duration,
     ) -> Result<T, CallError> {
-        let envelope = Envelope {
-            cluster: self.node_link.cluster,
-            kind: self.kind,
-            shard,
-            // Batches have their own epoch, and a query fails if its tenant is not in the range.
-            epoch: 0,
-        };
-        let request = Request::Remote(request);
-        self.node_link.call(to, &envelope, &request, within).await
+        self.node_link
+            .call_remote(to, (self.kind, shard), request, within)
+            .await
     }
 }
 

@@ -18,6 +18,7 @@ use redb::{BackendError, StorageBackend};
 use rustix::fs::{FallocateFlags, fallocate};
 
 use crate::space::SharedDiskGauge;
+use crate::writeback::{SyncSteps, Writeback};
 
 const RESERVE_FILE: &str = "reserve";
 /// A smaller rest of the reserve is freed whole.
@@ -139,11 +140,17 @@ fn shorten(path: &Path, len: u64) -> io::Result<()> {
 pub(crate) struct ReservedFile {
     file: FileBackend,
     reserve: Reserve,
+    steps: SyncSteps,
 }
 
 impl ReservedFile {
-    pub(crate) fn new(file: FileBackend, reserve: Reserve) -> Self {
-        Self { file, reserve }
+    pub(crate) fn new(file: FileBackend, reserve: Reserve, writeback: Writeback) -> Self {
+        let steps = SyncSteps::new(writeback);
+        Self {
+            file,
+            reserve,
+            steps,
+        }
     }
 }
 
@@ -161,11 +168,13 @@ impl StorageBackend for ReservedFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
+        self.steps.note_sync();
         self.file.sync_data()
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.reserve.with_room(|| self.file.write(offset, data))
+        self.reserve.with_room(|| self.file.write(offset, data))?;
+        self.steps.after_write(data.len(), || self.file.sync_data())
     }
 
     fn close(&self) -> io::Result<()> {

@@ -389,7 +389,7 @@ fn update_online_row(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowEr
     }
     let tenant = change.tenant();
     let seen = query::last_seen(change.rows(), tenant, client)?;
-    match seen.is_some_and(|seen| seen.is_online) || will::is_armed(change, client)? {
+    match seen.is_some_and(|seen| seen.is_online) || will::has_undetached(change, client)? {
         true => change.put(Row::Online { client }, &[]),
         false => change.delete(Row::Online { client }),
     }

@@ -131,7 +131,7 @@ pub(super) fn is_forgotten(
 }
 
 /// Whether the client has a will whose connection is not detached.
-pub(super) fn is_armed(change: &mut Change<'_>, client: &[u8]) -> Result<bool, RowError> {
+pub(super) fn has_undetached(change: &mut Change<'_>, client: &[u8]) -> Result<bool, RowError> {
     let wills = wills(change, client)?;
     Ok(wills.iter().any(|(_, row)| row.state.due_ms().is_none()))
 }

@@ -2,6 +2,7 @@ use proptest::prelude::*;
 use tessera_mqtt::{Qos, SubscriptionId};
 use tessera_tenancy::{NodeId, encode_hex};
 
+use super::codec::FORM;
 use super::*;
 use crate::batch::Share;
 use crate::queue::OverflowPolicy;

@@ -15,10 +15,10 @@ use tokio::time::timeout;
 use super::expire::WAIT_MAX;
 use super::{Inbox, key_of};
 use crate::error::SessionError;
+use crate::full_scan::FoundOnline;
 use crate::keys::Row;
 use crate::owners::SessionKey;
 use crate::query;
-use crate::scan::FoundOnline;
 use crate::session::{Expired, SessionRef, WillEnd};
 use crate::will::WillNumber;
 

@@ -116,11 +116,7 @@ impl Inbox {
     /// Records that the will of a connection is to be published, but does not make it due. Call it if the detach has to wait for
     /// a flush: a failure of this node meanwhile would otherwise let the client's return cancel the will.
     pub async fn hold_will(&self, session: &SessionRef) -> Result<(), SessionError> {
-        let is_known = self
-            .inner
-            .store
-            .level()
-            .allows(ClusterLevel::ORDERED_DELIVERY);
+        let is_known = self.inner.store.level().allows(ClusterLevel::HELD_WILLS);
         // A node that is alone has nothing to flush.
         let Some(number) = session
             .will

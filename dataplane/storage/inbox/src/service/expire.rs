@@ -17,9 +17,10 @@ use tokio::time::{Instant, timeout_at};
 use super::Inbox;
 use crate::command::Command;
 use crate::error::SessionError;
+use crate::full_scan::{FoundOnline, Position, ScanFor, full_scan};
 use crate::owners::SessionKey;
 use crate::reply::Reply;
-use crate::scan::{FoundOnline, Position, ScanFor, due_sessions, first_due, full_scan};
+use crate::scan::{due_sessions, first_due};
 use crate::session::{Expired, WillEnd};
 
 /// How long a step waits for other shards and nodes before it leaves a client for a later round.

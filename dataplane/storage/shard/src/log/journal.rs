@@ -104,8 +104,9 @@ impl Journal {
         self.records == 0
     }
 
-    pub(super) const fn has_room(&self, bytes: usize) -> bool {
-        self.end + bytes < self.capacity
+    /// The bytes that are left.
+    pub(super) const fn room(&self) -> usize {
+        self.capacity.saturating_sub(self.end)
     }
 
     pub(super) const fn is_almost_full(&self) -> bool {

@@ -23,6 +23,7 @@ use crate::range::ShardId;
 use crate::runtime::Random;
 use crate::space::Capacity;
 use crate::workers::{WorkQueue, Worker, Workers};
+use crate::writeback::Writeback;
 
 /// The journal takes at most one part in this many of [`Capacity::Bytes`].
 const CAPACITY_PART: u64 = 16;
@@ -93,17 +94,24 @@ impl NodeLog {
     ) -> Result<Self, OpenError> {
         let (path, journal_path) = (&folder.join(ARCHIVE_FILE), folder.join(JOURNAL_FILE));
         let mut nonce = 0;
-        let database = SharedDatabase::open(storage, path, options.cache_bytes, |database| {
-            let journal = journal::read_file(storage, &journal_path).map_err(RowError::storage)?;
-            let first_nonce = || {
-                options
-                    .random
-                    .as_ref()
-                    .map_or_else(rand::random, |random| random())
-            };
-            nonce = take_over_journal(&*database.get_open()?, &journal, first_nonce)?;
-            Ok(())
-        })?;
+        let database = SharedDatabase::open(
+            storage,
+            path,
+            options.cache_bytes,
+            Writeback::AtCommit,
+            |database| {
+                let journal =
+                    journal::read_file(storage, &journal_path).map_err(RowError::storage)?;
+                let first_nonce = || {
+                    options
+                        .random
+                        .as_ref()
+                        .map_or_else(rand::random, |random| random())
+                };
+                nonce = take_over_journal(&*database.get_open()?, &journal, first_nonce)?;
+                Ok(())
+            },
+        )?;
         let journal = Journal::new(storage.clone(), journal_path, options.journal_bytes, nonce);
         let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
         let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());

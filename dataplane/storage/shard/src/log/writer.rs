@@ -25,11 +25,11 @@ use crate::workers::Work;
 /// How many purged entries are deleted in one transaction. Deleting costs as much as inserting, so
 /// a large purge is divided, to keep appends fast.
 const SWEEP_ROWS: u64 = 1024;
-/// A full journal is archived in at most this many transactions, for the same reason.
-const ARCHIVE_STEPS: usize = 32;
-/// Each of them also archives this many times what is appended with it. Then the three quarters of an almost full journal are
-/// archived before the last quarter is used, and no append has to wait for all of them at once.
-const ARCHIVED_PER_APPENDED: usize = 4;
+/// For the same reason, the entries of an almost full journal are archived in steps of this fraction of it.
+const ARCHIVE_STEPS: usize = 64;
+/// Steps are made between appends. An append makes one itself only if the unarchived entries are more than this many times the
+/// room that is left. So none has to wait for all of them when the journal is full.
+const UNARCHIVED_PER_ROOM: usize = 3;
 
 /// When the write in progress began.
 pub(super) type WritingSince = Arc<Mutex<Option<Instant>>>;
@@ -189,18 +189,22 @@ impl Writer {
     /// `None`: the archive is not written.
     fn plan(&self, ops: &[Op], bytes: usize) -> Option<Archiving> {
         if !self.level.allows(ClusterLevel::JOURNAL)
-            || !self.journal.has_room(bytes)
+            || bytes >= self.journal.room()
             || ops.iter().any(Op::needs_whole_archive)
         {
             return Some(Archiving::Everything);
         }
         let must_purge = !self.sweeps.is_empty() || ops.iter().any(Op::is_meta);
-        let step = self.journal.capacity().div_ceil(ARCHIVE_STEPS) + ARCHIVED_PER_APPENDED * bytes;
-        match (self.journal.is_almost_full(), must_purge) {
+        let step = self.journal.capacity().div_ceil(ARCHIVE_STEPS);
+        let allowed = UNARCHIVED_PER_ROOM * (self.journal.room() - bytes);
+        let excess = self.unarchived.bytes().saturating_sub(allowed);
+        let is_step_due = excess > 0 || (bytes == 0 && self.journal.is_almost_full());
+        // This costs little more than the transaction itself, and keeps the journal short.
+        let is_little = self.unarchived.bytes() <= 2 * step + (UNARCHIVED_PER_ROOM + 1) * bytes;
+        match (is_step_due, must_purge) {
             (false, false) => None,
-            // This costs little more than the transaction itself, and keeps the journal short.
-            _ if self.unarchived.bytes() <= step => Some(Archiving::Everything),
-            (true, _) => Some(Archiving::Step(step)),
+            _ if is_little => Some(Archiving::Everything),
+            (true, _) => Some(Archiving::Step(step.max(excess))),
             (false, true) => Some(Archiving::Nothing),
         }
     }

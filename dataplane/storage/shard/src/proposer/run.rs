@@ -15,6 +15,7 @@ use crate::clock::{Clock, ClusterClock};
 use crate::error::ProposeError;
 use crate::machine::Scope;
 use crate::options::EngineOptions;
+use crate::proposer::attachments::AttachmentPace;
 use crate::proposer::destination::Leaders;
 use crate::proposer::in_flight::BatchInFlight;
 use crate::proposer::{
@@ -83,7 +84,16 @@ impl Proposer {
                 return;
             }
             let retry_at = self.retry_at(&context, target);
-            let retry_at = [retry_at, paced_until].into_iter().flatten().min();
+            let paused_until = self
+                .queue
+                .lock()
+                .attachments
+                .paused_until()
+                .filter(|_| has_time);
+            let retry_at = [retry_at, paced_until, paused_until]
+                .into_iter()
+                .flatten()
+                .min();
             tokio::select! {
                 biased;
                 () = &mut fenced => {
@@ -114,14 +124,20 @@ impl Proposer {
     /// waits for more commands.
     fn form_batches(&self, context: &ProposerContext, target: Target) -> Option<Instant> {
         let mut queue = self.queue.lock();
+        queue.attachments.advance();
         while self.can_form_batch(&queue, target) {
             let now = Instant::now();
             if let Some(until) = queue.paced_until().filter(|until| *until > now) {
                 return Some(until);
             }
             queue.pace.note_batch(now);
-            let bytes_max = queue.window.batch_bytes();
-            let commands = queue.waiting.take_batch(bytes_max, BATCH_COMMANDS_MAX);
+            let (bytes_max, attachments_max) =
+                (queue.window.batch_bytes(), queue.attachments_allowed());
+            let commands = queue.waiting.take_batch_with_attachments(
+                bytes_max,
+                BATCH_COMMANDS_MAX,
+                attachments_max,
+            );
             let epoch = self.extent().epoch;
             let is_current = |(_, pending): &(Scope, Pending)| pending.epoch == epoch;
             if commands.iter().all(is_current) {
@@ -157,6 +173,12 @@ impl Proposer {
             time_ms: (context.clock)(),
             epoch,
         };
+        if commands
+            .iter()
+            .any(|(_, pending)| !pending.attachment.is_empty())
+        {
+            queue.attachments = AttachmentPace::InFlight(header.number);
+        }
         let parts = commands
             .iter()
             .map(|(scope, pending)| (*scope, &pending.command[..], &pending.attachment[..]));
@@ -167,7 +189,7 @@ impl Proposer {
 
     /// Whether there are commands, and nothing but the pace keeps them from becoming a batch.
     fn can_form_batch(&self, queue: &Queue, target: Target) -> bool {
-        if queue.waiting.is_empty()
+        if !queue.has_ready_commands()
             || !queue
                 .in_flight
                 .has_room(BATCHES_IN_FLIGHT_MAX, queue.window.bytes())

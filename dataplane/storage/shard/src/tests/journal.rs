@@ -189,6 +189,35 @@ async fn large_appends_do_not_wait_until_a_full_journal_is_archived_at_once() {
     assert!(archived > 16, "{archived}");
 }
 
+#[tokio::test]
+async fn an_almost_full_journal_is_archived_while_nothing_is_appended() {
+    let mut disk = TestDisk::new();
+    let mut logs = Logs::open(&disk);
+    let before = disk.syncs(ARCHIVE_FILE);
+    // Each record takes 1 KiB, so the last one begins the last quarter.
+    for _ in 0..=JOURNAL_BYTES / 1024 * 3 / 4 {
+        logs.take(0, Step::Append { bytes: 900 }).await;
+    }
+    for _ in 0..200 {
+        tokio::task::yield_now().await;
+    }
+    let archived = disk.syncs(ARCHIVE_FILE);
+    assert!(
+        archived - before > 16,
+        "it was archived in {} steps",
+        archived - before
+    );
+    // The journal has started again.
+    for _ in 0..16 {
+        logs.take(0, Step::Append { bytes: 900 }).await;
+    }
+    assert_eq!(disk.syncs(ARCHIVE_FILE), archived);
+    logs.after_power_failure(&mut disk)
+        .await
+        .assert_complete()
+        .await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_released_format_stays_until_the_level_is_raised_and_returns_with_a_shutdown() {
     let temp = tempfile::tempdir().unwrap();

@@ -7,7 +7,7 @@ use super::ForwardOutcome;
 use crate::extract::{Extract, Query};
 use crate::space::DiskRoom;
 
-/// A request of a node that has no replica of the store.
+/// A request for which its sender needs no replica.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum RemoteRequest {
     /// Answered with [`RangeReports`]. It is about no shard.

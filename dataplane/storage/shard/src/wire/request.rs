@@ -49,7 +49,7 @@ pub(crate) enum Request {
     RemoveReplica(LogId),
     /// A part of a snapshot.
     Snapshot(SnapshotPart),
-    /// A request of a node that has no replica.
+    /// A request for which its sender needs no replica.
     Remote(RemoteRequest),
 }
 

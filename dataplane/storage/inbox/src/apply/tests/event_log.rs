@@ -13,7 +13,7 @@ use crate::command::{LogCommand, NewWill};
 use crate::event_log::keys::is_log_key;
 use crate::event_log::query::{self as log, EventWalk, SeenWalk};
 use crate::event_log::*;
-use crate::scan::{Position, ScanFor};
+use crate::full_scan::{Position, ScanFor, full_scan};
 
 const WIDE: LogBounds = LogBounds {
     events: 10_000,
@@ -185,7 +185,7 @@ impl World {
     /// What the scan does after all nodes were killed.
     fn recover(&mut self) {
         for scan_for in [ScanFor::Registered, ScanFor::Unregistered] {
-            for found in scan::full_scan(&self.rows, scan_for, &Position::default())
+            for found in full_scan(&self.rows, scan_for, &Position::default())
                 .unwrap()
                 .online
             {

@@ -3,6 +3,7 @@ use std::path::Path;
 use super::*;
 use crate::disk::Storage;
 use crate::workers::Workers;
+use crate::writeback::Writeback;
 
 const POLICY: CheckpointPolicy = CheckpointPolicy {
     interval: Duration::from_hours(1),
@@ -11,7 +12,14 @@ const POLICY: CheckpointPolicy = CheckpointPolicy {
 
 fn open(folder: &Path) -> StateFile {
     let path = folder.join("state");
-    let database = SharedDatabase::open(&Storage::files(), &path, 1 << 20, make_tables).unwrap();
+    let database = SharedDatabase::open(
+        &Storage::files(),
+        &path,
+        1 << 20,
+        Writeback::InSteps,
+        make_tables,
+    )
+    .unwrap();
     let writer = WorkQueue::new(Workers::Threads);
     StateFile::new(database, POLICY, Fence::new(), writer, Arc::default()).unwrap()
 }

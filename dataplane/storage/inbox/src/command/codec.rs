@@ -1,0 +1,286 @@
+//! Encodes and decodes commands.
+//!
+//! ```text
+//! form(1) = 01 · kind(1) · fields…
+//! ```
+//! The number of a kind is never used for another one. Kinds that an earlier version wrote are
+//! still read. A command that cannot be read gets the reply
+//! [`Reply::Malformed`](crate::reply::Reply::Malformed) and changes nothing.
+
+use bytes::Bytes;
+use tessera_store_base::payloads::Part;
+use tessera_store_base::{Reader, Writer};
+
+use super::fields::{
+    read_acknowledged, read_inserts, read_will_end, write_acknowledged, write_detach,
+    write_end_will, write_inserts, write_set_offline,
+};
+use super::subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
+use super::{
+    Attach, Command, DropQueued, Fence, Insert, LogCommand, NewSubscription, PartitionCommand,
+    Qos2Packet, StoreSession, TakeShared, kind,
+};
+use crate::rows::Mark;
+use crate::tenant_bounds::TenantBounds;
+
+/// The form that this version writes and reads.
+pub(super) const FORM: u8 = 1;
+
+/// What [`Command::PutPart`] begins with.
+pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, kind::PUT_PART];
+
+impl<'a> Command<'a> {
+    /// The bytes for the log.
+    pub(crate) fn encode(&self) -> Bytes {
+        let mut out = Writer::with_capacity(self.usual_len());
+        self.write(out.u8(FORM));
+        out.finish().into()
+    }
+
+    /// A guess at the length of the encoded command, so that its bodies are copied only once.
+    fn usual_len(&self) -> usize {
+        const FIELDS_LEN: usize = 64;
+        let len = |insert: &Insert<'_>| insert.body.len() + FIELDS_LEN * (1 + insert.targets.len());
+        if let Self::Insert(insert) = self.without_bounds() {
+            return len(insert);
+        }
+        if let Self::InsertAll(inserts) = self.without_bounds() {
+            return inserts.iter().map(len).sum();
+        }
+        FIELDS_LEN
+    }
+
+    /// Reads what [`encode`](Self::encode) wrote, and nothing else.
+    pub(crate) fn decode(bytes: &'a [u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes);
+        if reader.u8()? != FORM {
+            return None;
+        }
+        let command = match reader.u8()? {
+            kind::BOUNDED => {
+                let bounds = TenantBounds::read(&mut reader)?;
+                Self::Bounded(Box::new((bounds, read_fields(reader.u8()?, &mut reader)?)))
+            }
+            kind => read_fields(kind, &mut reader)?,
+        };
+        reader.end(command)
+    }
+
+    fn write(&self, out: &mut Writer) {
+        match self {
+            Self::Attach(attach) => attach.write(out.u8(kind::ATTACH)),
+            Self::StoreSession(keep) => keep.write(out.u8(kind::STORE_SESSION)),
+            Self::Detach {
+                fence,
+                expiry_seconds,
+                sent_below,
+                will,
+            } => write_detach(out, *fence, *expiry_seconds, *sent_below, *will),
+            Self::SetOffline {
+                client,
+                registration,
+                will,
+            } => write_set_offline(out, client, *registration, *will),
+            Self::Unregister {
+                client,
+                registration,
+            } => {
+                out.u8(kind::UNREGISTER).name(client).varint(*registration);
+            }
+            Self::Expire { client } => {
+                out.u8(kind::EXPIRE).name(client);
+            }
+            Self::RemoveEnded {
+                incarnation,
+                through,
+            } => write_remove_ended(out, *incarnation, *through),
+            Self::Subscribe {
+                fence,
+                subscriptions,
+            } => write_subscribe(out, *fence, subscriptions),
+            Self::Unsubscribe { fence, filters } => {
+                write_filters(fence.write(out.u8(kind::UNSUBSCRIBE)), filters);
+            }
+            Self::Confirm { fence, filters } => {
+                write_filters(fence.write(out.u8(kind::CONFIRM)), filters);
+            }
+            Self::Insert(insert) => insert.write(out.u8(kind::INSERT)),
+            Self::InsertAll(inserts) => write_inserts(out, inserts),
+            Self::PutPart(part) => part.write(out.u8(kind::PUT_PART)),
+            Self::RemoveParts => write_without_fields(out, kind::REMOVE_PARTS),
+            Self::DropQueued(request) => request.write(out.u8(kind::DROP_QUEUED)),
+            Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
+            Self::Acknowledge { fence, below } => {
+                fence.write(out.u8(kind::ACKNOWLEDGE)).varint(*below);
+            }
+            Self::AcknowledgeAll(all) => write_acknowledged(out, all),
+            Self::Mark {
+                fence,
+                sequence,
+                mark,
+            } => write_mark(out, *fence, *sequence, *mark),
+            Self::Publishing { fence, id } => write_id(out, kind::PUBLISHING, *fence, *id),
+            Self::PublishingAgain(packet) => packet.write(out.u8(kind::PUBLISHING_AGAIN)),
+            Self::PublishRefused(packet) => packet.write(out.u8(kind::PUBLISH_REFUSED)),
+            Self::PublishReceived { fence, id } => {
+                write_id(out, kind::PUBLISH_RECEIVED, *fence, *id);
+            }
+            Self::PublishReleased { fence, id } => {
+                write_id(out, kind::PUBLISH_RELEASED, *fence, *id);
+            }
+            Self::EndWill {
+                client,
+                number,
+                end,
+            } => write_end_will(out, client, *number, *end),
+            Self::HoldWill { client, number } => write_will(out, kind::HOLD_WILL, client, *number),
+            Self::ForgetWill { client, number } => {
+                write_will(out, kind::FORGET_WILL, client, *number);
+            }
+            Self::Erase => write_without_fields(out, kind::ERASE),
+            Self::Load { page } => write_load(out, page),
+            Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
+            Self::Log(command) => command.write(out),
+            Self::Partition(command) => command.write(out),
+            Self::Bounded(bounded) => {
+                bounded.0.write(out.u8(kind::BOUNDED));
+                bounded.1.write(out);
+            }
+        }
+    }
+}
+
+fn write_without_fields(out: &mut Writer, kind: u8) {
+    out.u8(kind);
+}
+
+fn write_load(out: &mut Writer, page: &[u8]) {
+    out.u8(kind::LOAD).blob(page);
+}
+
+fn write_id(out: &mut Writer, kind: u8, fence: Fence<'_>, id: u16) {
+    fence.write(out.u8(kind)).u16(id);
+}
+
+fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
+    let out = fence.write(out.u8(kind::MARK));
+    out.varint(sequence).raw(&mark.encode());
+}
+
+/// Outer `None`: the bytes cannot be read.
+fn read_seconds(reader: &mut Reader<'_>) -> Option<Option<u32>> {
+    reader
+        .optional_varint()?
+        .map(u32::try_from)
+        .transpose()
+        .ok()
+}
+
+fn read_detach<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(Command::Detach {
+        fence: Fence::read(reader)?,
+        expiry_seconds: read_seconds(reader)?,
+        sent_below: reader.varint()?,
+        will: read_will_end(reader)?,
+    })
+}
+
+fn read_mark<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(Command::Mark {
+        fence: Fence::read(reader)?,
+        sequence: reader.varint()?,
+        mark: Mark::decode(reader.take(2)?)?,
+    })
+}
+
+fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(match kind {
+        kind::ATTACH => Command::Attach(Attach::read(reader)?),
+        kind::STORE_SESSION => Command::StoreSession(StoreSession::read(reader)?),
+        kind::DETACH => read_detach(reader)?,
+        kind::SET_OFFLINE => Command::SetOffline {
+            client: reader.name()?,
+            registration: reader.optional_varint()?,
+            will: read_will_end(reader)?,
+        },
+        kind::UNREGISTER => Command::Unregister {
+            client: reader.name()?,
+            registration: reader.varint()?,
+        },
+        kind::EXPIRE => Command::Expire {
+            client: reader.name()?,
+        },
+        kind::REMOVE_ENDED => Command::RemoveEnded {
+            incarnation: reader.varint()?,
+            through: match reader.flag()? {
+                false => None,
+                true => Some(reader.name()?),
+            },
+        },
+        kind::SUBSCRIBE_ONE | kind::SUBSCRIBE => Command::Subscribe {
+            fence: Fence::read(reader)?,
+            subscriptions: read_some(kind, reader, NewSubscription::read)?,
+        },
+        kind::UNSUBSCRIBE_ONE | kind::UNSUBSCRIBE => Command::Unsubscribe {
+            fence: Fence::read(reader)?,
+            filters: read_some(kind, reader, Reader::name)?,
+        },
+        kind::CONFIRM_ONE | kind::CONFIRM => Command::Confirm {
+            fence: Fence::read(reader)?,
+            filters: read_some(kind, reader, Reader::name)?,
+        },
+        kind::INSERT => Command::Insert(Insert::read(reader)?),
+        kind::DROP_QUEUED => Command::DropQueued(DropQueued::read(reader)?),
+        kind::TAKE_SHARED => Command::TakeShared(TakeShared::read(reader)?),
+        kind::ACKNOWLEDGE => Command::Acknowledge {
+            fence: Fence::read(reader)?,
+            below: reader.varint()?,
+        },
+        kind::ACKNOWLEDGE_ALL => Command::AcknowledgeAll(read_acknowledged(reader)?),
+        kind::MARK => read_mark(reader)?,
+        kind::PUBLISHING => Command::Publishing {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+        },
+        kind::PUBLISHING_AGAIN => Command::PublishingAgain(Qos2Packet::read(reader)?),
+        kind::PUBLISH_REFUSED => Command::PublishRefused(Qos2Packet::read(reader)?),
+        kind::PUBLISH_RECEIVED => Command::PublishReceived {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+        },
+        kind::PUBLISH_RELEASED => Command::PublishReleased {
+            fence: Fence::read(reader)?,
+            id: reader.u16()?,
+        },
+        kind::END_WILL | kind::HOLD_WILL | kind::FORGET_WILL => read_will(kind, reader)?,
+        kind::PUT_PART => Command::PutPart(Part::read(reader)?),
+        kind::REMOVE_PARTS => Command::RemoveParts,
+        kind::ERASE => Command::Erase,
+        kind::LOAD => Command::Load {
+            page: reader.blob()?,
+        },
+        kind::FINISH_LOAD => Command::FinishLoad,
+        kind::INSERT_ALL => Command::InsertAll(read_inserts(reader)?),
+        kind::BEGIN_TRANSFER..=kind::REVIEW => {
+            Command::Partition(PartitionCommand::read(kind, reader)?)
+        }
+        _ => Command::Log(Box::new(LogCommand::read(kind, reader)?)),
+    })
+}
+
+fn read_will<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    let (client, number) = (reader.name()?, reader.varint()?);
+    Some(match kind {
+        kind::HOLD_WILL => Command::HoldWill { client, number },
+        kind::FORGET_WILL => Command::ForgetWill { client, number },
+        _ => Command::EndWill {
+            client,
+            number,
+            end: read_will_end(reader)?,
+        },
+    })
+}
+
+fn write_will(out: &mut Writer, kind: u8, client: &[u8], number: u64) {
+    out.u8(kind).name(client).varint(number);
+}
