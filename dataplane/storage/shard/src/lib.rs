@@ -18,7 +18,7 @@
 //!   and in order, also when the leader changes. `rerouting` does the same when a range is split.
 //! - `log`: the journal, the archive and the one writer for the logs of all groups of the node.
 //! - `state`: the state files ("stripes") with their changes in memory; checkpoints and snapshots.
-//! - `purge`: how much of the log is kept for other replicas.
+//! - `purge`: how much of the log is kept for other replicas. `writeback`: syncing a large write in steps.
 //! - `replica`, `replicas`: one group on this node; all groups of a store and their background
 //!   tasks.
 //! - `members`, `split`, `growth`, `snapshot`: changing the members of a group; splitting a range;

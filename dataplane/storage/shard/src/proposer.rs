@@ -3,7 +3,7 @@
 //! A batch is formed as soon as there is a command, with two exceptions. While an earlier batch is
 //! being written to this node's disk, the next batch could not be written anyway, so commands are
 //! collected until then. And while commands arrive all the time, batches keep a short distance
-//! (`pace`). Under load, batches therefore become larger. The number of batches in
+//! (`linger`). Under load, batches therefore become larger. The number of batches in
 //! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
 //! Parts of large payloads keep a distance from each other (`attachments`).
 //!
@@ -13,7 +13,7 @@
 mod attachments;
 mod destination;
 mod in_flight;
-mod pace;
+mod linger;
 mod run;
 mod window;
 
@@ -40,7 +40,7 @@ use crate::proposal::{Proposal, Responder};
 use crate::proposer::attachments::AttachmentPace;
 use crate::proposer::destination::Destination;
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
-use crate::proposer::pace::Pace;
+use crate::proposer::linger::Linger;
 use crate::proposer::window::Window;
 use crate::raft::Raft;
 use crate::remote_range::RemoteRange;
@@ -96,7 +96,7 @@ struct Queue {
     phase: Phase,
     in_flight: BatchesInFlight,
     window: Window,
-    pace: Pace,
+    linger: Linger,
     attachments: AttachmentPace,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
@@ -175,7 +175,7 @@ impl Proposer {
                 phase: Phase::Open,
                 in_flight: BatchesInFlight::default(),
                 window: Window::new(limits.in_flight_bytes_max, Instant::now()),
-                pace: Pace::new(Instant::now()),
+                linger: Linger::new(Instant::now()),
                 attachments: AttachmentPace::Ready,
                 redirect: None,
                 progress_at: Instant::now(),
@@ -242,7 +242,7 @@ impl Proposer {
         if queue.is_idle() {
             queue.progress_at = now;
         }
-        queue.pace.note_command(now);
+        queue.linger.note_command(now);
         let (is_first, was_full) = (!queue.has_ready_commands(), queue.has_full_batch());
         let pending = Pending {
             command: submission.command.clone(),
@@ -402,10 +402,10 @@ impl Queue {
     }
 
     /// Until when the waiting commands wait for more, if they do.
-    fn paced_until(&self) -> Option<Instant> {
-        let is_paced =
+    fn lingers_until(&self) -> Option<Instant> {
+        let may_linger =
             self.phase == Phase::Open && !self.waiting.is_empty() && !self.has_full_batch();
-        self.pace.wait_until().filter(|_| is_paced)
+        self.linger.wait_until().filter(|_| may_linger)
     }
 
     fn is_idle(&self) -> bool {

@@ -75,7 +75,7 @@ impl Proposer {
         let mut check = pin!(sleep(check_every));
         loop {
             let has_time = context.has_time();
-            let paced_until = has_time
+            let lingers_until = has_time
                 .then(|| self.form_batches(&context, target))
                 .flatten();
             target = self.send(&context, &mut new_leaders, target).await;
@@ -83,17 +83,15 @@ impl Proposer {
             if activity == Activity::Finished {
                 return;
             }
-            let retry_at = self.retry_at(&context, target);
-            let paused_until = self
-                .queue
-                .lock()
-                .attachments
-                .paused_until()
-                .filter(|_| has_time);
-            let retry_at = [retry_at, paced_until, paused_until]
-                .into_iter()
-                .flatten()
-                .min();
+            // Not before the batches are sent: the response to a forwarded one may begin a pause.
+            let attachment_at = self.queue.lock().attachments.paused_until();
+            let attachment_at = attachment_at.filter(|_| has_time);
+            let times = [
+                self.retry_at(&context, target),
+                lingers_until,
+                attachment_at,
+            ];
+            let retry_at = times.into_iter().flatten().min();
             tokio::select! {
                 biased;
                 () = &mut fenced => {
@@ -127,10 +125,10 @@ impl Proposer {
         queue.attachments.advance();
         while self.can_form_batch(&queue, target) {
             let now = Instant::now();
-            if let Some(until) = queue.paced_until().filter(|until| *until > now) {
+            if let Some(until) = queue.lingers_until().filter(|until| *until > now) {
                 return Some(until);
             }
-            queue.pace.note_batch(now);
+            queue.linger.note_batch(now);
             let (bytes_max, attachments_max) =
                 (queue.window.batch_bytes(), queue.attachments_allowed());
             let commands = queue.waiting.take_batch_with_attachments(
@@ -187,7 +185,7 @@ impl Proposer {
         queue.in_flight.add(batch, responders.collect(), bytes);
     }
 
-    /// Whether there are commands, and nothing but the pace keeps them from becoming a batch.
+    /// Whether there are commands, and nothing but the wait for more keeps them from becoming a batch.
     fn can_form_batch(&self, queue: &Queue, target: Target) -> bool {
         if !queue.has_ready_commands()
             || !queue

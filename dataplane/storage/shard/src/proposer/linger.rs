@@ -1,4 +1,4 @@
-//! Whether a batch waits for more commands.
+//! Whether a batch lingers, which is to wait for more commands.
 //!
 //! A commit costs as much CPU time as several commands. So while commands arrive all the time, batches keep a short
 //! distance. That would only slow callers down who wait for each answer before they send more. Their commands all arrive at
@@ -17,7 +17,7 @@ const PAUSE_BATCHES: u8 = 128;
 
 /// Decides when the next batch is formed.
 #[derive(Debug)]
-pub(super) struct Pace {
+pub(super) struct Linger {
     mode: Mode,
     formed_at: Instant,
     /// When the first and the last command have arrived since then.
@@ -41,7 +41,7 @@ impl Mode {
     };
 }
 
-impl Pace {
+impl Linger {
     pub(super) const fn new(now: Instant) -> Self {
         Self {
             mode: Mode::PAUSED,
@@ -88,18 +88,18 @@ mod tests {
     /// The batches that waited, and all commands. `next` gets the time of the last command and that of the last batch.
     fn run(next: impl Fn(Instant, Instant) -> Option<Instant>) -> (u32, u32) {
         let start = Instant::now();
-        let (mut pace, mut arrival) = (Pace::new(start), start);
+        let (mut linger, mut arrival) = (Linger::new(start), start);
         let (mut waits, mut commands) = (0, 0);
         for _ in 0..BATCHES {
-            arrival = next(arrival, pace.formed_at).unwrap();
-            pace.note_command(arrival);
-            let formed_at = pace.wait_until().unwrap_or(arrival);
+            arrival = next(arrival, linger.formed_at).unwrap();
+            linger.note_command(arrival);
+            let formed_at = linger.wait_until().unwrap_or(arrival);
             (waits, commands) = (waits + u32::from(formed_at > arrival), commands + 1);
-            while let Some(more) = next(arrival, pace.formed_at).filter(|at| *at <= formed_at) {
+            while let Some(more) = next(arrival, linger.formed_at).filter(|at| *at <= formed_at) {
                 (arrival, commands) = (more, commands + 1);
-                pace.note_command(arrival);
+                linger.note_command(arrival);
             }
-            pace.note_batch(formed_at);
+            linger.note_batch(formed_at);
         }
         (waits, commands)
     }
