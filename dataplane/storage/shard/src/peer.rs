@@ -17,7 +17,7 @@ use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2, impls:
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 use crate::link::{CallError, GroupLink};
 use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
@@ -36,6 +36,14 @@ impl RaftNetworkFactory<Types> for GroupLink {
             group: self.clone(),
             sender: None,
             failed_at: Arc::default(),
+            is_for_heartbeats: false,
+        }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &EmptyNode) -> Peer {
+        Peer {
+            is_for_heartbeats: true,
+            ..self.new_client(target, node).await
         }
     }
 }
@@ -49,6 +57,8 @@ pub(crate) struct Peer {
     sender: Option<Sender>,
     /// When the last call failed. `None`: the last one was answered.
     failed_at: Arc<Mutex<Option<Instant>>>,
+    /// Raft sends only heartbeats through it, one at a time.
+    is_for_heartbeats: bool,
 }
 
 impl Peer {
@@ -103,6 +113,15 @@ impl Peer {
         }))
     }
 
+    /// For each linearizable read, Raft sends a heartbeat to all members, although only the voters confirm the leader. All nodes
+    /// renew their leases with such reads, so these heartbeats would grow with the square of the nodes. Raft sends none to a
+    /// member while it waits for the last one's response, so a learner's response is delayed.
+    async fn delay_next_heartbeat(&self, sent_at: Instant) {
+        if self.is_for_heartbeats && self.group.group.is_learner(self.target) {
+            sleep_until(sent_at + self.group.node_link.timing.heartbeat / 2).await;
+        }
+    }
+
     fn check_candidate(&self, request: &VoteRequest<Types>) -> Result<(), RPCError<Types>> {
         if self.group.can_elect(request.last_log_id) {
             return Ok(());
@@ -128,8 +147,11 @@ impl RaftNetworkV2<Types> for Peer {
         } else {
             self.group.node_link.timing.disk_answer_max()
         };
-        let request = Request::Append(request);
+        let (request, sent_at) = (Request::Append(request), Instant::now());
         let response = self.call(RPCTypes::AppendEntries, request, within).await;
+        if response.is_ok() {
+            self.delay_next_heartbeat(sent_at).await;
+        }
         response.map(WireAppendResponse::into)
     }
 

@@ -1,5 +1,6 @@
 //! The state of one group: applies entries to its rows, and records its progress.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -37,6 +38,8 @@ pub(crate) struct Group {
     meta: Mutex<GroupMeta>,
     /// The index in `meta`, for those who must not wait while entries are applied.
     applied_index: AtomicU64,
+    /// The learners in `meta`, for the same reason.
+    learners: RwLock<BTreeSet<NodeId>>,
     pub(crate) notices: Notices,
     pub(crate) work: WorkCounters,
     last_apply_time: Mutex<Duration>,
@@ -97,6 +100,7 @@ impl Group {
             extent: RwLock::new(meta.extent.clone()),
             machine,
             applied_index: AtomicU64::new(index_of(meta.applied)),
+            learners: RwLock::new(learners_of(&meta)),
             notices: Notices::new(index_of(meta.applied)),
             work: WorkCounters::new(),
             meta: Mutex::new(meta),
@@ -185,6 +189,11 @@ impl Group {
         self.applied_index.load(Ordering::Acquire)
     }
 
+    /// Whether a node is a member without a vote, as far as this replica has applied the log.
+    pub(crate) fn is_learner(&self, node: NodeId) -> bool {
+        self.learners.read().contains(&node)
+    }
+
     /// The nodes whose batches the group remembers.
     pub(crate) fn proposing_nodes(&self) -> Vec<NodeId> {
         self.meta.lock().proposers.nodes()
@@ -240,6 +249,7 @@ impl Group {
 
     /// Sets the state that an installed snapshot contains.
     pub(super) fn replace_meta(&self, meta: GroupMeta) {
+        *self.learners.write() = learners_of(&meta);
         self.applied_index
             .store(index_of(meta.applied), Ordering::Release);
         *self.meta.lock() = meta;
@@ -268,6 +278,7 @@ impl Group {
             EntryPayload::Blank => Ok(BatchReply::Nothing),
             EntryPayload::Membership(members) => {
                 meta.membership = StoredMembership::new(Some(entry.log_id), members.clone());
+                *self.learners.write() = learners_of(meta);
                 meta.save_membership(tables)?;
                 Ok(BatchReply::Nothing)
             }
@@ -359,4 +370,12 @@ impl Group {
 
 fn index_of(applied: Option<LogId>) -> u64 {
     applied.map_or(0, |id| id.index)
+}
+
+fn learners_of(meta: &GroupMeta) -> BTreeSet<NodeId> {
+    meta.membership
+        .membership()
+        .learner_ids()
+        .map(NodeId)
+        .collect()
 }

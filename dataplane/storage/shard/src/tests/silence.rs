@@ -1,5 +1,7 @@
-//! A node that does not answer.
+//! Heartbeats, and a node that does not answer.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver as _;
@@ -13,6 +15,7 @@ use tokio::time::Instant;
 
 use super::cluster::Cluster;
 use super::determinism::simulate;
+use crate::wire::Request;
 
 /// Raft drops the call at the hard timeout. Then it would not know that the node did not answer.
 #[test]
@@ -84,6 +87,41 @@ fn the_others_count_a_new_leader_and_the_time_of_their_commits() {
         cluster.stop(leader).await;
         cluster.add(other, 7, b"a").await;
         assert_eq!(counts(&cluster), (1, 2));
+        cluster.end().await;
+    });
+}
+
+#[test]
+fn linearizable_reads_cause_few_heartbeats_for_a_learner_until_it_votes() {
+    simulate(async {
+        let (mut cluster, appends) = (Cluster::simulated(74), Arc::new(AtomicU64::new(0)));
+        let counted = Arc::clone(&appends);
+        cluster.delay = Some(Arc::new(move |_, to, request| {
+            let is_counted = to == 3 && matches!(request, Request::Append(_));
+            counted.fetch_add(is_counted.into(), Ordering::Relaxed);
+            Duration::ZERO
+        }));
+        cluster.begin(&[1, 2], 1).await;
+        cluster.start(3).await;
+        let (leader, shard) = cluster.led().await;
+        shard.add_learner(NodeId(3)).await.unwrap();
+        assert_eq!(
+            cluster.add(leader, 7, b"a").await,
+            cluster.count(3, 7, b"a").await
+        );
+        let appends_during_300_reads = async || {
+            appends.store(0, Ordering::Relaxed);
+            for _ in 0..300 {
+                shard.read_linearizable(|_rows| Ok(())).await.unwrap();
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+            appends.load(Ordering::Relaxed)
+        };
+        let as_learner = appends_during_300_reads().await;
+        assert!((5..=25).contains(&as_learner), "{as_learner}");
+        shard.promote(NodeId(3)).await.unwrap();
+        let as_voter = appends_during_300_reads().await;
+        assert!(as_voter > 250, "{as_voter}");
         cluster.end().await;
     });
 }
