@@ -100,7 +100,7 @@ impl Connection {
             self.complete_ready()?;
             self.exchange()?;
         }
-        let text = "too many large messages of the tenant are in this node's memory";
+        let text = "too many large messages of the tenant wait on this node";
         Err(Refusal::new(ReasonCode::QuotaExceeded, text).into())
     }
 

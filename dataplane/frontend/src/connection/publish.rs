@@ -9,7 +9,6 @@ use tessera_mqtt::{Message, PacketId, Qos, ReasonCode};
 use tessera_session::Ticket;
 use tessera_shard::DiskState;
 use tokio::io::Interest;
-use tokio::sync::oneshot;
 
 use super::completions::{Completion, PublishError, PublishOutcome};
 use super::rate::RateDecision;
@@ -18,7 +17,7 @@ use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::diagnostics::{Affected, Loss};
 use crate::publish::route::{
-    DeliveryError, FanOut, Publication, Refused, Routed, StoreFuture, Transient,
+    DeliveryError, FanOut, Publication, Refused, Routed, StoreFuture, Transient, store_detached,
 };
 use crate::publish::targets::{Origin, TargetCache, Targets};
 use crate::state::FrontendState;
@@ -237,7 +236,7 @@ impl Connection {
         if let Some(permit) = permit {
             fan_out
                 .routed
-                .keep_until_stored(&self.state, tenant, permit);
+                .keep_until_stored(&self.state, &tenant, permit);
         }
         self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())?;
         Ok(None)
@@ -423,25 +422,15 @@ impl Session {
             since,
         } = pending_ack;
         let received = self.inbox.qos2_received(state, qos2.id);
-        let (task_state, tenant) = (Arc::clone(state), Arc::clone(&self.tenant));
-        let (sender, outcome) = oneshot::channel();
-        state.detach(async move {
-            let outcome = match all(store_futures, on_refusal == OnRefusal::Tell).await {
+        let outcome = store_detached(state, Arc::clone(&self.tenant), async move {
+            match all(store_futures, on_refusal == OnRefusal::Tell).await {
                 // There will be room on the disk again, so the message is not dropped.
                 Err(full @ DeliveryError::Refused(Refused::DiskFull)) => Err(full),
                 Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
                 Ok(()) | Err(_) => received.await.map_err(|error| DeliveryError::store(&error)),
-            };
-            // The connection may have ended.
-            sender.send(outcome).unwrap_or_default();
-            task_state.tenants.release(tenant);
+            }
         });
         let recorded = self.inbox.qos2_refused(state, qos2.id, message);
-        let outcome = async move {
-            outcome
-                .await
-                .unwrap_or_else(|_| Err(Transient::Timeout.into()))
-        };
         // A repeated message may be in its queues already, so it waits for room on the disk.
         let can_refuse = on_refusal == OnRefusal::Tell && !qos2.is_repeated;
         let stored = stored_or_refused(outcome, state, can_refuse);

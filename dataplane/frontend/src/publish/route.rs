@@ -18,6 +18,7 @@ pub(crate) use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use tessera_inbox::{PublishOrigin, SharedTarget, Target, WillNumber};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{Message, Qos};
@@ -50,30 +51,39 @@ pub(crate) struct Routed {
 }
 
 impl Routed {
-    /// Keeps a permit until all store futures have finished. They run in a task of their own, because the connection may pause or
-    /// end meanwhile.
+    /// Keeps a permit until all store futures have finished, also if the connection pauses or ends meanwhile.
     pub(crate) fn keep_until_stored(
         &mut self,
         state: &Arc<FrontendState>,
-        tenant: Arc<Tenant>,
+        tenant: &Arc<Tenant>,
         permit: MemoryPermit,
     ) {
-        let forward = |future: &mut StoreFuture| {
-            let (sender, outcome) = oneshot::channel();
-            let ended = || Err(Transient::Timeout.into());
-            let outcome = Box::pin(async move { outcome.await.unwrap_or_else(|_| ended()) });
-            (std::mem::replace(future, outcome), sender)
+        let permit = Arc::new(permit);
+        let detach = |storing: StoreFuture| -> StoreFuture {
+            let permit = Arc::clone(&permit);
+            let storing = storing.inspect(move |_| drop(permit));
+            Box::pin(store_detached(state, Arc::clone(tenant), storing))
         };
-        let forwarded = Vec::from_iter(self.store_futures.iter_mut().map(forward));
-        let task_state = Arc::clone(state);
-        state.detach(async move {
-            for (future, sender) in forwarded {
-                sender.send(future.await).unwrap_or_default();
-            }
-            drop(permit);
-            task_state.tenants.release(tenant);
-        });
+        self.store_futures = self.store_futures.drain(..).map(detach).collect();
     }
+}
+
+/// Runs `storing` in a task of its own, so that it goes on whatever happens to its connection. Returns its outcome.
+pub(crate) fn store_detached<F>(
+    state: &Arc<FrontendState>,
+    tenant: Arc<Tenant>,
+    storing: F,
+) -> impl Future<Output = Result<(), DeliveryError>> + Send + use<F>
+where
+    F: Future<Output = Result<(), DeliveryError>> + Send + 'static,
+{
+    let (task_state, (sender, outcome)) = (Arc::clone(state), oneshot::channel());
+    state.detach(async move {
+        // The connection may have ended.
+        sender.send(storing.await).unwrap_or_default();
+        task_state.tenants.release(tenant);
+    });
+    outcome.map(|sent| sent.unwrap_or_else(|_| Err(Transient::Timeout.into())))
 }
 
 /// A message and its publisher.
