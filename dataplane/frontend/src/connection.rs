@@ -233,9 +233,10 @@ impl Connection {
             }
             self.exchange()?;
             self.turn_permit = None;
-            // A connection that has only written does not rest: its publishers do.
+            // A connection that has only written does not rest: its publishers do. But one large packet for several
+            // receivers is more work than the longest rest of its publisher makes up for.
             let has_read = std::mem::take(&mut may_have_packets);
-            if self.count_cost() && has_read {
+            if self.count_cost() && (has_read || self.is_large_packet_due()) {
                 Box::pin(self.rest()).await;
                 self.exchange()?;
             }

@@ -30,13 +30,13 @@ impl Connection {
         session.is_some_and(|session| throttle.add(&session.tenant.counts.work, units))
     }
 
-    /// Reads nothing until the tenant may do more. Messages are still written, or a receiver of many publishers would lose
-    /// some. Signals of the outbox are left for the next [`exchange`](Self::exchange).
+    /// Reads nothing until the tenant may do more, and writes no large packet. Other messages are still written, or a receiver of
+    /// many publishers would lose some. Signals of the outbox are left for the next [`exchange`](Self::exchange).
     pub(super) async fn rest(&mut self) {
         if let Some(session) = &self.session {
             let work = Arc::clone(&session.tenant.counts.work);
             self.pause_keep_alive();
-            self.write_during(work.rest()).await;
+            self.write_small_packets_during(work.rest()).await;
         }
     }
 

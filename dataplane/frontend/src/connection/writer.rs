@@ -111,6 +111,15 @@ impl Connection {
     pub(super) async fn write_during<T>(&mut self, work: impl Future<Output = T>) -> T {
         self.writer().write_during(work).await
     }
+
+    /// The same, but it writes nothing more once a large packet is due.
+    pub(super) async fn write_small_packets_during<T>(
+        &mut self,
+        work: impl Future<Output = T>,
+    ) -> T {
+        let may_write = |writer: &Writer<'_>| writer.due_large_packet().is_none();
+        self.writer().write_while(may_write, work).await
+    }
 }
 
 impl Writer<'_> {
@@ -256,21 +265,28 @@ impl Writer<'_> {
 
     /// Waits for `work`, and writes the messages that come meanwhile. They must not wait: they could expire. If the
     /// connection is lost, `work` goes on.
-    pub(super) async fn write_during<T>(mut self, work: impl Future<Output = T>) -> T {
+    pub(super) fn write_during<T>(self, work: impl Future<Output = T>) -> impl Future<Output = T> {
+        self.write_while(|_| true, work)
+    }
+
+    async fn write_while<T>(
+        mut self,
+        may_write: fn(&Self) -> bool,
+        work: impl Future<Output = T>,
+    ) -> T {
         let Some(WritePermit { outbox, .. }) = self.permit else {
             return work.await;
         };
         let mut work = pin!(work);
-        loop {
+        while may_write(&self) {
             tokio::select! {
                 biased;
                 done = &mut work => return done,
-                written = self.write_more(outbox) => if written.is_err() {
-                    // The next write of the connection's task fails too, and ends it.
-                    return work.await;
-                },
+                // After an error, the next write of the connection's task fails too, and ends it.
+                written = self.write_more(outbox) => if written.is_err() { break },
             }
         }
+        work.await
     }
 
     /// Waits until there is something to write, or the network takes bytes again, and writes. Cancel safe.
