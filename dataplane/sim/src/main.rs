@@ -25,6 +25,10 @@ use tracing_subscriber::fmt::time::FormatTime;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
+/// The allocator of `tessera`. With that of the system, a simulation spends a sixth of its time allocating.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Simulates the shard engine, and the whole data plane.
 #[derive(Debug, Parser)]
 #[command(name = "tessera-sim")]
