@@ -21,8 +21,6 @@ use crate::{memory, report};
 
 const PERMANENT_NODES: usize = 3;
 const PAYLOAD: &[u8] = &[0; 256];
-/// Clients that work at the same time. Each number of nodes of the default divides it.
-const WORKERS: usize = 72;
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
@@ -33,6 +31,9 @@ pub(crate) struct ShareOptions {
     /// Devices, each with a stored session and one subscription
     #[arg(long, default_value_t = 18_000)]
     devices: usize,
+    /// Devices that connect, subscribe or get a message at the same time. Each number of nodes should divide it
+    #[arg(long, default_value_t = 72, value_parser = clap::value_parser!(u16).range(1..))]
+    at_once: u16,
     /// Messages of 256 B for each device, one at a time
     #[arg(long, default_value_t = 3)]
     messages: usize,
@@ -92,7 +93,8 @@ impl ShareOptions {
         let pids = (0..ephemeral.end).map(|node| machines.pid(node));
         let pids = pids.collect::<anyhow::Result<Vec<_>>>()?;
 
-        let connecting = (0..WORKERS).map(|worker| self.connect(target(worker), worker));
+        let connecting =
+            (0..self.at_once.into()).map(|worker| self.connect(target(worker), worker));
         let (connect, mut devices) = cost_of(&pids, try_join_all(connecting)).await?;
         let subscribing = devices.iter_mut().map(|devices| subscribe(devices));
         let (subscribe, _) = cost_of(&pids, try_join_all(subscribing)).await?;
@@ -113,7 +115,7 @@ impl ShareOptions {
     /// The devices of a worker.
     async fn connect(&self, target: &Target, worker: usize) -> anyhow::Result<Vec<Device>> {
         let mut devices = Vec::new();
-        for number in (worker..self.devices).step_by(WORKERS) {
+        for number in (worker..self.devices).step_by(self.at_once.into()) {
             let client =
                 Client::resume_without_keep_alive(target, &format!("device-{number}")).await?;
             let topic = format!("commands/{number}");
