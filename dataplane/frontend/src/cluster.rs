@@ -21,12 +21,12 @@ use bytes::Bytes;
 use tessera_dist::{NodeSession, Renewal};
 use tessera_inbox::Registration;
 use tessera_shard::ShardId;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::peers::{Request, Response, client_id};
 use crate::state::FrontendState;
 
-pub(crate) use catch_up::RoutesNotShown;
+pub(crate) use catch_up::CatchUpError;
 pub(crate) use flush::FlushOutcome;
 pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, renew};
 pub(crate) use rates::share_rates;
@@ -56,13 +56,16 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
             let outcomes = state.dist.grant_renewals(&renewals).await;
             Response::Renewed(outcomes.into_iter().map(Into::into).collect())
         }
-        Request::CatchUp { tenant } => match state.catch_up_here(tenant.into()).await {
-            Ok(()) => Response::Done,
-            Err(error) => {
-                tracing::debug!(%error, "this node does not show all routes yet");
-                Response::Unavailable
+        Request::CatchUp { tenant } => catch_up_here(state, tenant.into(), None).await,
+        Request::CatchUpTo { tenant, index } => {
+            catch_up_here(state, tenant.into(), Some(index)).await
+        }
+        Request::CatchUpEverywhere { tenant } => {
+            match Box::pin(state.ask_all_nodes_for_peer(tenant.into())).await {
+                true => Response::Done,
+                false => Response::Unavailable,
             }
-        },
+        }
         Request::Fence {
             tenant,
             client,
@@ -85,6 +88,16 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
         } => {
             rates::hear(state, NodeId(node), round, &tenants);
             Response::Done
+        }
+    }
+}
+
+async fn catch_up_here(state: &FrontendState, tenant: TenantId, index: Option<u64>) -> Response {
+    match state.catch_up_here(tenant, index).await {
+        Ok(()) => Response::Done,
+        Err(error) => {
+            tracing::debug!(%error, "this node does not show all routes yet");
+            Response::Unavailable
         }
     }
 }

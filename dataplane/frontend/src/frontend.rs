@@ -32,8 +32,8 @@ use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
 use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX, inbox_bounds};
 use crate::outbox::keep_alive::{TICK, Wheel};
-use crate::peers::Peers;
 use crate::peers::forward::Forwarder;
+use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
 use crate::state::FrontendState;
 use crate::stores::Stores;
@@ -261,6 +261,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
         storing_payloads: MemoryBudgets::new(STORING_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
+        catch_up_rounds: CatchUpRounds::default(),
         is_ephemeral,
         forwarder: OnceLock::new(),
         session_limits: Arc::new(connection_limits::before_login()),

@@ -6,6 +6,7 @@
 //! - `wire` defines the requests and responses, and `golden` tests that their bytes do not change.
 //! - `peer_stream` sends one tenant's messages to one node, and `received` recognizes batches that arrive twice.
 //! - `parts` splits large payloads and reassembles them.
+//! - `shared_rounds` lets concurrent callers share their requests.
 //! - `nodes` lets the inbox check other nodes' leases, close their connections, and fence sessions that have ended.
 //! - `forward` carries the bytes of a device whose tenant another node serves.
 
@@ -16,6 +17,7 @@ mod nodes;
 mod parts;
 mod peer_stream;
 mod received;
+mod shared_rounds;
 mod wire;
 
 use std::sync::Arc;
@@ -23,21 +25,31 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use tessera_dist::{Dist, NodeSession};
-use tessera_shard::Transport;
+use tessera_shard::{ReadError, Transport};
 use tessera_tenancy::{NodeId, TenantId};
 
 pub(crate) use nodes::cluster_nodes;
 pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};
 pub(crate) use received::{BatchState, ReceivedStreams};
+use shared_rounds::SharedRounds;
 pub(crate) use wire::{
     Batch, Clocks, Copies, Item, Request, Response, TenantDemand, WireMessage, WireOrigin,
     client_id, subscription_ids,
 };
 
 /// How long a call may take before it is made again.
-const CALL_TIMEOUT: Duration = Duration::from_secs(2);
+pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause before a front end that has not caught up is asked again.
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(50);
+
+/// The rounds of requests that SUBACKs and UNSUBACKs wait for (`cluster::catch_up`).
+#[derive(Debug, Default)]
+pub(crate) struct CatchUpRounds {
+    pub(crate) for_suback: SharedRounds<Result<(), ReadError>>,
+    pub(crate) for_unsuback: SharedRounds<()>,
+    /// Those in which this node asks all others, also for their subscribers.
+    pub(crate) to_all_nodes: SharedRounds<()>,
+}
 
 /// Calls to other front ends.
 #[derive(Debug, Clone)]
@@ -59,26 +71,30 @@ impl Peers {
         postcard::from_bytes(&response.ok()?.ok()?).ok()
     }
 
-    /// Returns once each other front end that this node knows of has answered [`Request::CatchUp`], or its node session
-    /// has ended.
-    pub(crate) async fn catch_up(&self, dist: &Dist, tenant: TenantId) {
-        let own = dist.node_session(tenant);
-        let others = dist.live_sessions(tenant).into_iter();
-        let asked = others
-            .filter(|session| *session != own)
-            .map(|session| self.catch_up_one(dist, tenant, session));
-        join_all(asked).await;
+    /// Sends a request, and returns whether the response is [`Response::Done`].
+    pub(crate) async fn is_done(&self, to: NodeId, request: &Request) -> bool {
+        matches!(self.call(to, request).await, Some(Response::Done))
     }
 
-    async fn catch_up_one(&self, dist: &Dist, tenant: TenantId, session: NodeSession) {
-        let request = Request::CatchUp {
-            tenant: tenant.into(),
+    /// Returns once each other front end that this node knows of has caught up, or its node session has ended. With a log index,
+    /// they need not ask the leader for one.
+    pub(crate) async fn catch_up(&self, dist: &Dist, tenant: TenantId, index: Option<u64>) {
+        let request = match index {
+            Some(index) => Request::CatchUpTo {
+                tenant: tenant.into(),
+                index,
+            },
+            None => Request::CatchUp {
+                tenant: tenant.into(),
+            },
         };
-        while dist.is_live(tenant, session) {
-            if let Some(Response::Done) = self.call(session.node, &request).await {
-                return;
+        let ask = async |session: NodeSession| {
+            while dist.is_live(tenant, session) && !self.is_done(session.node, &request).await {
+                tokio::time::sleep(CATCH_UP_PAUSE).await;
             }
-            tokio::time::sleep(CATCH_UP_PAUSE).await;
-        }
+        };
+        let own = dist.node_session(tenant);
+        let others = dist.live_sessions(tenant).into_iter();
+        join_all(others.filter(|session| *session != own).map(ask)).await;
     }
 }

@@ -31,7 +31,7 @@ use crate::metrics::Metrics;
 use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
 use crate::peers::forward::Forwarder;
-use crate::peers::{BatchSender, PeerStream, Peers};
+use crate::peers::{BatchSender, CatchUpRounds, PeerStream, Peers};
 use crate::tenant::publisher_rights::PublisherRights;
 use crate::tenant::{Tenant, Tenants};
 
@@ -45,6 +45,7 @@ pub(crate) struct FrontendState {
     pub(crate) retain: Retain,
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
+    pub(crate) catch_up_rounds: CatchUpRounds,
     pub(crate) is_ephemeral: bool,
     /// Forwards connections to other nodes. While it is not set, this node serves every tenant itself.
     pub(crate) forwarder: OnceLock<Arc<dyn Forwarder>>,

@@ -47,6 +47,8 @@ impl ClusterLevel {
     pub const REMOTE_STORES: Self = Self(4);
     /// Nodes that serve no devices reassign slots to each other, by load and size.
     pub const REBALANCING: Self = Self(4);
+    /// The leader of a tenant's routes asks the nodes whether they show a change, once for all SUBACKs that wait.
+    pub const SHARED_CATCH_UP: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

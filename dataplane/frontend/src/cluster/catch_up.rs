@@ -1,16 +1,21 @@
 //! Waiting until every front end shows a change of routes, before SUBACK and UNSUBACK leave (PROTOCOLS.md,
 //! Subscriptions).
 //!
+//! ```text
+//! subscribers ─> their node ─> the leader of the routes ─> every node with a live session
+//! ```
+//! At each arrow, all who wait share the requests. So many subscribers at once cost few more requests than one.
+//!
 //! A retained message that was matched against the former routes does not reach a new subscriber directly. So each node
 //! also waits until the store has those that it has begun to publish. The subscriber reads the store after that.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_shard::ReadError;
-use tessera_tenancy::TenantId;
-use tokio::time::{Instant, sleep, timeout_at};
+use tessera_tenancy::{ClusterLevel, TenantId};
+use tokio::time::{sleep, timeout};
 
+use crate::peers::{CALL_TIMEOUT, Peers, Request};
 use crate::state::FrontendState;
 use crate::tenant::retained_in_flight::Mark;
 
@@ -19,42 +24,107 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(8);
 /// Pause before this node tries again to catch up.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
-/// Some front end may not show a change of routes yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not every node showed the change of routes within {CATCH_UP_TIMEOUT:?}")]
-pub(crate) struct RoutesNotShown;
+/// Why a change of subscriptions cannot be acknowledged.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum CatchUpError {
+    /// Some front end may not show the change yet.
+    #[error("not every node showed the change of routes within {CATCH_UP_TIMEOUT:?}")]
+    RoutesNotShown,
+    /// This node may not show the latest retained messages.
+    #[error(transparent)]
+    Retained(#[from] ReadError),
+}
 
 impl FrontendState {
-    /// Returns once every front end has [caught up](Self::catch_up_here). Those whose node session has ended are left out.
-    pub(crate) async fn catch_up_everywhere(
-        self: &Arc<Self>,
+    /// Returns once every front end has [caught up](Self::catch_up_here), and this one shows the retained messages that were
+    /// stored until then. Those whose node session has ended are left out.
+    pub(crate) async fn until_suback_may_leave(
+        &self,
         tenant: TenantId,
-    ) -> Result<(), RoutesNotShown> {
+    ) -> Result<(), CatchUpError> {
         let Some(peers) = &self.peers else {
             return Ok(());
         };
-        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
-        // This node first: then it knows who else has a session.
-        let own = async {
-            while let Err(error) = self.dist.catch_up(tenant).await {
-                tracing::debug!(%error, "this node does not show all routes yet");
-                sleep(RETRY_PAUSE).await;
-            }
-            self.until_retained_stored(tenant).await;
+        let round = async {
+            self.catch_up_everywhere(peers, tenant).await;
+            self.retain.catch_up(tenant).await
         };
-        timeout_at(deadline, own)
-            .await
-            .map_err(|_elapsed| RoutesNotShown)?;
-        timeout_at(deadline, peers.catch_up(&self.dist, tenant))
-            .await
-            .map_err(|_elapsed| RoutesNotShown)
+        let waiting = Box::pin(self.catch_up_rounds.for_suback.run(tenant, round));
+        let waited = timeout(CATCH_UP_TIMEOUT, waiting).await;
+        Ok(waited.map_err(|_elapsed| CatchUpError::RoutesNotShown)??)
     }
 
-    /// Returns once this front end shows the routes that were committed for the tenant before the call, and the store has
-    /// every retained message that it has matched against earlier routes.
-    pub(super) async fn catch_up_here(&self, tenant: TenantId) -> Result<(), ReadError> {
-        if !self.dist.has_given_up(tenant) {
-            self.dist.catch_up(tenant).await?;
+    /// The same without the retained messages.
+    pub(crate) async fn until_unsuback_may_leave(
+        &self,
+        tenant: TenantId,
+    ) -> Result<(), CatchUpError> {
+        let Some(peers) = &self.peers else {
+            return Ok(());
+        };
+        let round = self.catch_up_everywhere(peers, tenant);
+        let waiting = Box::pin(self.catch_up_rounds.for_unsuback.run(tenant, round));
+        let waited = timeout(CATCH_UP_TIMEOUT, waiting).await;
+        waited.map_err(|_elapsed| CatchUpError::RoutesNotShown)
+    }
+
+    /// Any node can ask all others. The leader is preferred, so that the subscribers of all nodes share its rounds.
+    async fn catch_up_everywhere(&self, peers: &Peers, tenant: TenantId) {
+        let leader = self.dist.leader(tenant).filter(|leader| {
+            *leader != self.dist.node() && self.level.allows(ClusterLevel::SHARED_CATCH_UP)
+        });
+        let request = Request::CatchUpEverywhere {
+            tenant: tenant.into(),
+        };
+        match leader {
+            Some(leader) if peers.is_done(leader, &request).await => {}
+            Some(_) | None => self.ask_all_nodes(peers, tenant).await,
+        }
+    }
+
+    /// Handles [`Request::CatchUpEverywhere`] for as long as its sender waits. Returns whether every front end has caught up.
+    pub(super) async fn ask_all_nodes_for_peer(&self, tenant: TenantId) -> bool {
+        let Some(peers) = &self.peers else {
+            return false;
+        };
+        let asking = timeout(CALL_TIMEOUT, self.ask_all_nodes(peers, tenant));
+        matches!(
+            self.shutdown.run_until_cancelled(asking).await,
+            Some(Ok(()))
+        )
+    }
+
+    async fn ask_all_nodes(&self, peers: &Peers, tenant: TenantId) {
+        let round = async {
+            // This node first: then it knows who else has a session.
+            let index = loop {
+                match self.dist.catch_up_for_index(tenant).await {
+                    Ok(index) => break index,
+                    Err(error) => tracing::debug!(%error, "this node does not show all routes yet"),
+                }
+                sleep(RETRY_PAUSE).await;
+            };
+            self.until_retained_stored(tenant).await;
+            let index = self
+                .level
+                .allows(ClusterLevel::SHARED_CATCH_UP)
+                .then_some(index);
+            peers.catch_up(&self.dist, tenant, index).await;
+        };
+        self.catch_up_rounds.to_all_nodes.run(tenant, round).await;
+    }
+
+    /// Returns once this front end shows the tenant's routes up to a log index, and the store has every retained message that it
+    /// has matched against earlier routes. `None`: all routes that were committed before the call.
+    pub(super) async fn catch_up_here(
+        &self,
+        tenant: TenantId,
+        index: Option<u64>,
+    ) -> Result<(), ReadError> {
+        match index {
+            _ if self.dist.has_given_up(tenant) => {}
+            Some(index) => self.dist.catch_up_to(tenant, index).await?,
+            None => self.dist.catch_up(tenant).await?,
         }
         self.until_retained_stored(tenant).await;
         Ok(())

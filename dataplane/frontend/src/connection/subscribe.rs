@@ -10,7 +10,7 @@ use tessera_session::{
     Detail, SubscribeEntry, SubscribeOutcome, SubscribeRequest, UnsubscribeRequest, sends_retained,
 };
 use tessera_shard::ReadError;
-use tessera_tenancy::{LimitCode, TenantId};
+use tessera_tenancy::LimitCode;
 
 use super::completions::detail_of;
 use super::rate::debt_pause;
@@ -134,16 +134,6 @@ impl Connection {
     }
 }
 
-impl FrontendState {
-    /// Before a SUBACK among several nodes: waits until all nodes show the new routes, and this one shows the latest
-    /// retained messages.
-    async fn show_everywhere(self: &Arc<Self>, tenant: TenantId) -> Result<(), UnknownOutcome> {
-        self.catch_up_everywhere(tenant).await?;
-        self.retain.catch_up(tenant).await?;
-        Ok(())
-    }
-}
-
 /// The subscriptions of one packet that the client may have, each with its position in the packet.
 #[derive(Debug, Default)]
 struct Accepted {
@@ -191,7 +181,7 @@ impl Session {
                 }
             }
         }
-        state.show_everywhere(self.tenant.id).await?;
+        state.until_suback_may_leave(self.tenant.id).await?;
         let mut filters = request.entries.iter().flat_map(|entry| &entry.target);
         if filters.any(|filter| is_system_filter(&filter.filter)) {
             refresh_figures(state, &self.tenant).await;
@@ -279,7 +269,7 @@ impl Session {
         }
         self.remove_transient(state, of_node).await?;
         self.remove_stored(state, of_inbox).await?;
-        state.catch_up_everywhere(self.tenant.id).await?;
+        state.until_unsuback_may_leave(self.tenant.id).await?;
         Ok(codes)
     }
 

@@ -5,7 +5,7 @@ use tessera_inbox::SessionError;
 use tessera_shard::{ProposeError, ReadError};
 
 use super::End;
-use crate::cluster::RoutesNotShown;
+use crate::cluster::CatchUpError;
 
 /// Why subscriptions were not added.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -35,7 +35,7 @@ pub(super) enum UnknownOutcome {
     Read(#[from] ReadError),
     /// Other nodes may not show the change yet.
     #[error(transparent)]
-    NotShown(#[from] RoutesNotShown),
+    NotShown(#[from] CatchUpError),
 }
 
 impl From<RouteError> for SubscribeError {

@@ -11,7 +11,7 @@ use tessera_store_base::fences::Fences;
 use tessera_tenancy::TenantId;
 
 use super::Peers;
-use super::wire::{Request, Response};
+use super::wire::Request;
 
 #[derive(Debug)]
 struct ClusterNodes {
@@ -58,8 +58,7 @@ impl Nodes for ClusterNodes {
                 client: client.as_bytes().to_vec(),
                 registration: registration.0,
             };
-            let response = peers.call(owner.node, &request).await;
-            matches!(response, Some(Response::Done))
+            peers.is_done(owner.node, &request).await
         })
     }
 
@@ -85,7 +84,7 @@ impl ClusterNodes {
         if unfenced.is_empty() {
             return true;
         }
-        self.peers.catch_up(&self.dist, tenant).await;
+        self.peers.catch_up(&self.dist, tenant, None).await;
         let Some(fence) = self.dist.fence_up_to(tenant, up_to) else {
             return false;
         };

@@ -36,12 +36,21 @@ pub(crate) enum Request {
         round: u64,
         tenants: Vec<TenantDemand>,
     },
+    /// Like `CatchUp`, for the routes up to a log index. Needs
+    /// [`ClusterLevel::SHARED_CATCH_UP`](tessera_tenancy::ClusterLevel::SHARED_CATCH_UP), as does the next one.
+    CatchUpTo { tenant: TenantBytes, index: u64 },
+    /// To the leader of the tenant's routes: answer when every front end has caught up, also the sender.
+    CatchUpEverywhere { tenant: TenantBytes },
 }
 
 impl Request {
     pub(crate) fn lane(&self) -> Lane {
         match self {
-            Self::Renew { .. } | Self::CatchUp { .. } | Self::Fence { .. } => Lane::Urgent,
+            Self::Renew { .. }
+            | Self::CatchUp { .. }
+            | Self::CatchUpTo { .. }
+            | Self::CatchUpEverywhere { .. }
+            | Self::Fence { .. } => Lane::Urgent,
             Self::Deliver(_) | Self::Spent { .. } => Lane::Messages,
         }
     }

@@ -205,6 +205,21 @@ impl Dist {
         self.store.catch_up(tenant).await.map(drop)
     }
 
+    /// See [`Store::catch_up_for_index`].
+    pub async fn catch_up_for_index(&self, tenant: TenantId) -> Result<u64, ReadError> {
+        self.store.catch_up_for_index(tenant).await
+    }
+
+    /// See [`Store::catch_up_to`].
+    pub async fn catch_up_to(&self, tenant: TenantId, index: u64) -> Result<(), ReadError> {
+        self.store.catch_up_to(tenant, index).await
+    }
+
+    /// The node that leads the shard of a tenant, as far as this node knows.
+    pub fn leader(&self, tenant: TenantId) -> Option<NodeId> {
+        self.store.find_shard(tenant, &[])?.leader()
+    }
+
     /// The routes of a tenant. If they are not in memory, they are read first: O(routes), on
     /// another thread, in turns with other tenants, and once for all callers. As long as anybody
     /// holds the result, it stays in memory and shows every change.

@@ -229,6 +229,11 @@ impl Cluster {
         self.peers.0.lock().last_blocked.is_some()
     }
 
+    /// The first bytes of the requests that front ends have got since the last call. Each names the kind of its request.
+    pub(super) fn take_request_kinds(&self) -> Vec<u8> {
+        std::mem::take(&mut self.peers.0.lock().request_kinds)
+    }
+
     /// Cuts a node off from the others; its devices still reach it.
     pub(super) fn isolate(&self, node: u64) {
         self.engines.isolate(NodeId(node));
@@ -343,6 +348,7 @@ struct Board {
     blocking: Option<(NodeId, Matches)>,
     blocked: usize,
     last_blocked: Option<(NodeId, Bytes)>,
+    request_kinds: Vec<u8>,
 }
 
 type Matches = fn(&[u8]) -> bool;
@@ -446,6 +452,7 @@ impl Transport for Line {
             }
             let frontend = line.board.reach(line.from, to);
             let frontend = frontend.ok_or(TransportError::Unreachable { to })?;
+            line.board.0.lock().request_kinds.push(request[0]);
             let fate = line.board.fate();
             if fate == Fate::Doubled {
                 frontend.handle_peer(request.clone()).await;

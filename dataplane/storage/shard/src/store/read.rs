@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tessera_tenancy::TenantId;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::Store;
 use crate::error::{ReadError, RowError};
@@ -166,6 +166,38 @@ impl<M: StateMachine> Store<M> {
         Err(ReadError::NotLeader { leader: None })
     }
 
+    /// Like [`catch_up`](Self::catch_up). Returns a log index with which other replicas can
+    /// [catch up as far](Self::catch_up_to) without asking the leader.
+    pub async fn catch_up_for_index(&self, tenant: TenantId) -> Result<u64, ReadError> {
+        loop {
+            let shard = self.catch_up(tenant).await?;
+            let index = shard.0.replica.state.group.notices.visible();
+            // After a split that took the tenant away, this would be an index of another log than the tenant's.
+            if covers(&shard, tenant)? {
+                return Ok(index);
+            }
+        }
+    }
+
+    /// Returns when this node has applied the tenant's log up to an index. An index stays valid across splits, because the log of
+    /// a new shard continues the numbers of its parent.
+    pub async fn catch_up_to(&self, tenant: TenantId, index: u64) -> Result<(), ReadError> {
+        self.expect_replicas()?;
+        let begun = Instant::now();
+        while begun.elapsed() < LEADER_WAIT {
+            // The wait is short, because a split may give the tenant to another shard meanwhile.
+            let look_again = Instant::now() + LEADER_PAUSE;
+            if let Some(shard) = self.find_shard(tenant, &[]) {
+                let visible = shard.0.replica.state.group.notices.until_visible(index);
+                if timeout_at(look_again, visible).await.is_ok() && covers(&shard, tenant)? {
+                    return Ok(());
+                }
+            }
+            sleep_until(look_again).await;
+        }
+        Err(ReadError::NotLeader { leader: None })
+    }
+
     /// Reads this node's replica for as long as needed, without blocking the caller's thread and in turns with other
     /// tenants. Calls `step` until it returns `Break` with the answer. Each step sees the current rows, and must call
     /// [`StepBudget::take_row`] for each row that it reads.
@@ -210,4 +242,8 @@ impl<M: StateMachine> Store<M> {
             false => Ok(()),
         }
     }
+}
+
+fn covers<M: StateMachine>(shard: &Shard<M>, tenant: TenantId) -> Result<bool, ReadError> {
+    shard.read(|rows| Ok(rows.covers(tenant.as_bytes())))
 }

@@ -1,0 +1,86 @@
+//! The requests between nodes that SUBACKs wait for.
+
+use tessera_mqtt::{FilterSpec, Packet, Qos, SubscriptionOptions};
+use tessera_shard::KnownLevel;
+use tessera_tenancy::ClusterLevel;
+
+use super::nodes::{Cluster, EPHEMERAL, NODES};
+use crate::client::{Hello, subscription};
+use crate::harness::{ACME, tenant_id};
+
+/// The first bytes of the requests.
+const CATCH_UP: u8 = 1;
+const CATCH_UP_TO: u8 = 5;
+const CATCH_UP_EVERYWHERE: u8 = 6;
+const KINDS: [u8; 3] = [CATCH_UP, CATCH_UP_TO, CATCH_UP_EVERYWHERE];
+
+const SUBSCRIBERS: usize = 60;
+
+fn is_catch_up(request: &[u8]) -> bool {
+    KINDS.contains(&request[0]) && request[1..].starts_with(tenant_id(ACME).as_bytes())
+}
+
+fn take_catch_ups(cluster: &Cluster) -> Vec<u8> {
+    let mut kinds = cluster.take_request_kinds();
+    kinds.retain(|kind| KINDS.contains(kind));
+    kinds
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn subscribers_that_wait_together_need_fewer_requests_than_there_are_subscribers() {
+    let cluster = Cluster::with_ephemeral().await;
+    let (node, mut devices) = (EPHEMERAL[0], Vec::new());
+    for number in 0..SUBSCRIBERS {
+        let hello = Hello::persistent(ACME, number.to_string().leak());
+        devices.push(cluster.connected(node, &hello).await);
+    }
+    let routes = cluster
+        .stores(node)
+        .dist
+        .tenant(tenant_id(ACME))
+        .await
+        .unwrap();
+    let filter = FilterSpec::try_from("t").unwrap();
+    cluster.block(node, is_catch_up);
+    for device in &mut devices {
+        let options = SubscriptionOptions::new(Qos::AtMostOnce);
+        device.send(&subscription("t", options, None)).await;
+    }
+    let has_all_routes = || routes.snapshot().receivers(&filter, u64::MAX) == SUBSCRIBERS as u64;
+    cluster.until(has_all_routes).await;
+    cluster.until_blocked(20).await;
+    take_catch_ups(&cluster);
+    cluster.heal();
+    for device in &mut devices {
+        assert!(matches!(device.next().await, Packet::SubAck(_)));
+    }
+    let requests = take_catch_ups(&cluster);
+    assert!(requests.len() < SUBSCRIBERS, "{requests:?}");
+    let mut publisher = cluster
+        .connected(EPHEMERAL[1], &Hello::new(ACME, "publisher"))
+        .await;
+    publisher.publish_acknowledged("t", "to all").await;
+    for device in &mut devices {
+        assert_eq!(device.receive_payload().await, "to all");
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_use_the_leader_and_a_log_index_only_when_all_know_these_requests() {
+    let level = KnownLevel::new(ClusterLevel::RESTORE);
+    let cluster = Cluster::start_at(&level).await;
+    let subscribe_on_each_node = async || {
+        for node in NODES {
+            let mut device = cluster.connected(node, &Hello::new(ACME, "device")).await;
+            device.subscribe("t", Qos::AtMostOnce).await;
+            device.unsubscribe("t").await;
+        }
+        let requests = take_catch_ups(&cluster);
+        KINDS.map(|kind| requests.contains(&kind))
+    };
+    assert_eq!(subscribe_on_each_node().await, [true, false, false]);
+    level.raise(ClusterLevel::SHARED_CATCH_UP);
+    assert_eq!(subscribe_on_each_node().await[1..], [true, true]);
+    cluster.stop().await;
+}
