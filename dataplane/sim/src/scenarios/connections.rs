@@ -35,13 +35,15 @@ fn a_message_before_disconnect_is_not_overtaken_and_the_will_is_dropped() {
 
 #[test]
 fn a_message_does_not_wait_beyond_its_expiry_for_a_late_connack() {
-    in_all_orders(async |tenant, [near, far, _]| {
+    in_all_orders(async |tenant, [near, far, other]| {
         let mut writer = tenant.connect(near, "writer").await?;
         let mut old = tenant.stored(near, "reader").await?;
         old.subscribe(TOPIC, AtMostOnce).await?;
         // The next connection gets its CONNACK only when this SUBSCRIBE is done.
         let world = tenant.nodes.world;
-        slow(world, &world.env.peers, Lane::Urgent, &[(near, far)], SLOW);
+        // Either of the other nodes may lead the routes.
+        let ways = [(near, far), (near, other)];
+        slow(world, &world.env.peers, Lane::Urgent, &ways, SLOW);
         old.send([Packet::Subscribe(subscribe(["other"], AtMostOnce)?)])
             .await?;
         sleep(MOMENT).await;
