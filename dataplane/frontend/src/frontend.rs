@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tessera_config::{Config, ConfigChange, Listener};
 use tessera_events::Events;
 use tessera_limits::Directory;
@@ -268,6 +269,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         decode_limits: DecodeLimits::default(),
         methods: Arc::default(),
         tenants: Tenants::default(),
+        spending_tenants: Mutex::default(),
         connections: ConnectionIndex::default(),
         mailboxes: Mailboxes::default(),
         expiring: Expiring::default(),

@@ -1,9 +1,11 @@
 //! The state that all connections and tasks of a front end have in common.
 
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::Mutex;
 use tessera_config::Config;
 use tessera_dist::{Dist, LoadError, NodeSession, Receiver, Route};
 use tessera_events::Events;
@@ -60,6 +62,8 @@ pub(crate) struct FrontendState {
     pub(crate) storing_payloads: MemoryBudgets,
     pub(crate) methods: Arc<AuthMethods>,
     pub(crate) tenants: Tenants,
+    /// Tenants that may have spent something of their rates since the other nodes were told, even if no connection is left.
+    pub(crate) spending_tenants: Mutex<BTreeSet<TenantId>>,
     pub(crate) connections: ConnectionIndex,
     pub(crate) mailboxes: Mailboxes,
     pub(crate) expiring: Expiring,
@@ -87,6 +91,9 @@ impl FrontendState {
         id: TenantId,
         limits: Arc<TenantLimits>,
     ) -> Result<Arc<Tenant>, LoadError> {
+        if self.peers.is_some() {
+            self.spending_tenants.lock().insert(id);
+        }
         self.tenants
             .ensure(id, limits, (&self.dist, &self.inbox), &self.counts)
             .await

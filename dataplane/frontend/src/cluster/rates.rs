@@ -1,11 +1,11 @@
 //! Tells the other nodes what tenants spend here, so that all together keep each rate. `tessera_limits` has the rule.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 use tessera_limits::SHARE_EVERY;
-use tessera_tenancy::{NodeId, TenantId};
+use tessera_tenancy::NodeId;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use crate::peers::{Peers, Request, TenantDemand};
@@ -19,10 +19,9 @@ pub(crate) async fn share_rates(state: Arc<FrontendState>, peers: Peers) {
     let mut ticks = interval(SHARE_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let rounds = async {
-        let mut spending = BTreeSet::new();
         for round in 0.. {
             ticks.tick().await;
-            let news = renew(&state, &mut spending).await;
+            let news = renew(&state).await;
             let calls = news
                 .iter()
                 .map(|(to, tenants)| tell(&state, &peers, *to, round, tenants));
@@ -43,13 +42,9 @@ pub(super) fn hear(state: &FrontendState, node: NodeId, round: u64, tenants: &[T
     }
 }
 
-/// Renews the shares of tenants that have connections, or were `spending` in the round before. Returns what to tell each
-/// node.
-async fn renew(
-    state: &FrontendState,
-    spending: &mut BTreeSet<TenantId>,
-) -> BTreeMap<NodeId, Vec<TenantDemand>> {
-    let mut tenants = std::mem::take(spending);
+/// Renews the shares of tenants that have connections, or may have spent something. Returns what to tell each node.
+async fn renew(state: &FrontendState) -> BTreeMap<NodeId, Vec<TenantDemand>> {
+    let mut tenants = std::mem::take(&mut *state.spending_tenants.lock());
     tenants.extend(state.tenants.ids());
     let own = state.dist.node();
     let now = state.clock.instant_at(state.clock.now());
@@ -62,7 +57,7 @@ async fn renew(
         let Some(demands) = limits.and_then(|limits| limits.renew_shares(now)) else {
             continue;
         };
-        spending.insert(tenant);
+        state.spending_tenants.lock().insert(tenant);
         let sessions = state.dist.live_sessions(tenant).into_iter();
         for other in sessions.filter(|session| session.node != own) {
             news.entry(other.node)

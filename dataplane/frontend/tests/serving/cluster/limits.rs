@@ -8,7 +8,7 @@ use tessera_tenancy::LimitCode;
 
 use super::nodes::{Cluster, NODES};
 use crate::client::Hello;
-use crate::harness::{ACME, BETA, free, free_but, set_tenant};
+use crate::harness::{ACME, BETA, free, free_but, set_tenant, tenant_id};
 use crate::usage::{measure, race};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -80,5 +80,21 @@ async fn the_node_that_reports_usage_hears_what_the_others_spend() {
     tokio::time::timeout(Duration::from_secs(60), heard)
         .await
         .unwrap();
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_other_nodes_hear_of_a_connection_that_has_ended_before_the_next_report() {
+    const SPENT: u8 = 4;
+    let cluster = Cluster::start().await;
+    cluster.change(&set_tenant(BETA, free()));
+
+    cluster.block(1, |request| {
+        let mut ids = request.windows(16);
+        request[0] == SPENT && ids.any(|id| id == tenant_id(BETA).as_bytes())
+    });
+    let brief = cluster.connected(1, &Hello::new(BETA, "brief")).await;
+    brief.farewell().await;
+    cluster.until(|| cluster.has_blocked_frontend_call()).await;
     cluster.stop().await;
 }
