@@ -109,6 +109,8 @@ pub(crate) fn route(
     targets: &Targets,
     retained: Option<RetainedPublish>,
 ) -> Routed {
+    let origin = publication.origin.as_ref();
+    let _delivering = origin.map(|origin| tenant.delivered_publishes.lock_delivery(origin));
     let mut fan_out = FanOut::new(retained);
     while !fan_out.turn(state, tenant, publication, targets, state.clock.now()) {}
     submit_batches(state, tenant);

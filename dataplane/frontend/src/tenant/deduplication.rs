@@ -8,17 +8,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use tessera_inbox::{PublishOrigin, SessionIncarnation};
 use tessera_mqtt::{ClientId, FilterSpec};
 
 /// Publishers of a tenant that are remembered. When half as many have published, those that were silent since the
 /// last time are forgotten. If one of them repeats a message, its receivers may get it twice.
 const PUBLISHERS_MAX: usize = 8_192;
+/// The publishers of a tenant share this many locks. Each takes one byte.
+const DELIVERY_LOCKS: usize = 16;
 
 /// What the connections of one tenant already have.
 #[derive(Debug, Default)]
-pub(crate) struct DeliveredPublishes(Mutex<Publishers>);
+pub(crate) struct DeliveredPublishes {
+    publishers: Mutex<Publishers>,
+    /// Locked before `publishers`.
+    delivering: [Mutex<()>; DELIVERY_LOCKS],
+}
 
 #[derive(Debug, Default)]
 struct Publishers {
@@ -52,6 +58,14 @@ pub(crate) enum Receivers {
 }
 
 impl DeliveredPublishes {
+    /// Keeps other threads from delivering the same publish. Hold it from [`is_first`](Self::is_first) until the receivers have
+    /// the message. Otherwise a second attempt would find nothing to do and finish first, and the client's next message could
+    /// overtake the publish. Two attempts run at the same time when a client with a will connects again.
+    pub(crate) fn lock_delivery(&self, origin: &PublishOrigin) -> MutexGuard<'_, ()> {
+        let [lowest, ..] = origin.incarnation.0.to_le_bytes();
+        self.delivering[usize::from(lowest) % DELIVERY_LOCKS].lock()
+    }
+
     /// Whether these receivers do not have the publish yet. From then on it counts as delivered to them.
     pub(crate) fn is_first(&self, origin: &PublishOrigin, to: Receivers) -> bool {
         let PublishOrigin {
@@ -60,7 +74,7 @@ impl DeliveredPublishes {
             number,
             floor,
         } = origin;
-        let mut publishers = self.0.lock();
+        let mut publishers = self.publishers.lock();
         let numbers = publishers.numbers((client.as_bytes().into(), *incarnation));
         if *floor > numbers.floor {
             numbers.floor = *floor;
@@ -130,7 +144,7 @@ mod tests {
         );
         assert_eq!(
             given
-                .0
+                .publishers
                 .lock()
                 .recent
                 .values()
@@ -147,7 +161,7 @@ mod tests {
                 "it goes on"
             );
         }
-        let publishers = given.0.lock();
+        let publishers = given.publishers.lock();
         assert!(publishers.recent.len() + publishers.former.len() <= PUBLISHERS_MAX);
     }
 }

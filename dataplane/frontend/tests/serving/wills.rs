@@ -4,6 +4,7 @@ use tessera_mqtt::{
     Disconnect, ForwardedProperties, ForwardedProperty, Packet, PayloadFormat, ProtocolVersion,
     Publish, Qos, ReasonCode, SubscriptionOptions, Will,
 };
+use tessera_tenancy::LimitValues;
 
 use crate::client::{Device, Hello, message};
 use crate::harness::{ACME, BETA, Harness, free, revoke, set_tenant, suspend};
@@ -314,6 +315,44 @@ async fn the_will_of_a_former_connection_comes_before_what_the_next_one_says() {
             former = device;
         }
         watcher.expect_nothing().await;
+    }
+}
+
+/// The task for due wills and the next connection both publish the will. With many receivers, one of them is still at it when
+/// the other one begins.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_next_connection_does_not_overtake_a_will_that_another_task_is_delivering() {
+    const RECEIVERS: usize = 200;
+    const RETURNS: usize = 100;
+    let harness = Harness::start().await;
+    harness.change(set_tenant(ACME, LimitValues::UNSET));
+    let (mut others, mut watchers) = (Vec::new(), Vec::new());
+    for number in 0..RECEIVERS {
+        let hello = Hello::new(ACME, number.to_string().leak());
+        let mut receiver = harness.connected(&hello).await;
+        receiver.subscribe("gone/#", QOS0).await;
+        if number % 50 == 49 {
+            receiver.subscribe("back", QOS0).await;
+            watchers.push(receiver);
+        } else {
+            others.push(receiver);
+        }
+    }
+    let hello = Hello::new(ACME, "client");
+    let will = || will("offline", QOS0, false, 0);
+    let mut former = with_will(&harness, &hello, will()).await;
+    for back in 0..RETURNS {
+        let mut device = harness.device().await;
+        let mut connect = hello.packet();
+        connect.will = Some(will());
+        device.send(&Packet::Connect(Box::new(connect))).await;
+        device.send_publish(message("back", "online", QOS0)).await;
+        for watcher in &mut watchers {
+            for expected in ["offline", "online"] {
+                assert_eq!(watcher.receive_payload().await, expected, "{back}");
+            }
+        }
+        drop(std::mem::replace(&mut former, device));
     }
 }
 
