@@ -44,8 +44,11 @@ pub(super) fn hear(state: &FrontendState, node: NodeId, round: u64, tenants: &[T
 
 /// Renews the shares of tenants that have connections, or may have spent something. Returns what to tell each node.
 async fn renew(state: &FrontendState) -> BTreeMap<NodeId, Vec<TenantDemand>> {
-    let mut tenants = std::mem::take(&mut *state.spending_tenants.lock());
-    tenants.extend(state.tenants.ids());
+    let connected = state.tenants.ids();
+    // Their connections may spend something and end before the next report.
+    let next = connected.iter().copied().collect();
+    let mut tenants = std::mem::replace(&mut *state.spending_tenants.lock(), next);
+    tenants.extend(connected);
     let own = state.dist.node();
     let now = state.clock.instant_at(state.clock.now());
     let mut news = BTreeMap::<_, Vec<_>>::new();

@@ -85,16 +85,51 @@ async fn the_node_that_reports_usage_hears_what_the_others_spend() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_other_nodes_hear_of_a_connection_that_has_ended_before_the_next_report() {
-    const SPENT: u8 = 4;
     let cluster = Cluster::start().await;
     cluster.change(&set_tenant(BETA, free()));
-
-    cluster.block(1, |request| {
-        let mut ids = request.windows(16);
-        request[0] == SPENT && ids.any(|id| id == tenant_id(BETA).as_bytes())
-    });
+    cluster.block(1, is_report_with_beta);
     let brief = cluster.connected(1, &Hello::new(BETA, "brief")).await;
     brief.farewell().await;
     cluster.until(|| cluster.has_blocked_frontend_call()).await;
     cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_other_nodes_hear_of_the_last_publish_of_a_connection_that_was_idle() {
+    let cluster = Cluster::start().await;
+    cluster.change(&set_tenant(BETA, free()));
+    cluster.block(1, is_report_with_beta);
+    let mut idle = cluster.connected(1, &Hello::new(BETA, "idle")).await;
+    cluster.until(|| cluster.has_blocked_frontend_call()).await;
+
+    // A report about another tenant shows that there is nothing more to tell about this one.
+    let mut busy = cluster.connected(1, &Hello::new(ACME, "busy")).await;
+    cluster.block(1, |request| {
+        request[0] == SPENT && !is_report_with_beta(request)
+    });
+    let publishing = async {
+        loop {
+            busy.publish_acknowledged("a", "x").await;
+        }
+    };
+    tokio::select! {
+        () = cluster.until_blocked(1) => {}
+        () = publishing => {}
+    }
+
+    cluster.block(1, is_report_with_beta);
+    let leaving = async {
+        idle.publish_acknowledged("a", "x").await;
+        idle.farewell().await;
+    };
+    tokio::join!(biased; cluster.until_blocked(1), leaving);
+    cluster.stop().await;
+}
+
+/// The first byte of a report of what tenants have spent.
+const SPENT: u8 = 4;
+
+fn is_report_with_beta(request: &[u8]) -> bool {
+    let mut ids = request.windows(16);
+    request[0] == SPENT && ids.any(|id| id == tenant_id(BETA).as_bytes())
 }
