@@ -61,7 +61,7 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
             catch_up_here(state, tenant.into(), Some(index)).await
         }
         Request::CatchUpEverywhere { tenant } => {
-            match Box::pin(state.ask_all_nodes_for_peer(tenant.into())).await {
+            match Box::pin(state.coordinate_for_peer(tenant.into())).await {
                 true => Response::Done,
                 false => Response::Unavailable,
             }

@@ -78,7 +78,7 @@ impl Peers {
 
     /// Returns once each other front end that this node knows of has caught up, or its node session has ended. With a log index,
     /// they need not ask the leader for one.
-    pub(crate) async fn catch_up(&self, dist: &Dist, tenant: TenantId, index: Option<u64>) {
+    pub(crate) async fn ask_to_catch_up(&self, dist: &Dist, tenant: TenantId, index: Option<u64>) {
         let request = match index {
             Some(index) => Request::CatchUpTo {
                 tenant: tenant.into(),

@@ -50,8 +50,7 @@ impl FrontendState {
             self.retain.catch_up(tenant).await
         };
         let waiting = Box::pin(self.catch_up_rounds.for_suback.run(tenant, round));
-        let waited = timeout(CATCH_UP_TIMEOUT, waiting).await;
-        Ok(waited.map_err(|_elapsed| CatchUpError::RoutesNotShown)??)
+        Ok(within_timeout(waiting).await??)
     }
 
     /// The same without the retained messages.
@@ -64,11 +63,10 @@ impl FrontendState {
         };
         let round = self.catch_up_everywhere(peers, tenant);
         let waiting = Box::pin(self.catch_up_rounds.for_unsuback.run(tenant, round));
-        let waited = timeout(CATCH_UP_TIMEOUT, waiting).await;
-        waited.map_err(|_elapsed| CatchUpError::RoutesNotShown)
+        within_timeout(waiting).await
     }
 
-    /// Any node can ask all others. The leader is preferred, so that the subscribers of all nodes share its rounds.
+    /// Any node can coordinate this. The leader is preferred, so that the subscribers of all nodes share its rounds.
     async fn catch_up_everywhere(&self, peers: &Peers, tenant: TenantId) {
         let leader = self.dist.leader(tenant).filter(|leader| {
             *leader != self.dist.node() && self.level.allows(ClusterLevel::SHARED_CATCH_UP)
@@ -78,23 +76,24 @@ impl FrontendState {
         };
         match leader {
             Some(leader) if peers.is_done(leader, &request).await => {}
-            Some(_) | None => self.ask_all_nodes(peers, tenant).await,
+            Some(_) | None => self.coordinate_catch_up(peers, tenant).await,
         }
     }
 
     /// Handles [`Request::CatchUpEverywhere`] for as long as its sender waits. Returns whether every front end has caught up.
-    pub(super) async fn ask_all_nodes_for_peer(&self, tenant: TenantId) -> bool {
+    pub(super) async fn coordinate_for_peer(&self, tenant: TenantId) -> bool {
         let Some(peers) = &self.peers else {
             return false;
         };
-        let asking = timeout(CALL_TIMEOUT, self.ask_all_nodes(peers, tenant));
+        let asking = timeout(CALL_TIMEOUT, self.coordinate_catch_up(peers, tenant));
         matches!(
             self.shutdown.run_until_cancelled(asking).await,
             Some(Ok(()))
         )
     }
 
-    async fn ask_all_nodes(&self, peers: &Peers, tenant: TenantId) {
+    /// This node catches up, and then asks all others to.
+    async fn coordinate_catch_up(&self, peers: &Peers, tenant: TenantId) {
         let round = async {
             // This node first: then it knows who else has a session.
             let index = loop {
@@ -109,7 +108,7 @@ impl FrontendState {
                 .level
                 .allows(ClusterLevel::SHARED_CATCH_UP)
                 .then_some(index);
-            peers.catch_up(&self.dist, tenant, index).await;
+            peers.ask_to_catch_up(&self.dist, tenant, index).await;
         };
         self.catch_up_rounds.to_all_nodes.run(tenant, round).await;
     }
@@ -138,4 +137,9 @@ impl FrontendState {
             mark.settled().await;
         }
     }
+}
+
+async fn within_timeout<T>(waiting: impl Future<Output = T>) -> Result<T, CatchUpError> {
+    let waited = timeout(CATCH_UP_TIMEOUT, waiting).await;
+    waited.map_err(|_elapsed| CatchUpError::RoutesNotShown)
 }

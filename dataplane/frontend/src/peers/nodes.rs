@@ -84,7 +84,7 @@ impl ClusterNodes {
         if unfenced.is_empty() {
             return true;
         }
-        self.peers.catch_up(&self.dist, tenant, None).await;
+        self.peers.ask_to_catch_up(&self.dist, tenant, None).await;
         let Some(fence) = self.dist.fence_up_to(tenant, up_to) else {
             return false;
         };
