@@ -337,6 +337,7 @@ impl Proposer {
             if !matches!(queue.phase, Phase::Ended(_)) {
                 queue.phase = Phase::Ended(why.clone());
             }
+            self.rerouting.note_failed(queue.awaited_scopes());
             (queue.take_waiting(), queue.in_flight.take_responders())
         };
         respond_all(waiting, why);
@@ -410,6 +411,12 @@ impl Queue {
 
     fn is_idle(&self) -> bool {
         self.waiting.is_empty() && self.in_flight.is_empty()
+    }
+
+    /// The scope of each command that a caller waits for, queued or in flight.
+    fn awaited_scopes(&self) -> impl Iterator<Item = Scope> {
+        let queued = self.waiting.iter().map(|(scope, _)| scope);
+        self.in_flight.awaited_scopes().chain(queued)
     }
 
     /// The responders of all commands, queued or in flight.

@@ -3,7 +3,7 @@
 //! When a range is split, the shard refuses the commands that were sent for the old range. Each of them
 //! waits here, in a queue of its tenant, until this node knows which shard now has its key. Commands that
 //! the tenant submits in the meantime wait behind it, so that a tenant's commands are applied in the order
-//! in which they were submitted.
+//! in which they were submitted. If one of them fails, those behind it fail too.
 //!
 //! ```text
 //! submitted ──> proposer of the shard ──> applied
@@ -21,6 +21,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::error::ProposeError;
+use crate::machine::Scope;
 use crate::proposal::Responder;
 use crate::range::ShardId;
 use crate::submission::{DiskUse, Submission};
@@ -58,6 +59,8 @@ struct TenantQueue {
     /// be.
     new: VecDeque<WaitingCommand>,
     bytes: usize,
+    /// A command that these wait behind has failed, and may never be applied. So they must fail too.
+    has_failed: bool,
 }
 
 /// A command that waits until this node knows which shard has its key.
@@ -82,6 +85,29 @@ impl Rerouting {
         let queues = self.queues.lock();
         let queue = queues.by_tenant.get(&tenant);
         queue.is_some_and(|queue| !queue.refused.is_empty())
+    }
+
+    /// Notes that commands of these scopes fail. The proposer must still be locked and have them, so that a waiting command
+    /// always finds either them or this note.
+    pub(crate) fn note_failed(&self, scopes: impl Iterator<Item = Scope>) {
+        if self.is_empty() {
+            return;
+        }
+        let mut queues = self.queues.lock();
+        for scope in scopes {
+            if let Scope::Tenant(tenant) = scope
+                && let Some(queue) = queues.by_tenant.get_mut(&tenant)
+            {
+                queue.has_failed = true;
+            }
+        }
+    }
+
+    /// Whether a command has failed that the tenant's waiting ones were to follow.
+    pub(crate) fn has_failed(&self, tenant: TenantId) -> bool {
+        let queues = self.queues.lock();
+        let queue = queues.by_tenant.get(&tenant);
+        queue.is_some_and(|queue| queue.has_failed)
     }
 
     /// Adds a command that was refused because its range moved. The proposer must still be locked, so that

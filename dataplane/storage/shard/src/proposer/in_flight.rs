@@ -133,6 +133,15 @@ impl BatchesInFlight {
         commands.any(|(of, _)| of == scope)
     }
 
+    /// The scope of each command that a caller still waits for.
+    pub(super) fn awaited_scopes(&self) -> impl Iterator<Item = Scope> {
+        let batches = self.in_flight.values();
+        let awaited = batches.filter(|batch| !batch.responders.is_empty());
+        let decoded = awaited.filter_map(|batch| batch.batch.decode());
+        let commands = decoded.flat_map(|(_, commands)| commands).flatten();
+        commands.map(|(scope, _)| scope)
+    }
+
     /// Takes all responders. The batches stay in flight, because the group needs every number.
     pub(super) fn take_responders(&mut self) -> Vec<Responder> {
         let in_flight = self.in_flight.values_mut();

@@ -379,6 +379,7 @@ impl Proposer {
                 return;
             }
             queue.progress_at = Instant::now();
+            self.rerouting.note_failed(queue.awaited_scopes());
             queue.take_responders()
         };
         respond_all(responders, &ProposeError::Unavailable);

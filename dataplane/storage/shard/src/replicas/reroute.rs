@@ -83,11 +83,7 @@ impl Replicas {
     /// earlier commands of the tenant must go first.
     fn reroute_one(&self, tenant: TenantId, command: WaitingCommand) -> Result<(), WaitingCommand> {
         if command.since.elapsed() >= WAIT_MAX {
-            // The later commands fail too, so that none of them is applied without this one.
-            let later = self.rerouting().take_all(tenant);
-            for command in std::iter::once(command).chain(later) {
-                command.responder.respond(Err(ProposeError::Unavailable));
-            }
+            self.fail_from(tenant, command);
             return Ok(());
         }
         let Some((proposer, epoch)) = self.find_for(tenant, &command) else {
@@ -98,6 +94,11 @@ impl Replicas {
         let must_wait = || self.has_outdated(Some(tenant)) || self.rerouting().has_refused(tenant);
         if command.refused_by.is_none() && must_wait() {
             return Err(command);
+        }
+        // After those checks: a command that is no longer waited for has left its note by then.
+        if self.rerouting().has_failed(tenant) {
+            self.fail_from(tenant, command);
+            return Ok(());
         }
         let WaitingCommand {
             responder,
@@ -113,6 +114,14 @@ impl Replicas {
             refused_by,
             since,
         })
+    }
+
+    /// The later commands fail too, so that none of them is applied without this one.
+    fn fail_from(&self, tenant: TenantId, command: WaitingCommand) {
+        let later = self.rerouting().take_all(tenant);
+        for command in std::iter::once(command).chain(later) {
+            command.responder.respond(Err(ProposeError::Unavailable));
+        }
     }
 
     /// The proposer whose range has the command's key, and the epoch of that range.

@@ -1,5 +1,7 @@
 //! Splits ranges, on request and because of their size, under load, and while replicas are missing.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -7,10 +9,12 @@ use futures_util::future::join_all;
 use tessera_tenancy::{Incarnation, NodeId};
 
 use super::cluster::{Cluster, until};
+use super::delayed::LOST;
 use super::determinism::simulate;
 use super::kit::{Counters, ECHO, count, key_of, tenant};
 use crate::batch::{BatchHeader, EncodedBatch, ProposerId};
 use crate::raft_types::BatchReply;
+use crate::wire::Request;
 use crate::{ChangeError, ProposeError, Scope, Shard};
 
 /// The tests split the range at this key, inside of tenant 7.
@@ -184,6 +188,38 @@ fn commands_are_rerouted_in_order_when_their_range_moves() {
 }
 
 #[test]
+fn a_command_that_waits_behind_one_for_the_former_range_fails_with_it() {
+    simulate(async {
+        let (mut cluster, is_losing) = (Cluster::simulated(30), Arc::new(AtomicBool::new(false)));
+        let loses = Arc::clone(&is_losing);
+        cluster.delay = Some(Arc::new(move |_, _, request| {
+            match matches!(request, Request::Forward(_)) && loses.load(Ordering::Relaxed) {
+                true => LOST,
+                false => Duration::ZERO,
+            }
+        }));
+        cluster.begin(&[1, 2, 3], 1).await;
+        let follower = cluster.leader(1, 7).await % 3 + 1;
+        add(&cluster, follower, b"z").await;
+        let store = &cluster.nodes[&follower].store;
+        let submit = || store.submit(tenant(7), b"z".to_vec(), Bytes::from_static(b"z").into());
+        let old = find(&cluster, follower, b"z").unwrap().id();
+
+        is_losing.store(true, Ordering::Relaxed);
+        let first = submit();
+        split(&cluster).await;
+        until(|| find(&cluster, follower, b"z").filter(|shard| shard.id() != old)).await;
+        let second = submit();
+        assert_eq!(first.await, Err(ProposeError::Unavailable));
+        is_losing.store(false, Ordering::Relaxed);
+
+        assert_eq!(second.await, Err(ProposeError::Unavailable));
+        assert_eq!(add(&cluster, follower, b"z").await, 2, "neither is applied");
+        cluster.end().await;
+    });
+}
+
+#[test]
 fn a_split_under_load_neither_loses_nor_repeats_commands() {
     simulate(async {
         let mut cluster = Cluster::simulated(22);
@@ -270,7 +306,7 @@ fn a_replica_that_missed_a_split_creates_the_new_shard_from_the_log() {
             .await;
         let child = find(&cluster, leader, b"z").unwrap();
         assert_eq!(add(&cluster, leader, b"z").await, 2);
-        let early = crate::wire::Request::CreateReplica(
+        let early = Request::CreateReplica(
             crate::range::RangeRecord {
                 shard: child.id(),
                 epoch: 2,
