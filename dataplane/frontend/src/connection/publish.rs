@@ -23,7 +23,7 @@ use crate::publish::targets::{Origin, TargetCache, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
-use crate::tenant::store_future::STORE_TIMEOUT;
+use crate::tenant::store_future::{STORE_TIMEOUT, all_stored};
 
 /// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
 const BURST_RECEIVERS_MIN: usize = 8;
@@ -349,7 +349,7 @@ impl Session {
     fn store_qos0(&mut self, store_futures: Vec<StoreFuture>) {
         self.pending_qos0 += 1;
         self.completions.push(async move {
-            let stored = all(store_futures, true).await;
+            let stored = all_stored(store_futures, true).await;
             if let Err(error) = &stored {
                 tracing::debug!(%error, "QoS 0 message not stored");
             }
@@ -370,7 +370,7 @@ impl Session {
             waiting_bytes,
             since,
         } = pending_ack;
-        let stored = stored_or_refused(all(store_futures, can_refuse), state, can_refuse);
+        let stored = stored_or_refused(all_stored(store_futures, can_refuse), state, can_refuse);
         self.completions.push(async move {
             let outcome = match stored.await {
                 Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
@@ -423,7 +423,7 @@ impl Session {
         } = pending_ack;
         let received = self.inbox.qos2_received(state, qos2.id);
         let outcome = store_detached(state, Arc::clone(&self.tenant), async move {
-            match all(store_futures, on_refusal == OnRefusal::Tell).await {
+            match all_stored(store_futures, on_refusal == OnRefusal::Tell).await {
                 // There will be room on the disk again, so the message is not dropped.
                 Err(full @ DeliveryError::Refused(Refused::DiskFull)) => Err(full),
                 Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
@@ -476,23 +476,6 @@ fn stored_or_refused<F: Future<Output = Result<(), DeliveryError>>>(
             (stored, _) => stored,
         }
     }
-}
-
-/// Waits for all. If several fail, an error with an unknown outcome is returned rather than a refusal.
-///
-/// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
-/// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
-async fn all(store_futures: Vec<StoreFuture>, can_refuse: bool) -> Result<(), DeliveryError> {
-    let mut outcome = Ok(());
-    for pending in store_futures {
-        if let Err(error) = pending.await
-            && (can_refuse || !matches!(error, DeliveryError::Refused(Refused::RetainedFull(_))))
-            && (outcome.is_ok() || !error.is_refusal())
-        {
-            outcome = Err(error);
-        }
-    }
-    outcome
 }
 
 fn refusal_of(refused: &Refused) -> PublishOutcome {

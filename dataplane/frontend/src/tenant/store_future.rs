@@ -8,6 +8,7 @@ use std::time::Duration;
 use tessera_inbox::InsertError;
 use tessera_retain::PutError;
 use tessera_shard::ProposeError;
+use tessera_store_base::try_each_finished;
 
 use crate::outbox::bounds::Full;
 use crate::peers::PeerStreamError;
@@ -129,5 +130,53 @@ pub(crate) async fn within_deadline<T, E: Into<DeliveryError>>(
         Ok(Ok(outcome)) => Ok(outcome),
         Ok(Err(error)) => Err(error.into()),
         Err(_elapsed) => Err(Transient::Timeout.into()),
+    }
+}
+
+/// Waits for all. An error with an unknown outcome is returned at once, also after a refusal: the connection has to end before
+/// its next message takes the place of this one.
+///
+/// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
+/// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
+pub(crate) async fn all_stored(
+    store_futures: Vec<StoreFuture>,
+    can_refuse: bool,
+) -> Result<(), DeliveryError> {
+    let mut first_refusal = None;
+    try_each_finished(store_futures, |outcome| match outcome {
+        Err(DeliveryError::Refused(Refused::RetainedFull(_))) if !can_refuse => Ok(()),
+        Err(refusal @ DeliveryError::Refused(_)) => {
+            first_refusal.get_or_insert(refusal);
+            Ok(())
+        }
+        Ok(()) | Err(DeliveryError::Transient(_)) => outcome,
+    })
+    .await?;
+    first_refusal.map_or(Ok(()), Err)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, ready};
+
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_slow_store_delays_a_refusal_but_not_a_failure() {
+        let (failure, refusal) = (Transient::Timeout.into(), Refused::DiskFull.into());
+        let failed = |error: &DeliveryError| ready(Err(error.clone())).boxed();
+        let outcome = |store_futures| all_stored(store_futures, true).now_or_never();
+
+        assert_eq!(outcome(vec![pending().boxed(), failed(&refusal)]), None);
+        assert_eq!(
+            outcome(vec![pending().boxed(), failed(&refusal), failed(&failure)]),
+            Some(Err(failure))
+        );
+        assert_eq!(
+            outcome(vec![failed(&refusal), ready(Ok(())).boxed()]),
+            Some(Err(refusal))
+        );
     }
 }

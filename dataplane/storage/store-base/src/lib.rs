@@ -15,6 +15,7 @@ pub mod fences;
 pub mod payloads;
 
 mod budget;
+mod concurrent;
 mod due;
 mod encoding;
 mod erase;
@@ -29,6 +30,7 @@ mod transit;
 mod weak_map;
 
 pub use budget::{MemoryBudgets, MemoryPermit};
+pub use concurrent::try_each_finished;
 pub use due::DueTenants;
 pub use encoding::{Reader, Writer};
 pub use erase::{

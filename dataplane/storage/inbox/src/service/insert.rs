@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 
 use bytes::Bytes;
+use futures_util::TryFutureExt as _;
 use tessera_mqtt::Qos;
 use tessera_shard::{ProposeError, Submission};
-use tessera_store_base::by_partition;
 use tessera_store_base::payloads::Upload;
+use tessera_store_base::{by_partition, try_each_finished};
 use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
@@ -58,19 +59,24 @@ impl Inbox {
                 .is_large()
                 .then(|| payloads.upload(partition, &message.payload));
             let body = body_of(request, upload.as_ref());
-            uploads.extend(upload);
+
             for part in parts(request, positions) {
                 let command = self.encode_part(partition, request, &body, &part, &mut reservations);
-                submitted.push((self.inner.fences.submit(partition, command), part.positions));
+                let proposal = self.inner.fences.submit(partition, command);
+                let uploaded = upload.as_ref().map(Upload::stored);
+                submitted.push(async move {
+                    if let Some(uploaded) = uploaded {
+                        uploaded.await?;
+                    }
+                    Ok((proposal.await?, part.positions))
+                });
             }
+            uploads.extend(upload);
         }
         let outcomes = outcomes(submitted, request.targets.len());
         Ok(async move {
-            for upload in &uploads {
-                upload.stored().await?;
-            }
             let outcomes = outcomes.await;
-            drop(reservations);
+            drop((uploads, reservations));
             outcomes
         })
     }
@@ -111,10 +117,8 @@ impl Inbox {
                     .map(insert),
             );
             let command = self.bounded(partition, Command::InsertAll(inserts));
-            (
-                self.inner.fences.submit(partition, (&command).into()),
-                positions,
-            )
+            let proposal = self.inner.fences.submit(partition, (&command).into());
+            proposal.map_ok(|reply| (reply, positions))
         };
         let submitted = by_partition(tenant, targets.len(), partition_at).map(submit);
         outcomes(submitted.collect(), targets.len())
@@ -324,34 +328,29 @@ fn bytes_of(target: &Target) -> usize {
     names + 8 * target.subscription_ids.len() + 32
 }
 
-/// Waits for every command, and puts the outcomes in the order of the targets.
+/// Waits until every command is answered or one has failed, and puts the outcomes in the order of the targets. Each future
+/// gives a reply and the positions of its targets.
 async fn outcomes(
-    submitted: Vec<(
-        impl Future<Output = Result<Bytes, ProposeError>>,
-        Vec<usize>,
-    )>,
+    submitted: Vec<impl Future<Output = Result<(Bytes, Vec<usize>), ProposeError>>>,
     targets: usize,
 ) -> Result<Vec<InsertOutcome>, InsertError> {
     let mut outcomes = vec![InsertOutcome::NoSubscription; targets];
-    for (proposal, positions) in submitted {
-        let reply = Reply::decode(&proposal.await?);
-        if reply == Some(Reply::Full) {
-            return Err(InsertError::Unsettled {
-                limit: PACKET_IDS_MAX,
-            });
-        }
-        if reply == Some(Reply::Unknown) {
-            return Err(InsertError::PayloadRemoved);
-        }
-        let Some(Reply::Inserted(part)) = reply else {
-            return Err(InsertError::UnexpectedReply);
+    try_each_finished(submitted, |answered| {
+        let (reply, positions) = answered?;
+        let part = match Reply::decode(&reply) {
+            Some(Reply::Inserted(part)) if part.len() == positions.len() => part,
+            Some(Reply::Full) => {
+                let limit = PACKET_IDS_MAX;
+                return Err(InsertError::Unsettled { limit });
+            }
+            Some(Reply::Unknown) => return Err(InsertError::PayloadRemoved),
+            Some(_) | None => return Err(InsertError::UnexpectedReply),
         };
-        if part.len() != positions.len() {
-            return Err(InsertError::UnexpectedReply);
-        }
         for (position, outcome) in positions.into_iter().zip(part) {
             outcomes[position] = outcome;
         }
-    }
+        Ok(())
+    })
+    .await?;
     Ok(outcomes)
 }

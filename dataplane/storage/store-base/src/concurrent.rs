@@ -1,0 +1,24 @@
+//! Waits for several parts of one piece of work.
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+
+/// Gives `handle` the output of each part as soon as it is there, and returns at its first error. So a slow part does not hide
+/// that another one has failed, and the caller sends nothing behind the failed one.
+pub async fn try_each_finished<F: Future, E>(
+    mut parts: Vec<F>,
+    mut handle: impl FnMut(F::Output) -> Result<(), E>,
+) -> Result<(), E> {
+    // Most work has one part, which needs none of the allocations of a set.
+    if parts.len() <= 1 {
+        return match parts.pop() {
+            Some(only) => handle(only.await),
+            None => Ok(()),
+        };
+    }
+    let mut parts = FuturesUnordered::from_iter(parts);
+    while let Some(output) = parts.next().await {
+        handle(output)?;
+    }
+    Ok(())
+}
