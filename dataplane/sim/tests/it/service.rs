@@ -5,8 +5,8 @@ use tessera_sim::{Course, ServiceTally, run_service_seed};
 
 /// One node, three, and three with two ephemeral ones.
 const SEEDS: std::ops::Range<u64> = 7..11;
-/// Fewer: each runs twice, and keeps a line for each event.
-const SEEDS_TWICE: std::ops::Range<u64> = 7..9;
+/// Fewer: each runs twice, and keeps a line for each event. A spread tenant, ephemeral nodes, and one node.
+const SEEDS_TWICE: [u64; 3] = [1, 7, 8];
 
 #[test]
 fn fixed_seeds_keep_the_contract_before_and_after_a_power_failure() {

@@ -105,12 +105,10 @@ impl RemoteStore {
         let weak = Arc::downgrade(&store);
         store.spawn(async move {
             let layouts = match used_for {
-                RemoteUse::All(layouts) => Some(layouts),
+                RemoteUse::All(layouts) => layouts,
                 RemoteUse::SpreadTenants => spread.until_needed().await,
             };
-            if let Some(layouts) = layouts {
-                map::keep_current(weak, link, layouts).await;
-            }
+            map::keep_current(weak, link, layouts).await;
         });
         store
     }

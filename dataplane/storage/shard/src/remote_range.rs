@@ -4,16 +4,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use openraft::async_runtime::watch::{Watch as _, WatchReceiver as _, WatchSender as _};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
-use tokio::sync::{Notify, watch};
+use tokio::sync::Notify;
 
 use crate::batch::EncodedBatch;
 use crate::link::{CallError, NodeLink};
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::space::DiskRoom;
 use crate::state::Extent;
+use crate::watched::{self, Watched};
 use crate::wire::{ForwardOutcome, Proposed, RangeReport, RemoteRequest};
 
 /// Sends requests about one store to the nodes that have its replicas. Cheap to clone.
@@ -44,7 +46,7 @@ impl StoreLink {
 pub(crate) struct RemoteRange {
     pub(crate) link: StoreLink,
     known: Mutex<Known>,
-    leader: watch::Sender<Option<NodeId>>,
+    leader: watched::Sender<Option<NodeId>>,
     /// The largest log index that an answer has named. The range's log goes on from that of the range from which it was
     /// split, so every replica of it shows what this node has seen there.
     seen: AtomicU64,
@@ -69,7 +71,7 @@ impl RemoteRange {
         Self {
             link,
             known: Mutex::new(known),
-            leader: watch::Sender::new(None),
+            leader: Watched::channel(None).0,
             seen: AtomicU64::new(0),
         }
     }
@@ -104,10 +106,10 @@ impl RemoteRange {
     }
 
     pub(crate) fn leader(&self) -> Option<NodeId> {
-        *self.leader.borrow()
+        *self.leader.borrow_watched()
     }
 
-    pub(crate) fn leaders(&self) -> watch::Receiver<Option<NodeId>> {
+    pub(crate) fn leaders(&self) -> watched::Receiver<Option<NodeId>> {
         self.leader.subscribe()
     }
 
@@ -155,8 +157,12 @@ impl RemoteRange {
         let mut leaders = self.leaders();
         let leader = (*leaders.borrow_and_update())?;
         let replaced = async {
-            let is_other = |now: &Option<NodeId>| now.is_some_and(|now| now != leader);
-            leaders.wait_for(is_other).await.is_ok()
+            while leaders.changed().await.is_ok() {
+                if leaders.borrow_and_update().is_some_and(|now| now != leader) {
+                    return true;
+                }
+            }
+            false
         };
         tokio::select! {
             biased;

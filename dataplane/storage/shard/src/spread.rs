@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tokio::sync::watch;
+use tokio::sync::{SetOnce, watch};
 
 use crate::layout::Layout;
 
@@ -11,34 +11,29 @@ pub(crate) type Layouts = watch::Receiver<Arc<Layout>>;
 
 /// What a node needs in order to find the partitions of spread tenants.
 #[derive(Debug, Default)]
-pub(crate) struct SpreadTenants(watch::Sender<Known>);
-
-#[derive(Debug, Default)]
-struct Known {
-    /// This process has heard of one.
-    exist: bool,
-    layouts: Option<Layouts>,
+pub(crate) struct SpreadTenants {
+    /// Set when this process has heard of one.
+    exist: SetOnce<()>,
+    layouts: SetOnce<Layouts>,
 }
 
 impl SpreadTenants {
     pub(crate) fn exist(&self) -> bool {
-        self.0.borrow().exist
+        self.exist.initialized()
     }
 
     pub(crate) fn note_one(&self) {
-        if !self.exist() {
-            self.0.send_modify(|known| known.exist = true);
-        }
+        self.exist.set(()).unwrap_or_default();
     }
 
+    /// The first call counts.
     pub(crate) fn set_layouts(&self, layouts: Layouts) {
-        self.0.send_modify(|known| known.layouts = Some(layouts));
+        self.layouts.set(layouts).unwrap_or_default();
     }
 
     /// Returns when there is a spread tenant, and the other nodes are known.
-    pub(crate) async fn until_needed(&self) -> Option<Layouts> {
-        let mut changes = self.0.subscribe();
-        let known = changes.wait_for(|known| known.exist && known.layouts.is_some());
-        known.await.ok()?.layouts.clone()
+    pub(crate) async fn until_needed(&self) -> Layouts {
+        self.exist.wait().await;
+        self.layouts.wait().await.clone()
     }
 }

@@ -1,6 +1,7 @@
-//! A watch channel for Raft's runtime that wakes its receivers in the order in which they began to
-//! wait. Tokio's channel wakes them in random order, which a simulation could not repeat.
+//! A watch channel that wakes its receivers in the order in which they began to wait, for Raft's runtime and for the leaders of
+//! remote ranges. Tokio's channel wakes them in random order, which a simulation could not repeat.
 
+use std::fmt;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -40,6 +41,12 @@ impl<T> Shared<T> {
 
     fn version(&self) -> u64 {
         self.version.load(Ordering::Acquire)
+    }
+}
+
+impl<T: fmt::Debug> fmt::Debug for Sender<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.value.fmt(f)
     }
 }
 

@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{Freshness, Frozen, Query, ReadError, RowError, Rows, StateMachine, Store};
 use tessera_tenancy::{PARTITIONS, TenantId};
-use tokio::sync::watch;
+use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 /// Older figures are still used, but replaced.
@@ -61,7 +61,14 @@ pub struct PartitionFigures<M, F> {
     tenants: Arc<Mutex<BTreeMap<TenantId, SharedCopy<F>>>>,
 }
 
-type SharedCopy<F> = watch::Sender<TenantCopy<F>>;
+type SharedCopy<F> = Arc<WatchedCopy<F>>;
+
+/// Not a watch channel: that wakes its receivers in random order, which a simulation could not repeat.
+#[derive(Default)]
+struct WatchedCopy<F> {
+    known: Mutex<TenantCopy<F>>,
+    round_ended: Notify,
+}
 
 /// All partitions are read together, in a **round**. One round runs at a time.
 #[derive(Default)]
@@ -83,7 +90,7 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
 
     /// The sum of all partitions. [`ReadError::NoReplica`]: some are not known yet.
     pub fn total(&self, tenant: TenantId) -> Result<F, ReadError> {
-        let partitions = self.recent(tenant).borrow().partitions;
+        let partitions = self.recent(tenant).known.lock().partitions;
         let total = partitions
             .into_iter()
             .try_fold(F::default(), |sum, one| Some(sum + one?));
@@ -95,7 +102,7 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
         let tenant = partition.whole();
         let known = tenant
             .partitions()
-            .zip(self.recent(tenant).borrow().partitions);
+            .zip(self.recent(tenant).known.lock().partitions);
         known.fold(
             Default::default(),
             |(own, others), (id, figures)| match figures {
@@ -110,7 +117,7 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
     pub async fn until_recent(&self, tenant: TenantId) {
         let copy = self.copy_of(tenant);
         let (is_old, ended) = {
-            let known = copy.borrow();
+            let known = copy.known.lock();
             (known.is_old(), known.rounds_ended)
         };
         if is_old {
@@ -121,7 +128,7 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
     /// Waits for figures that show at least what this node has stored.
     pub async fn refresh(&self, tenant: TenantId) {
         let copy = self.copy_of(tenant);
-        let begun = copy.borrow().rounds_begun;
+        let begun = copy.known.lock().rounds_begun;
         self.until_round(tenant, &copy, begun + 1).await;
     }
 
@@ -131,12 +138,12 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
     }
 
     fn copy_of(&self, tenant: TenantId) -> SharedCopy<F> {
-        self.tenants.lock().entry(tenant).or_default().clone()
+        Arc::clone(self.tenants.lock().entry(tenant).or_default())
     }
 
     fn recent(&self, tenant: TenantId) -> SharedCopy<F> {
         let copy = self.copy_of(tenant);
-        let is_old = copy.borrow().is_old();
+        let is_old = copy.known.lock().is_old();
         if is_old {
             self.begin_round(tenant, &copy);
         }
@@ -144,12 +151,15 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
     }
 
     async fn until_round(&self, tenant: TenantId, copy: &SharedCopy<F>, round: u64) {
-        let mut changes = copy.subscribe();
         let ended = async {
-            while changes.borrow_and_update().rounds_ended < round {
+            loop {
+                // Before the check, so that no end is missed.
+                let round_ended = copy.round_ended.notified();
+                if copy.known.lock().rounds_ended >= round {
+                    return;
+                }
                 self.begin_round(tenant, copy);
-                // The sender is borrowed here, so it is not dropped.
-                changes.changed().await.unwrap_or_default();
+                round_ended.await;
             }
         };
         timeout(WAIT_MAX, ended).await.unwrap_or_default();
@@ -157,13 +167,11 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
 
     /// Does nothing while a round runs.
     fn begin_round(&self, tenant: TenantId, copy: &SharedCopy<F>) {
-        let has_begun = copy.send_if_modified(|copy| {
-            let is_idle = copy.rounds_begun == copy.rounds_ended;
-            copy.rounds_begun += u64::from(is_idle);
-            is_idle
-        });
-        if has_begun {
-            tokio::spawn(read_all(self.store.clone(), tenant, copy.clone()));
+        let mut known = copy.known.lock();
+        if known.rounds_begun == known.rounds_ended {
+            known.rounds_begun += 1;
+            drop(known);
+            tokio::spawn(read_all(self.store.clone(), tenant, Arc::clone(copy)));
         }
     }
 }
@@ -192,12 +200,13 @@ async fn read_all<M: StateMachine, F: Figures>(
         )
     });
     let answers = join_all(queries).await;
-    copy.send_modify(|copy| {
-        for (known, answer) in copy.partitions.iter_mut().zip(answers) {
-            *known = answer.ok().and_then(Result::ok).or(*known);
-        }
-        (copy.read_at, copy.rounds_ended) = (Some(begun_at), copy.rounds_begun);
-    });
+    let mut known = copy.known.lock();
+    for (figures, answer) in known.partitions.iter_mut().zip(answers) {
+        *figures = answer.ok().and_then(Result::ok).or(*figures);
+    }
+    (known.read_at, known.rounds_ended) = (Some(begun_at), known.rounds_begun);
+    drop(known);
+    copy.round_ended.notify_waiters();
 }
 
 impl<M, F> Clone for PartitionFigures<M, F> {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::async_runtime::watch::WatchReceiver as _;
 use tessera_tenancy::NodeId;
-use tokio::sync::watch;
 
 use crate::batch::EncodedBatch;
 use crate::link::GroupLink;
@@ -14,6 +14,7 @@ use crate::remote_range::RemoteRange;
 use crate::space::SharedDiskGauge;
 use crate::state::Extent;
 use crate::submission::DiskUse;
+use crate::watched;
 use crate::wire::{ForwardOutcome, Request};
 
 /// How a proposer reaches its group, and what it knows of it.
@@ -30,7 +31,7 @@ pub(super) enum Destination {
 /// Tells of the leaders of a group.
 pub(super) enum Leaders {
     Replica(NewLeaders),
-    Remote(watch::Receiver<Option<NodeId>>),
+    Remote(watched::Receiver<Option<NodeId>>),
 }
 
 impl Destination {
@@ -109,8 +110,11 @@ impl Leaders {
         match self {
             Self::Replica(leaders) => leaders.first().await,
             Self::Remote(leaders) => {
-                leaders.mark_changed();
-                next_where(leaders, |_| true).await
+                let present = *leaders.borrow_and_update();
+                match present {
+                    Some(leader) => leader,
+                    None => next_where(leaders, |_| true).await,
+                }
             }
         }
     }
@@ -125,7 +129,7 @@ impl Leaders {
 }
 
 async fn next_where(
-    leaders: &mut watch::Receiver<Option<NodeId>>,
+    leaders: &mut watched::Receiver<Option<NodeId>>,
     is_wanted: impl Fn(&NodeId) -> bool,
 ) -> NodeId {
     while leaders.changed().await.is_ok() {
