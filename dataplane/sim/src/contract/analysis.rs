@@ -69,6 +69,8 @@ pub(crate) struct ConnectionRecord {
     pub(crate) taken_over_by: Option<(Moment, Moment)>,
     /// Number of its requests without an answer, of those that a server may finish before it reads on.
     pub(crate) unanswered: u32,
+    /// Its last period with such requests: when the first one was sent, and when the last one was answered.
+    pub(crate) last_wait: Option<(Moment, Option<Moment>)>,
 }
 
 impl ConnectionRecord {

@@ -119,7 +119,7 @@ impl<'a> Replay<'a> {
         if let Some(node) = who.node {
             self.nodes.insert(who.connection, node);
         }
-        self.count_unanswered(who.connection, act);
+        self.count_unanswered(moment, who.connection, act);
         match act {
             Act::Connect(request) => self.connect(moment, key, who.connection, request),
             Act::Connected {
@@ -230,6 +230,7 @@ impl<'a> Replay<'a> {
             closed: None,
             taken_over_by: None,
             unanswered: 0,
+            last_wait: None,
         };
         if self
             .analysis

@@ -169,10 +169,25 @@ fn grace_end(
         again.map_or(Micros(u64::MAX), |again| analysis.at(again))
     });
     let cuts = analysis.cut_offs.iter();
-    let cuts = cuts.filter(|(from, until)| *from <= stored && analysis.at(first) <= *until);
-    let reconnected = cuts.map(|(from, until)| (*until).max(from.plus(ASSUMED_DEAD_AFTER)));
+    let (decided, first) = (
+        end_decided_from(analysis, record, first),
+        analysis.at(first),
+    );
+    let cuts = cuts.filter(|(from, until)| *from <= stored && decided <= *until);
+    let reconnected =
+        cuts.map(|(from, until)| first.max(*until).max(from.plus(ASSUMED_DEAD_AFTER)));
     let last = again.into_iter().chain(reconnected).max();
     last.map_or(Micros(0), |again| again.plus(analysis.rules.will_grace))
+}
+
+/// From when on a server may have decided on the end that showed at `ended`. It finishes its present request before it closes.
+fn end_decided_from(analysis: &Analysis<'_>, record: &ConnectionRecord, ended: Moment) -> Micros {
+    let lasts_to_the_end = |(_, answered): &(Moment, Option<Moment>)| {
+        let slack = analysis.rules.clock_slack;
+        answered.is_none_or(|answered| analysis.at(ended) <= analysis.at(answered).plus(slack))
+    };
+    let wait = record.last_wait.filter(lasts_to_the_end);
+    analysis.at(wait.map_or(ended, |(asked, _)| asked.min(ended)))
 }
 
 /// When the end of a connection was surely on disk. `back_at`: when the client's return was answered.

@@ -209,6 +209,37 @@ fn c8_a_server_may_notice_the_end_of_a_connection_only_after_its_last_request() 
 }
 
 #[test]
+fn c8_a_connection_that_the_server_ends_during_a_cut_may_finish_its_request_first() {
+    let rules = Rules {
+        will_grace: Micros::from_seconds(5),
+        ..RULES
+    };
+    let (packet, filters, granted) = (7, Vec::new(), Vec::new());
+    let (subscribe, answer) = (
+        Act::Subscribe { packet, filters },
+        Act::SubAck { packet, granted },
+    );
+    // The seconds from the answer to the end of the connection, and from there to the client's return.
+    for (until_end, until_back, is_broken) in [(0, 1, false), (3, 1, true), (0, 9, true)] {
+        let mut builder = HistoryBuilder::default();
+        let (_, client, _) = with_will(&mut builder, persistent(NEVER), 0);
+        builder.act(client, subscribe.clone());
+        let until = builder.now.plus(Micros::from_seconds(1));
+        builder.push(Event::CutOff { until });
+        builder.wait(7);
+        builder.act(client, answer.clone());
+        builder.wait(until_end);
+        builder.close(client, End::Abrupt);
+        builder.wait(until_back);
+        builder.connect((1, 2), persistent(NEVER), true);
+        builder.wait(20);
+        builder.quiet();
+        let report = check(&builder.history, &rules);
+        assert_eq!(report.offences().count() > 0, is_broken, "{report}");
+    }
+}
+
+#[test]
 fn c8_a_will_comes_before_the_messages_of_the_next_connection() {
     let build = |is_will_first: bool, health: Health| {
         move |builder: &mut HistoryBuilder| {

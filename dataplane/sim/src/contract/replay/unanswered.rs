@@ -3,11 +3,11 @@
 use tessera_mqtt::Qos;
 
 use super::Replay;
-use crate::contract::history::{Act, Connection, MessageId};
+use crate::contract::history::{Act, Connection, MessageId, Moment};
 
 impl Replay<'_> {
     /// Counts a request or an answer. Publishes of QoS 0 and 1 do not count: a server reads on while it stores them.
-    pub(super) fn count_unanswered(&mut self, connection: Connection, act: &Act) {
+    pub(super) fn count_unanswered(&mut self, moment: Moment, connection: Connection, act: &Act) {
         let messages = &self.analysis.messages;
         let is_exact = |id: &MessageId| {
             let message = messages.get(id);
@@ -34,6 +34,12 @@ impl Replay<'_> {
             | Act::ReadRetained { .. }
             | Act::Retained { .. } => (0, 0),
         };
-        record.unanswered = (record.unanswered + asked).saturating_sub(answered);
+        let before = record.unanswered;
+        record.unanswered = (before + asked).saturating_sub(answered);
+        match (before, record.unanswered, &mut record.last_wait) {
+            (0, 1.., wait) => *wait = Some((moment, None)),
+            (1.., 0, Some((_, until))) => *until = Some(moment),
+            _ => {}
+        }
     }
 }
