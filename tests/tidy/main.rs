@@ -3,6 +3,7 @@
 //! # Contents
 //! - `dependencies`: which crate may use which. `circles`: modules do not import each other in a circle.
 //! - `sources`: the size and the contents of source files. `migrations`: their numbers.
+//! - `mutants`: the patches of the simulation still apply.
 //! - `pages`: the length and the links of pages. `symbols`: the code that pages name exists.
 //! - `repository` finds files and crates for all of these, and `markdown` reads pages.
 
@@ -16,6 +17,7 @@ mod circles;
 mod dependencies;
 mod markdown;
 mod migrations;
+mod mutants;
 mod pages;
 mod repository;
 mod sources;

@@ -24,6 +24,10 @@ static FILES: LazyLock<Vec<String>> = LazyLock::new(|| {
     found
 });
 
+pub(crate) fn root() -> &'static Path {
+    &ROOT
+}
+
 /// The crates of the workspace.
 pub(crate) fn packages() -> &'static [Package] {
     &PACKAGES
