@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 
-use crate::linearizability::{self, Operation, Verdict};
-use crate::register::{Change, Key, OpId, Register, chain_after};
+use crate::register::{Change, Key, OpId, Register};
 
 /// A request of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,68 +37,6 @@ pub(crate) struct Op {
     pub(crate) outcome: Outcome,
     pub(crate) begun: u64,
     pub(crate) ended: u64,
-}
-
-/// Whether one order of a register's operations explains all answers.
-pub(crate) fn explain(ops: &[Op]) -> Verdict {
-    let ops = ops.iter().filter(|op| op.tells_something()).copied();
-    let ops: Vec<Op> = ops.collect();
-    linearizability::check(&ops, 0)
-}
-
-impl Op {
-    /// Whether the search needs it. Refused operations did not take effect, and reads without an answer say nothing.
-    fn tells_something(&self) -> bool {
-        match (self.request, self.outcome) {
-            (_, Outcome::Done { .. }) => true,
-            (_, Outcome::Refused) | (Request::Read, Outcome::Open | Outcome::Unknown) => false,
-            (Request::Change(_), Outcome::Open | Outcome::Unknown) => true,
-        }
-    }
-}
-
-/// A write answers the chain before it, so every operation sees what the register holds.
-impl Operation for Op {
-    type State = u64;
-
-    fn begun(&self) -> u64 {
-        self.begun
-    }
-
-    fn ended(&self) -> u64 {
-        self.ended
-    }
-
-    fn is_done(&self) -> bool {
-        matches!(self.outcome, Outcome::Done { .. })
-    }
-
-    fn is_write(&self) -> bool {
-        self.request == Request::Change(Change::Write)
-    }
-
-    fn observes(&self) -> bool {
-        true
-    }
-
-    fn after(&self, chain: &u64) -> Option<u64> {
-        let told = match self.outcome {
-            Outcome::Done { chain } => Some(chain),
-            Outcome::Open | Outcome::Unknown | Outcome::Refused => None,
-        };
-        let (after, answer) = match self.request {
-            Request::Read => (*chain, *chain),
-            Request::Change(change) => {
-                let after = chain_after(change, *chain, self.id);
-                let answer = match change {
-                    Change::Write => *chain,
-                    Change::Append => after,
-                };
-                (after, answer)
-            }
-        };
-        told.is_none_or(|told| told == answer).then_some(after)
-    }
 }
 
 /// Every operation of a run.

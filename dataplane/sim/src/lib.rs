@@ -7,7 +7,7 @@
 //! seed ─> plan ─> cluster: nodes ──Disk──> disk (sectors, page cache, power)
 //!                    ^   │     └─Transport─> net (loss, doubles, delays, partitions)
 //!          faults ───┤   └─ machine (registers) ──> observer ──┐
-//!          clients ──┘──> history ──> linearizability ─────────┴─> invariants ─> outcome
+//!          clients ──┘──> history ─────────────────────────────┴─> invariants ─> outcome
 //! ```
 //!
 //! A run has phases. The cluster starts. Clients work while faults happen. The faults end, and within a limited
@@ -21,7 +21,7 @@
 //! - [`measure_failover`]: how long a shard accepts nothing after its leader has died.
 //! - `disk`, `net`: the simulated machine. `cluster`: the nodes; their processes end and start again.
 //! - `machine`, `register`: what is replicated. `client`, `history`: the requests and their answers.
-//! - `invariants`: what must always be true, one file each. `linearizability`: the search for an order.
+//! - `invariants`: what must always be true, one file each.
 //! - `journal`: a hash of all events, to compare two runs of a seed.
 //! - `service`: the whole data plane instead of the engine alone, on up to seven nodes; [`run_service_seed`],
 //!   [`ServiceOutcome`], [`ServiceTally`].
@@ -37,8 +37,6 @@
 //!   would take most of the time of a run. A killed process loses its disk, its network and its clients at the same
 //!   moment. Its tasks that still run get errors, and end.
 //! - *Every invariant is checked in release builds*, where the seeds run.
-//! - *Our own search for linearizability.* A crash leaves dozens of operations with an unknown outcome. The search of
-//!   the crate stateright tries all their orders, exponentially many. Ours remembers the states that it has seen.
 //! - *Bits flip only in data from older commits*, behind a mark that the machine writes. If a page of the last commit
 //!   of the log has a wrong checksum, redb assumes that the page was not written completely, and returns to the commit
 //!   before. Nobody can see the difference. State files are committed in two phases, so their rows may change
@@ -58,7 +56,6 @@ mod history;
 mod invariants;
 mod journal;
 pub mod limits;
-mod linearizability;
 mod machine;
 mod net;
 mod observer;

@@ -252,7 +252,7 @@ async fn verify(world: &World) {
         journal.check(applied_once::NAME, applied_once::check_row(&row));
         let held = acknowledged_is_durable::check(key, &ops, &row);
         journal.check(acknowledged_is_durable::NAME, held);
-        journal.check(linearizable::NAME, linearizable::check(key, &ops));
+        journal.check(linearizable::NAME, linearizable::check(key, &ops, &row));
         let shards = world.observer().shards_of(&row.ops);
         let held = one_owner_per_key::check_order(key, &shards);
         journal.check(one_owner_per_key::NAME, held);

@@ -2,16 +2,17 @@
 //! its request and its answer. A new subscription reads the last write. [`at_rest`] checks what a subscriber ends up with.
 
 mod at_rest;
+mod linearizability;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use tessera_mqtt::Qos;
 
+use self::linearizability::{Operation, Verdict, check};
 use super::analysis::{Analysis, Message, Read};
 use super::history::{MessageId, Micros, Moment, Tenant};
 use super::verdict::{Clause, Judged, Ruling};
-use crate::linearizability::{Operation, Verdict, check};
 
 /// The retained message of a topic, if there is one.
 type Register = Option<MessageId>;
@@ -56,10 +57,6 @@ impl Operation for Op {
 
     fn is_write(&self) -> bool {
         matches!(self.kind, OpKind::Write(_))
-    }
-
-    fn observes(&self) -> bool {
-        !self.is_write()
     }
 
     fn after(&self, register: &Register) -> Option<Register> {

@@ -3,6 +3,8 @@
 //! A depth-first search over which operation takes effect next, after Wing and Gong, that tries no
 //! pair of (operations that took effect, state) twice, after Lowe. Operations with an unknown
 //! outcome may take effect at any time after they began, until a time that is known, or never.
+//!
+//! A crash leaves dozens of such operations. The search of the crate stateright would try all their orders.
 
 use std::collections::HashSet;
 
@@ -11,7 +13,7 @@ const STEPS_MAX: usize = 2_000_000;
 
 /// The result of a search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(super) enum Verdict {
     Linearizable,
     Not,
     /// Too many operations at once.
@@ -19,7 +21,7 @@ pub(crate) enum Verdict {
 }
 
 /// One operation of a register. Those that tell nothing are left out.
-pub(crate) trait Operation: Copy {
+pub(super) trait Operation: Copy {
     /// The contents of the register.
     type State: Clone + Eq + std::hash::Hash;
 
@@ -28,21 +30,17 @@ pub(crate) trait Operation: Copy {
     /// The place of its end; the largest number if its outcome is unknown.
     fn ended(&self) -> u64;
     /// The place after which it does not take effect any more, if its outcome is unknown.
-    fn until(&self) -> u64 {
-        u64::MAX
-    }
+    fn until(&self) -> u64;
     /// It surely takes effect.
     fn is_done(&self) -> bool;
-    /// It sets the register, whatever the register contains.
+    /// It sets the register, whatever the register contains. All other operations depend on the contents.
     fn is_write(&self) -> bool;
-    /// Its answer, or whether it may take effect, depends on what the register holds.
-    fn observes(&self) -> bool;
     /// The register after it takes effect; `None` if its client was told something else.
     fn after(&self, state: &Self::State) -> Option<Self::State>;
 }
 
 /// Searches an order of the operations of one register that holds `start` at first.
-pub(crate) fn check<O: Operation>(ops: &[O], start: O::State) -> Verdict {
+pub(super) fn check<O: Operation>(ops: &[O], start: O::State) -> Verdict {
     let mut ops = ops.to_vec();
     ops.sort_by_key(Operation::begun);
     Search::new(&ops, start).run()
@@ -196,7 +194,7 @@ impl<'a, O: Operation> Search<'a, O> {
     fn seers(&self, horizon: u64) -> Vec<usize> {
         let ops = self.ops.iter().enumerate().skip(self.first);
         let ops = ops.take_while(|(_, op)| op.begun() <= horizon);
-        let ops = ops.filter(|(at, op)| op.observes() && !self.is_over(*at));
+        let ops = ops.filter(|(at, op)| !op.is_write() && !self.is_over(*at));
         ops.map(|(at, _)| at).collect()
     }
 
@@ -207,13 +205,11 @@ impl<'a, O: Operation> Search<'a, O> {
         others.any(|other| self.ops[*other].after(state).is_some())
     }
 
-    /// A write right behind a change of unknown outcome that does not see it: nobody can have seen
-    /// that change, so an order without it is as good. So is one without a write of unknown outcome
-    /// there.
+    /// A write right behind a change of unknown outcome: nobody can have seen that change, so an
+    /// order without it is as good.
     fn is_pointless(&self, op: &O) -> bool {
-        let is_blind = op.is_write() && (!op.is_done() || !op.observes());
         let last = self.path.last().map(|step| &self.ops[step.at]);
-        is_blind && last.is_some_and(|last| !last.is_done())
+        op.is_write() && last.is_some_and(|last| !last.is_done())
     }
 
     fn take(&mut self, at: usize, state: O::State) {
@@ -252,122 +248,114 @@ impl<'a, O: Operation> Search<'a, O> {
 
 #[cfg(test)]
 mod tests {
-    use super::Verdict;
-    use crate::history::{Op, Outcome, Request, explain as check};
-    use crate::register::{Change, Key, OpId, chain_after};
+    use super::*;
 
-    const KEY: Key = Key {
-        tenant: 0,
-        register: 0,
-    };
+    #[derive(Clone, Copy)]
+    struct Op {
+        is_write: bool,
+        value: u64,
+        begun: u64,
+        ended: Option<u64>,
+    }
 
-    fn op(id: u64, request: Request, outcome: Outcome, begun: u64, ended: u64) -> Op {
-        Op {
-            id: OpId(id),
-            key: KEY,
-            request,
-            outcome,
-            begun,
-            ended,
+    impl Operation for Op {
+        type State = u64;
+
+        fn begun(&self) -> u64 {
+            self.begun
+        }
+
+        fn ended(&self) -> u64 {
+            self.ended.unwrap_or(u64::MAX)
+        }
+
+        fn until(&self) -> u64 {
+            u64::MAX
+        }
+
+        fn is_done(&self) -> bool {
+            self.ended.is_some()
+        }
+
+        fn is_write(&self) -> bool {
+            self.is_write
+        }
+
+        fn after(&self, state: &u64) -> Option<u64> {
+            (self.is_write || *state == self.value).then_some(self.value)
         }
     }
 
-    fn write(id: u64, before: u64, begun: u64, ended: u64) -> Op {
-        let outcome = Outcome::Done { chain: before };
-        op(id, Request::Change(Change::Write), outcome, begun, ended)
+    fn lost_write(value: u64, begun: u64) -> Op {
+        Op {
+            is_write: true,
+            value,
+            begun,
+            ended: None,
+        }
     }
 
-    fn lost_write(id: u64, begun: u64) -> Op {
-        let request = Request::Change(Change::Write);
-        op(id, request, Outcome::Unknown, begun, u64::MAX)
+    fn write(value: u64, begun: u64, ended: u64) -> Op {
+        Op {
+            ended: Some(ended),
+            ..lost_write(value, begun)
+        }
     }
 
-    fn read(id: u64, chain: u64, begun: u64, ended: u64) -> Op {
-        op(id, Request::Read, Outcome::Done { chain }, begun, ended)
-    }
-
-    fn chain(id: u64) -> u64 {
-        chain_after(Change::Write, 0, OpId(id))
+    fn read(value: u64, begun: u64, ended: u64) -> Op {
+        Op {
+            is_write: false,
+            ..write(value, begun, ended)
+        }
     }
 
     #[test]
     fn one_after_the_other_is_linearizable() {
-        let ops = [
-            write(1, 0, 1, 2),
-            read(2, chain(1), 3, 4),
-            write(3, chain(1), 5, 6),
-        ];
-        assert_eq!(check(&ops), Verdict::Linearizable);
+        let ops = [write(1, 1, 2), read(1, 3, 4), write(2, 5, 6)];
+        assert_eq!(check(&ops, 0), Verdict::Linearizable);
     }
 
     #[test]
     fn a_stale_read_is_refused() {
-        let ops = [write(1, 0, 1, 2), read(2, 0, 3, 4)];
-        assert_eq!(check(&ops), Verdict::Not);
+        assert_eq!(check(&[write(1, 1, 2), read(0, 3, 4)], 0), Verdict::Not);
     }
 
     #[test]
     fn a_read_during_a_write_sees_either() {
-        for seen in [0, chain(1)] {
-            let ops = [write(1, 0, 1, 4), read(2, seen, 2, 3)];
-            assert_eq!(check(&ops), Verdict::Linearizable);
+        for seen in [0, 1] {
+            let ops = [write(1, 1, 4), read(seen, 2, 3)];
+            assert_eq!(check(&ops, 0), Verdict::Linearizable);
         }
     }
 
     #[test]
     fn reads_do_not_go_back() {
-        let ops = [
-            write(1, 0, 1, 10),
-            read(2, chain(1), 2, 3),
-            read(3, 0, 4, 5),
-        ];
-        assert_eq!(check(&ops), Verdict::Not);
+        let ops = [write(1, 1, 10), read(1, 2, 3), read(0, 4, 5)];
+        assert_eq!(check(&ops, 0), Verdict::Not);
     }
 
     #[test]
     fn an_unknown_write_may_take_effect_late_or_never_but_not_twice() {
         let lost = lost_write(1, 1);
-        assert_eq!(check(&[lost, read(2, 0, 2, 3)]), Verdict::Linearizable);
-        let late = [lost, read(2, 0, 2, 3), read(3, chain(1), 4, 5)];
-        assert_eq!(check(&late), Verdict::Linearizable);
+        assert_eq!(check(&[lost, read(0, 2, 3)], 0), Verdict::Linearizable);
+        let late = [lost, read(0, 2, 3), read(1, 4, 5)];
+        assert_eq!(check(&late, 0), Verdict::Linearizable);
         let twice = [
             lost,
-            read(2, chain(1), 2, 3),
-            write(3, chain(1), 4, 5),
-            read(4, chain(3), 6, 7),
-            read(5, chain(1), 8, 9),
+            read(1, 2, 3),
+            write(2, 4, 5),
+            read(2, 6, 7),
+            read(1, 8, 9),
         ];
-        assert_eq!(check(&twice), Verdict::Not);
-    }
-
-    #[test]
-    fn a_refused_write_is_never_seen() {
-        let request = Request::Change(Change::Write);
-        let refused = op(1, request, Outcome::Refused, 1, 2);
-        assert_eq!(check(&[refused, read(2, chain(1), 3, 4)]), Verdict::Not);
-    }
-
-    #[test]
-    fn a_lost_append_is_noticed() {
-        let append = |id, chain, begun, ended| {
-            let outcome = Outcome::Done { chain };
-            op(id, Request::Change(Change::Append), outcome, begun, ended)
-        };
-        let first = chain_after(Change::Append, 0, OpId(1));
-        let second = chain_after(Change::Append, 0, OpId(2));
-        let ops = [append(1, first, 1, 2), append(2, second, 3, 4)];
-        assert_eq!(check(&ops), Verdict::Not);
+        assert_eq!(check(&twice, 0), Verdict::Not);
     }
 
     #[test]
     fn many_unknown_writes_are_searched_quickly() {
-        let mut ops: Vec<_> = (1..=40).map(|id| lost_write(id, id)).collect();
-        for id in 0..40u64 {
-            let at = 100 + id * 2;
-            ops.push(read(100 + id, chain(40 - id), at, at + 1));
-        }
-        assert_eq!(check(&ops), Verdict::Linearizable);
-        ops.push(read(200, chain(40), 300, 301));
-        assert_eq!(check(&ops), Verdict::Not);
+        let mut ops: Vec<_> = (1..=40).map(|value| lost_write(value, value)).collect();
+        ops.extend((0..40).map(|at| read(40 - at, 100 + at * 2, 101 + at * 2)));
+        assert_eq!(check(&ops, 0), Verdict::Linearizable);
+        ops.push(read(40, 300, 301));
+        assert_eq!(check(&ops, 0), Verdict::Not);
     }
 }
