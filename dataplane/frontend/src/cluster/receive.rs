@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use parking_lot::MutexGuard;
 use tessera_dist::{NodeSession, SessionIncarnation};
 use tessera_inbox::{LiveGrant, PublishOrigin, WillNumber};
 use tessera_session::Delivery;
@@ -92,7 +91,7 @@ fn deliver(
                 return;
             };
             let origin = origin.as_ref().and_then(WireOrigin::read);
-            let _delivering = lock_delivery(tenant, origin.as_ref());
+            let _delivering = tenant.delivered_publishes.lock_delivery(origin.as_ref());
             if !is_first(tenant, origin.as_ref(), Receivers::Everybody) {
                 return;
             }
@@ -123,7 +122,7 @@ fn deliver(
                 return;
             };
             let origin = origin.as_ref().and_then(WireOrigin::read);
-            let _delivering = lock_delivery(tenant, origin.as_ref());
+            let _delivering = tenant.delivered_publishes.lock_delivery(origin.as_ref());
             if !is_first(tenant, origin.as_ref(), Receivers::Owner(client.clone())) {
                 return;
             }
@@ -146,12 +145,4 @@ fn deliver(
 /// publish without an origin comes only once.
 fn is_first(tenant: &Tenant, origin: Option<&PublishOrigin>, to: Receivers) -> bool {
     origin.is_none_or(|origin| tenant.delivered_publishes.is_first(origin, to))
-}
-
-/// Another node may send the same publish at the same time, or this node may publish it too.
-fn lock_delivery<'a>(
-    tenant: &'a Tenant,
-    origin: Option<&PublishOrigin>,
-) -> Option<MutexGuard<'a, ()>> {
-    origin.map(|origin| tenant.delivered_publishes.lock_delivery(origin))
 }

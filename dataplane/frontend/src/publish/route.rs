@@ -110,7 +110,7 @@ pub(crate) fn route(
     retained: Option<RetainedPublish>,
 ) -> Routed {
     let origin = publication.origin.as_ref();
-    let _delivering = origin.map(|origin| tenant.delivered_publishes.lock_delivery(origin));
+    let _delivering = tenant.delivered_publishes.lock_delivery(origin);
     let mut fan_out = FanOut::new(retained);
     while !fan_out.turn(state, tenant, publication, targets, state.clock.now()) {}
     submit_batches(state, tenant);

@@ -60,10 +60,14 @@ pub(crate) enum Receivers {
 impl DeliveredPublishes {
     /// Keeps other threads from delivering the same publish. Hold it from [`is_first`](Self::is_first) until the receivers have
     /// the message. Otherwise a second attempt would find nothing to do and finish first, and the client's next message could
-    /// overtake the publish. Two attempts run at the same time when a client with a will connects again.
-    pub(crate) fn lock_delivery(&self, origin: &PublishOrigin) -> MutexGuard<'_, ()> {
-        let [lowest, ..] = origin.incarnation.0.to_le_bytes();
-        self.delivering[usize::from(lowest) % DELIVERY_LOCKS].lock()
+    /// overtake the publish. Two attempts run at the same time when a client with a will connects again, on this node or on
+    /// another one. A publish without an origin comes only once, and needs no lock.
+    pub(crate) fn lock_delivery(
+        &self,
+        origin: Option<&PublishOrigin>,
+    ) -> Option<MutexGuard<'_, ()>> {
+        let [lowest, ..] = origin?.incarnation.0.to_le_bytes();
+        Some(self.delivering[usize::from(lowest) % DELIVERY_LOCKS].lock())
     }
 
     /// Whether these receivers do not have the publish yet. From then on it counts as delivered to them.

@@ -26,6 +26,18 @@ pub(super) struct BatchInFlight {
     is_sent: bool,
 }
 
+impl BatchInFlight {
+    /// For each command, the epoch that it was sent for and its scope.
+    fn commands(&self) -> impl Iterator<Item = (u64, Scope)> {
+        let decoded = self.batch.decode().into_iter();
+        decoded.flat_map(|(header, commands)| {
+            commands
+                .flatten()
+                .map(move |(scope, _)| (header.epoch, scope))
+        })
+    }
+}
+
 /// The batches in flight of one proposer.
 #[derive(Debug, Default)]
 pub(super) struct BatchesInFlight {
@@ -114,32 +126,25 @@ impl BatchesInFlight {
     /// Whether a caller still waits for a matching command that was sent for an epoch before
     /// `epoch`.
     pub(super) fn has_outdated(&self, epoch: u64, is_meant: impl Fn(Scope) -> bool) -> bool {
-        let waited_for = self
-            .in_flight
-            .values()
-            .filter(|batch| !batch.responders.is_empty());
-        let mut batches = waited_for.filter_map(|batch| batch.batch.decode());
-        batches.any(|(header, mut commands)| {
-            header.epoch < epoch
-                && commands.any(|command| command.is_some_and(|(scope, _)| is_meant(scope)))
-        })
+        let mut commands = self.awaited().flat_map(BatchInFlight::commands);
+        commands.any(|(sent_for, scope)| sent_for < epoch && is_meant(scope))
     }
 
     /// Whether a batch has a command of this scope.
     pub(super) fn has(&self, scope: Scope) -> bool {
-        let batches = self.in_flight.values();
-        let decoded = batches.filter_map(|batch| batch.batch.decode());
-        let mut commands = decoded.flat_map(|(_, commands)| commands).flatten();
-        commands.any(|(of, _)| of == scope)
+        let mut commands = self.in_flight.values().flat_map(BatchInFlight::commands);
+        commands.any(|(_, of)| of == scope)
     }
 
     /// The scope of each command that a caller still waits for.
     pub(super) fn awaited_scopes(&self) -> impl Iterator<Item = Scope> {
+        let commands = self.awaited().flat_map(BatchInFlight::commands);
+        commands.map(|(_, scope)| scope)
+    }
+
+    fn awaited(&self) -> impl Iterator<Item = &BatchInFlight> {
         let batches = self.in_flight.values();
-        let awaited = batches.filter(|batch| !batch.responders.is_empty());
-        let decoded = awaited.filter_map(|batch| batch.batch.decode());
-        let commands = decoded.flat_map(|(_, commands)| commands).flatten();
-        commands.map(|(scope, _)| scope)
+        batches.filter(|batch| !batch.responders.is_empty())
     }
 
     /// Takes all responders. The batches stay in flight, because the group needs every number.
