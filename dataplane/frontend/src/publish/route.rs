@@ -139,6 +139,8 @@ pub(crate) struct FanOut {
     pub(crate) can_wait: bool,
     /// Room in the stores' queues was checked for an earlier message that is not submitted yet.
     pub(crate) is_room_checked: bool,
+    /// An earlier message of the publisher is not stored yet.
+    pub(crate) follows_unstored: bool,
     /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
     is_blocked: bool,
 }
@@ -185,7 +187,8 @@ impl FanOut {
             }
             return !self.can_wait;
         }
-        self.is_blocked = self.lacks_room(state, tenant, publication, targets);
+        self.is_blocked = self.lacks_room(state, tenant, publication, targets)
+            || self.may_overtake(state, tenant, publication, targets);
         if self.is_blocked {
             return false;
         }
@@ -222,6 +225,22 @@ impl FanOut {
             && ((self.retained.is_some() && !state.retain.accepts_more(tenant.id))
                 || (needs_inbox(&publication.message, targets)
                     && !state.inbox.accepts_more(tenant.id)))
+    }
+
+    /// Whether the message has to wait before it begins, because it could be stored in the place of an earlier one that fails.
+    #[inline]
+    fn may_overtake(
+        &self,
+        state: &FrontendState,
+        tenant: &Tenant,
+        publication: &Publication,
+        targets: &Targets,
+    ) -> bool {
+        self.follows_unstored
+            && self.done == 0
+            && ((self.retained.is_some() && state.retain.is_failing(tenant.id))
+                || (needs_inbox(&publication.message, targets)
+                    && state.inbox.is_failing(tenant.id)))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Connections that begin or end while work of the client is still under way.
 
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce};
-use tessera_mqtt::{Disconnect, ReasonCode, Will};
+use tessera_mqtt::{Disconnect, PacketId, ReasonCode, Will};
 
 use super::*;
 use crate::limits::device::{publish, subscribe};
@@ -102,4 +102,39 @@ fn a_message_does_not_wait_while_a_shared_subscription_of_its_receiver_is_stored
         assert_eq!(payloads(&mut reader, MOMENT).await?, ["fresh"]);
         Ok(())
     });
+}
+
+/// The failure and the next message can come at the same moment, so the connection must not rely on seeing the failure first.
+#[test]
+fn a_message_waits_for_its_predecessor_when_the_store_is_about_to_fail_that() {
+    const ALMOST_TIMED_OUT: Duration = Duration::from_secs(8);
+    for retain in [true, false] {
+        in_all_orders(async |tenant, [near, a, b]| {
+            let mut reader = tenant.subscriber(near, "reader", TOPIC).await?;
+            if !retain {
+                let mut stored = tenant.stored(near, "stored").await?;
+                stored.subscribe(TOPIC, AtLeastOnce).await?;
+            }
+            let mut writer = tenant.connect(near, "writer").await?;
+            let mut other = tenant.connect(near, "other").await?;
+            let numbered = |id, payload| {
+                let message = Message {
+                    retain,
+                    ..message(TOPIC, payload, AtLeastOnce)
+                };
+                [Packet::Publish(Publish::new(message, PacketId::new(id)))]
+            };
+            slow_log(tenant, &[(near, a), (near, b)], 2 * ALMOST_TIMED_OUT);
+            writer.send(numbered(1, "first")).await?;
+            sleep(ALMOST_TIMED_OUT).await;
+            writer.send(numbered(2, "second")).await?;
+            other.send(numbered(1, "other")).await?;
+            let got = payloads(&mut reader, ALMOST_TIMED_OUT).await?;
+            assert_eq!(got, ["first", "other"]);
+            assert!(arrived(&mut writer, MOMENT).await.is_err());
+            slow_log(tenant, &[], Duration::ZERO);
+            sleep(2 * ALMOST_TIMED_OUT).await;
+            Ok(())
+        });
+    }
 }

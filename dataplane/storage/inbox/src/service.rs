@@ -210,6 +210,12 @@ impl Inbox {
         self.inner.store.has_room(tenant)
     }
 
+    /// See [`Store::is_failing`].
+    #[inline]
+    pub fn is_failing(&self, tenant: TenantId) -> bool {
+        self.inner.store.is_failing(tenant)
+    }
+
     /// See [`Store::expect_spread_tenants`].
     pub fn expect_spread_tenants(&self) {
         self.inner.store.expect_spread_tenants();

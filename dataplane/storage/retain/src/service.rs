@@ -10,6 +10,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::TryFutureExt as _;
 use tessera_mqtt::{TopicFilter, TopicName};
 use tessera_shard::{
     ChangeError, Engine, Freshness, Layout, OpenError, PlacementGroups, Query, ReadError, Rows,
@@ -17,7 +18,9 @@ use tessera_shard::{
 };
 use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::payloads::{Payloads, Upload};
-use tessera_store_base::{DueTenants, ExpiryRound, PartitionFigures, RecentRows, by_partition};
+use tessera_store_base::{
+    DueTenants, ExpiryRound, PartitionFigures, RecentRows, by_partition, try_each_finished,
+};
 use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
 use tokio::sync::watch;
 
@@ -118,6 +121,12 @@ impl Retain {
         self.store.has_room(tenant)
     }
 
+    /// See [`Store::is_failing`].
+    #[inline]
+    pub fn is_failing(&self, tenant: TenantId) -> bool {
+        self.store.is_failing(tenant)
+    }
+
     /// The fences of this store.
     pub const fn fences(&self) -> &Fences {
         &self.fences
@@ -165,7 +174,7 @@ impl Retain {
 
     /// Sets the messages of several topics, for requests that
     /// [can share a command](PutRequest::can_share_a_command); at most [`PUTS_MAX`]. A single request may be of any kind.
-    /// Returns an outcome for each, in order.
+    /// Returns an outcome for each, in order, or the first error of any partition as soon as it is known.
     pub fn submit_puts(
         &self,
         tenant: TenantId,
@@ -183,15 +192,16 @@ impl Retain {
                     upload: None,
                 },
             };
-            (submitted, positions)
+            submitted.reply().map_ok(|reply| (reply, positions))
         };
         let submitted: Vec<_> = by_partition(tenant, requests.len(), partition_at)
             .map(submit)
             .collect();
         let mut outcomes = vec![PutOutcome::Known; requests.len()];
         async move {
-            for (submitted, positions) in submitted {
-                let some = match submitted.reply().await? {
+            try_each_finished(submitted, |answered| {
+                let (reply, positions) = answered?;
+                let some = match reply {
                     Some(Reply::Put(outcome)) => vec![outcome],
                     Some(Reply::PutAll(some)) if some.len() == positions.len() => some,
                     Some(_) | None => return Err(PutError::UnexpectedReply),
@@ -200,7 +210,9 @@ impl Retain {
                     .into_iter()
                     .zip(some)
                     .for_each(|(at, outcome)| outcomes[at] = outcome);
-            }
+                Ok(())
+            })
+            .await?;
             Ok(outcomes)
         }
     }

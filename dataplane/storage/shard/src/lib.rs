@@ -16,6 +16,7 @@
 //! - [`StateMachine`], [`Rows`], [`RowsMut`]: the interface for a store's `apply` and its queries.
 //! - `proposer`, `fair`, `batch`, `dedupe`: turn commands into log entries that are applied once
 //!   and in order, also when the leader changes. `rerouting` does the same when a range is split.
+//!   `failing` lets callers keep their order when commands fail.
 //! - `log`: the journal, the archive and the one writer for the logs of all groups of the node.
 //! - `state`: the state files ("stripes") with their changes in memory; checkpoints and snapshots.
 //! - `purge`: how much of the log is kept for other replicas. `writeback`: syncing a large write in steps.
@@ -129,6 +130,7 @@ mod disk;
 mod engine;
 mod error;
 mod extract;
+mod failing;
 mod fair;
 mod fence;
 mod figures;

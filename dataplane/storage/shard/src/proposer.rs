@@ -19,6 +19,7 @@ mod window;
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -65,6 +66,15 @@ const QUEUED_OVERHEAD: usize = 128;
 struct ProposerLimits {
     queue_bytes_max: usize,
     in_flight_bytes_max: usize,
+    /// After this time without any answer, callers are told that the shard is unavailable.
+    answer_timeout: Duration,
+}
+
+impl ProposerLimits {
+    /// After this time without any answer, the tenants with commands are noted as failing.
+    fn stalled_after(&self) -> Duration {
+        self.answer_timeout / 2
+    }
 }
 
 /// What a proposer gets from its engine and its store.
@@ -162,6 +172,7 @@ impl Proposer {
         let limits = ProposerLimits {
             queue_bytes_max: setup.options.queue_bytes_max,
             in_flight_bytes_max: setup.options.in_flight_bytes_max,
+            answer_timeout: setup.options.propose_timeout,
         };
         Self {
             id: setup.id,
@@ -241,6 +252,8 @@ impl Proposer {
         }
         if queue.is_idle() {
             queue.progress_at = now;
+        } else if now - queue.progress_at >= self.limits.stalled_after() {
+            self.rerouting.note_stalled([scope]);
         }
         queue.linger.note_command(now);
         let (is_first, was_full) = (!queue.has_ready_commands(), queue.has_full_batch());

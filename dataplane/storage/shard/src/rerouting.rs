@@ -21,6 +21,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::error::ProposeError;
+use crate::failing::FailingTenants;
 use crate::machine::Scope;
 use crate::proposal::Responder;
 use crate::range::ShardId;
@@ -42,6 +43,7 @@ pub(crate) struct Rerouting {
     pub(crate) settled_version: AtomicU64,
     /// Notified when a command begins to wait.
     pub(crate) added: Notify,
+    pub(crate) failing: FailingTenants,
 }
 
 #[derive(Debug, Default)]
@@ -90,15 +92,23 @@ impl Rerouting {
     /// Notes that commands of these scopes fail. The proposer must still be locked and have them, so that a waiting command
     /// always finds either them or this note.
     pub(crate) fn note_failed(&self, scopes: impl Iterator<Item = Scope>) {
-        if self.is_empty() {
-            return;
-        }
         let mut queues = self.queues.lock();
         for scope in scopes {
-            if let Scope::Tenant(tenant) = scope
-                && let Some(queue) = queues.by_tenant.get_mut(&tenant)
-            {
+            let Scope::Tenant(tenant) = scope else {
+                continue;
+            };
+            self.failing.note(tenant);
+            if let Some(queue) = queues.by_tenant.get_mut(&tenant) {
                 queue.has_failed = true;
+            }
+        }
+    }
+
+    /// Notes that commands of these scopes will fail unless their shard answers soon.
+    pub(crate) fn note_stalled(&self, scopes: impl IntoIterator<Item = Scope>) {
+        for scope in scopes {
+            if let Scope::Tenant(tenant) = scope {
+                self.failing.note(tenant);
             }
         }
     }

@@ -281,6 +281,13 @@ impl<M: StateMachine> Store<M> {
             && !self.0.replicas.rerouting().has_waiting(tenant)
     }
 
+    /// Whether commands of the tenant are about to fail, or have just failed. A caller that needs its commands in order
+    /// then waits for the outcome of earlier ones before it submits more.
+    #[inline]
+    pub fn is_failing(&self, tenant: TenantId) -> bool {
+        self.replicas_for(tenant).rerouting().failing.has(tenant)
+    }
+
     /// Runs the long reads of all stores of this node.
     pub fn walks(&self) -> &Walks {
         &self.0.engine.walks

@@ -33,8 +33,6 @@ pub(crate) struct ProposerContext {
     clock: Clock,
     /// No batch is formed before this clock is set.
     awaited_clock: Option<ClusterClock>,
-    /// After this time without any answer, callers are told that the shard is unavailable.
-    answer_timeout: Duration,
     /// How long a leader on another node may take to answer.
     forward_timeout: Duration,
     /// How long to wait before looking for the leader again.
@@ -71,7 +69,7 @@ impl Proposer {
         let mut counting = pin!(self.count_leader_changes(self.destination.leaders()));
         let mut fenced = pin!(self.fence.tripped());
         // This timer is not reset in each turn: that would cost one timer per batch.
-        let check_every = context.answer_timeout / 4;
+        let check_every = self.limits.answer_timeout / 4;
         let mut check = pin!(sleep(check_every));
         loop {
             let has_time = context.has_time();
@@ -103,7 +101,7 @@ impl Proposer {
                 () = context.until_has_time(), if !has_time => {}
                 () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
                 () = &mut check, if activity == Activity::Busy => {
-                    self.answer_stalled(context.answer_timeout);
+                    self.answer_stalled();
                     check.set(sleep(check_every));
                 }
             }
@@ -372,10 +370,14 @@ impl Proposer {
 
     /// Answers all callers if the shard has not answered anything for too long. Their batches stay
     /// in flight.
-    fn answer_stalled(&self, answer_timeout: Duration) {
+    fn answer_stalled(&self) {
         let responders = {
             let mut queue = self.queue.lock();
-            if queue.progress_at.elapsed() < answer_timeout {
+            let waited = queue.progress_at.elapsed();
+            if waited < self.limits.answer_timeout {
+                if waited >= self.limits.stalled_after() {
+                    self.rerouting.note_stalled(queue.awaited_scopes());
+                }
                 return;
             }
             queue.progress_at = Instant::now();
@@ -429,7 +431,6 @@ impl ProposerContext {
                 .transport
                 .as_ref()
                 .and_then(|_| options.cluster_clock.clone()),
-            answer_timeout: options.propose_timeout,
             forward_timeout: options.timing.disk_answer_max(),
             retry_delay: options.timing.heartbeat / 2,
         }

@@ -118,6 +118,7 @@ impl Replicas {
 
     /// The later commands fail too, so that none of them is applied without this one.
     fn fail_from(&self, tenant: TenantId, command: WaitingCommand) {
+        self.rerouting().failing.note(tenant);
         let later = self.rerouting().take_all(tenant);
         for command in std::iter::once(command).chain(later) {
             command.responder.respond(Err(ProposeError::Unavailable));
