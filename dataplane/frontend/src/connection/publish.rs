@@ -158,7 +158,7 @@ impl Connection {
         fan_out.is_repeated = qos2.as_ref().is_some_and(|qos2| qos2.is_repeated);
         fan_out.can_wait = true;
         fan_out.is_room_checked = charges.has_stored();
-        fan_out.follows_unstored = *waiting_bytes > 0;
+        fan_out.has_pending_predecessor = *waiting_bytes > 0;
         let publisher = Origin {
             client: outbox.client(),
             principal: device.identity.principal,
@@ -228,7 +228,7 @@ impl Connection {
                 let since = *blocked_since.get_or_insert(self.now);
                 self.pause_blocked(self.now.saturating_sub(since)).await?;
                 let session = self.session.as_ref().ok_or(End::Lost)?;
-                fan_out.follows_unstored = session.waiting_bytes > 0;
+                fan_out.has_pending_predecessor = session.waiting_bytes > 0;
                 if !fan_out.has_begun() {
                     targets = self.find_targets(&publication.message).await?;
                 }

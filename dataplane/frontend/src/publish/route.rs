@@ -140,7 +140,7 @@ pub(crate) struct FanOut {
     /// Room in the stores' queues was checked for an earlier message that is not submitted yet.
     pub(crate) is_room_checked: bool,
     /// An earlier message of the publisher is not stored yet.
-    pub(crate) follows_unstored: bool,
+    pub(crate) has_pending_predecessor: bool,
     /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
     is_blocked: bool,
 }
@@ -187,8 +187,7 @@ impl FanOut {
             }
             return !self.can_wait;
         }
-        self.is_blocked = self.lacks_room(state, tenant, publication, targets)
-            || self.may_overtake(state, tenant, publication, targets);
+        self.is_blocked = self.must_wait_for_store(state, tenant, publication, targets);
         if self.is_blocked {
             return false;
         }
@@ -210,37 +209,27 @@ impl FanOut {
         is_over
     }
 
-    /// Whether the message has to wait before it begins, because the queue of a store that it needs is almost full.
+    /// Whether the message has to wait before it begins. It does if the queue of a store that it needs is almost full, or
+    /// if that store may fail its predecessor, which it would then overtake.
     #[inline]
-    fn lacks_room(
+    fn must_wait_for_store(
         &self,
         state: &FrontendState,
         tenant: &Tenant,
         publication: &Publication,
         targets: &Targets,
     ) -> bool {
-        self.can_wait
-            && !self.is_room_checked
-            && self.done == 0
-            && ((self.retained.is_some() && !state.retain.accepts_more(tenant.id))
-                || (needs_inbox(&publication.message, targets)
-                    && !state.inbox.accepts_more(tenant.id)))
-    }
-
-    /// Whether the message has to wait before it begins, because it could be stored in the place of an earlier one that fails.
-    #[inline]
-    fn may_overtake(
-        &self,
-        state: &FrontendState,
-        tenant: &Tenant,
-        publication: &Publication,
-        targets: &Targets,
-    ) -> bool {
-        self.follows_unstored
-            && self.done == 0
-            && ((self.retained.is_some() && state.retain.is_failing(tenant.id))
-                || (needs_inbox(&publication.message, targets)
-                    && state.inbox.is_failing(tenant.id)))
+        if !self.can_wait || self.has_begun() {
+            return false;
+        }
+        let (checks_room, checks_order) = (!self.is_room_checked, self.has_pending_predecessor);
+        let waits_for_retain = self.retained.is_some()
+            && ((checks_room && !state.retain.accepts_more(tenant.id))
+                || (checks_order && state.retain.is_failing(tenant.id)));
+        waits_for_retain
+            || (needs_inbox(&publication.message, targets)
+                && ((checks_room && !state.inbox.accepts_more(tenant.id))
+                    || (checks_order && state.inbox.is_failing(tenant.id))))
     }
 }
 
