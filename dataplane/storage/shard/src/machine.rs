@@ -23,6 +23,13 @@ pub enum Scope {
 }
 
 impl Scope {
+    pub(crate) const fn tenant(self) -> Option<TenantId> {
+        match self {
+            Self::Tenant(tenant) => Some(tenant),
+            Self::Group => None,
+        }
+    }
+
     /// Whose turns its commands use. All partitions of a tenant share theirs.
     pub(crate) fn turn_taker(self) -> Self {
         match self {

@@ -13,6 +13,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -29,6 +30,9 @@ use crate::submission::{DiskUse, Submission};
 
 /// Bytes of a tenant's commands that may wait for their range.
 const WAITING_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// For so long after commands have failed, their callers may not know of it, and submit the next ones. Later they have either
+/// seen the error, or found their tenant in [`FailingTenants`].
+const FAILURE_UNSEEN_MAX: Duration = Duration::from_secs(1);
 
 /// Which shard refused a command, and the epoch that its range had then.
 pub(crate) type RefusedBy = (ShardId, u64);
@@ -49,6 +53,8 @@ pub(crate) struct Rerouting {
 #[derive(Debug, Default)]
 struct Queues {
     by_tenant: BTreeMap<TenantId, TenantQueue>,
+    /// When a proposer last failed commands of a tenant.
+    failed_at: Option<Instant>,
     /// Why no command may wait any more.
     ended: Option<ProposeError>,
 }
@@ -93,11 +99,9 @@ impl Rerouting {
     /// always finds either them or this note.
     pub(crate) fn note_failed(&self, scopes: impl Iterator<Item = Scope>) {
         let mut queues = self.queues.lock();
-        for scope in scopes {
-            let Scope::Tenant(tenant) = scope else {
-                continue;
-            };
+        for tenant in scopes.filter_map(Scope::tenant) {
             self.failing.note(tenant);
+            queues.failed_at = Some(Instant::now());
             if let Some(queue) = queues.by_tenant.get_mut(&tenant) {
                 queue.has_failed = true;
             }
@@ -106,11 +110,8 @@ impl Rerouting {
 
     /// Notes that commands of these scopes will fail unless their shard answers soon.
     pub(crate) fn note_stalled(&self, scopes: impl IntoIterator<Item = Scope>) {
-        for scope in scopes {
-            if let Scope::Tenant(tenant) = scope {
-                self.failing.note(tenant);
-            }
-        }
+        let tenants = scopes.into_iter().filter_map(Scope::tenant);
+        tenants.for_each(|tenant| self.failing.note(tenant));
     }
 
     /// Whether a command has failed that the tenant's waiting ones were to follow.
@@ -148,7 +149,11 @@ impl Rerouting {
             drop(queues);
             return command.responder.respond(Err(why));
         }
+        let is_unseen = |at: Instant| at.elapsed() < FAILURE_UNSEEN_MAX;
+        let may_follow_failure =
+            queues.failed_at.is_some_and(is_unseen) && self.failing.has(tenant);
         let queue = self.queue(&mut queues, tenant);
+        queue.has_failed |= may_follow_failure;
         let (queued_bytes, bytes) = (queue.bytes, command.bytes());
         let is_full = queued_bytes > 0 && queued_bytes + bytes > WAITING_BYTES_MAX;
         if is_full && command.refused_by.is_none() {
@@ -278,5 +283,21 @@ mod tests {
         rerouting.end(&ProposeError::Closed);
         rerouting.put_back(tenant, command);
         assert_eq!(proposal.now_or_never(), Some(Err(ProposeError::Closed)));
+    }
+
+    /// A removed replica fails its commands without a warning, and the next ones look for another shard.
+    #[tokio::test(start_paused = true)]
+    async fn a_command_that_comes_just_after_a_failure_of_its_tenant_fails_too() {
+        let rerouting = Rerouting::default();
+        let [first, second, neighbour] = [1, 2, 3].map(|byte| TenantId::from_bytes([byte; 16]));
+        let must_fail = |tenant| {
+            let (responder, _proposal) = Responder::new(Some(Vec::new()), &Fence::new());
+            rerouting.add_new(tenant, responder, Bytes::new().into());
+            rerouting.has_failed(tenant)
+        };
+        rerouting.note_failed([first, second].map(Scope::Tenant).into_iter());
+        assert!(must_fail(first) && !must_fail(neighbour));
+        tokio::time::advance(FAILURE_UNSEEN_MAX).await;
+        assert!(!must_fail(second), "its caller has learned of the failure");
     }
 }

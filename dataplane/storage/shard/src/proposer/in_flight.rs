@@ -27,14 +27,16 @@ pub(super) struct BatchInFlight {
 }
 
 impl BatchInFlight {
-    /// For each command, the epoch that it was sent for and its scope.
-    fn commands(&self) -> impl Iterator<Item = (u64, Scope)> {
+    /// The scope of each command.
+    fn scopes(&self) -> impl Iterator<Item = Scope> {
         let decoded = self.batch.decode().into_iter();
-        decoded.flat_map(|(header, commands)| {
-            commands
-                .flatten()
-                .map(move |(scope, _)| (header.epoch, scope))
-        })
+        decoded.flat_map(|(_, commands)| commands.flatten().map(|(scope, _)| scope))
+    }
+
+    /// Whether it was sent for an epoch before `epoch`. This reads only its header.
+    fn is_older_than(&self, epoch: u64) -> bool {
+        let decoded = self.batch.decode();
+        decoded.is_some_and(|(header, _)| header.epoch < epoch)
     }
 }
 
@@ -126,20 +128,19 @@ impl BatchesInFlight {
     /// Whether a caller still waits for a matching command that was sent for an epoch before
     /// `epoch`.
     pub(super) fn has_outdated(&self, epoch: u64, is_meant: impl Fn(Scope) -> bool) -> bool {
-        let mut commands = self.awaited().flat_map(BatchInFlight::commands);
-        commands.any(|(sent_for, scope)| sent_for < epoch && is_meant(scope))
+        let outdated = self.awaited().filter(|batch| batch.is_older_than(epoch));
+        outdated.flat_map(BatchInFlight::scopes).any(is_meant)
     }
 
     /// Whether a batch has a command of this scope.
     pub(super) fn has(&self, scope: Scope) -> bool {
-        let mut commands = self.in_flight.values().flat_map(BatchInFlight::commands);
-        commands.any(|(_, of)| of == scope)
+        let mut scopes = self.in_flight.values().flat_map(BatchInFlight::scopes);
+        scopes.any(|of| of == scope)
     }
 
     /// The scope of each command that a caller still waits for.
     pub(super) fn awaited_scopes(&self) -> impl Iterator<Item = Scope> {
-        let commands = self.awaited().flat_map(BatchInFlight::commands);
-        commands.map(|(_, scope)| scope)
+        self.awaited().flat_map(BatchInFlight::scopes)
     }
 
     fn awaited(&self) -> impl Iterator<Item = &BatchInFlight> {
