@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::scheduler::{Scheduler, SchedulerBounds};
 
 /// Whose work it is. `None`: a device named a tenant that does not exist.
-pub(crate) type Owner = Option<TenantId>;
+pub(crate) type Requester = Option<TenantId>;
 
 /// The work did not run: too much waits already.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,11 +22,11 @@ pub(crate) struct Work {
 }
 
 /// Work that waits is a connection that waits for its permit.
-type PermitScheduler = Scheduler<Owner, oneshot::Sender<Permit>>;
+type PermitScheduler = Scheduler<Requester, oneshot::Sender<Permit>>;
 
 /// One piece of work may run as long as this exists.
 struct Permit {
-    owner: Owner,
+    requester: Requester,
     /// `None`: it was given back already.
     scheduler: Option<Arc<Mutex<PermitScheduler>>>,
 }
@@ -38,14 +38,14 @@ impl Work {
         }
     }
 
-    /// Runs `work` when its owner has its turn. If the caller gives up before, it does not run.
+    /// Runs `work` when its requester has its turn. If the caller gives up before, it does not run.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
-        owner: Owner,
+        requester: Requester,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Busy> {
         let (sender, turn) = oneshot::channel();
-        let added = self.scheduler.lock().add(owner, sender);
+        let added = self.scheduler.lock().add(requester, sender);
         added.map_err(|_too_many| Busy)?;
         start(&self.scheduler);
         let permit = turn.await.map_err(|_closed| Busy)?;
@@ -62,15 +62,17 @@ impl Work {
 fn start(scheduler: &Arc<Mutex<PermitScheduler>>) {
     loop {
         let next = scheduler.lock().next();
-        let Some((owner, waiting)) = next else { return };
+        let Some((requester, waiting)) = next else {
+            return;
+        };
         let permit = Permit {
-            owner,
+            requester,
             scheduler: Some(Arc::clone(scheduler)),
         };
         if let Err(mut unused) = waiting.send(permit) {
             // The device has gone.
             unused.scheduler = None;
-            scheduler.lock().finish(owner);
+            scheduler.lock().finish(requester);
         }
     }
 }
@@ -78,7 +80,7 @@ fn start(scheduler: &Arc<Mutex<PermitScheduler>>) {
 impl Drop for Permit {
     fn drop(&mut self) {
         if let Some(scheduler) = self.scheduler.take() {
-            scheduler.lock().finish(self.owner);
+            scheduler.lock().finish(self.requester);
             start(&scheduler);
         }
     }
@@ -101,8 +103,8 @@ mod tests {
         waiting_of_tenant: 1,
     };
 
-    const ACME: Owner = Some(TenantId::from_bytes([1; 16]));
-    const BETA: Owner = Some(TenantId::from_bytes([2; 16]));
+    const ACME: Requester = Some(TenantId::from_bytes([1; 16]));
+    const BETA: Requester = Some(TenantId::from_bytes([2; 16]));
 
     #[tokio::test]
     async fn what_finds_no_room_is_refused_and_who_gives_up_makes_room() {

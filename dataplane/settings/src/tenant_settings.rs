@@ -24,7 +24,7 @@ pub const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// Questions that are being answered at the same time.
 const ASKED_MAX: usize = 64;
 
-/// Tenants that wait until they are asked for. Others are taken in a later round.
+/// Tenants that wait until they are asked for. Others are taken at a later refresh.
 const WAITING_MAX: usize = 65_536;
 
 /// Answers that are written to the disk at once.
@@ -38,14 +38,14 @@ pub struct TenantSettings {
     failures: Arc<AtomicU64>,
 }
 
-/// What is being asked.
+/// The tenants whose settings are being requested.
 #[derive(Debug, Default)]
-struct Round {
+struct Refresh {
     /// In the order in which they are asked for.
     waiting: VecDeque<TenantId>,
     /// Those, and the ones that are asked for now.
     open: HashSet<TenantId>,
-    /// The connected tenants for which the last question has failed.
+    /// The connected tenants for which the last request has failed.
     failing: HashSet<TenantId>,
     outage: Outage,
 }
@@ -71,18 +71,18 @@ impl TenantSettings {
     }
 
     async fn ask(&self, connected: impl Fn() -> Vec<TenantId> + Send) {
-        let mut round = Round::default();
+        let mut refresh = Refresh::default();
         let mut asked = FuturesUnordered::new();
         let mut ticks = tokio::time::interval(ASK_EVERY);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             while asked.len() < ASKED_MAX
-                && let Some(tenant) = round.waiting.pop_front()
+                && let Some(tenant) = refresh.waiting.pop_front()
             {
                 asked.push(self.answer(tenant));
             }
             tokio::select! {
-                _ = ticks.tick() => round.add(connected()),
+                _ = ticks.tick() => refresh.add(connected()),
                 Some(first) = asked.next() => {
                     let mut answers = vec![first];
                     while answers.len() < ANSWERS_MAX
@@ -90,7 +90,7 @@ impl TenantSettings {
                     {
                         answers.push(next);
                     }
-                    self.take(&mut round, answers).await;
+                    self.take(&mut refresh, answers).await;
                 }
             }
         }
@@ -109,18 +109,18 @@ impl TenantSettings {
     /// Puts answers in force. Writing blocks, so it has a thread of its own.
     async fn take(
         &self,
-        round: &mut Round,
+        refresh: &mut Refresh,
         answers: Vec<(TenantId, Result<ProvidedValues, String>)>,
     ) {
         let mut provided = Vec::new();
         for (tenant, answer) in answers {
-            round.open.remove(&tenant);
+            refresh.open.remove(&tenant);
             match answer {
                 Ok(values) => {
-                    round.note_answer(tenant);
+                    refresh.note_answer(tenant);
                     provided.push((tenant, values));
                 }
-                Err(error) => self.failed(round, tenant, &error),
+                Err(error) => self.failed(refresh, tenant, &error),
             }
         }
         let config = self.config.clone();
@@ -137,16 +137,16 @@ impl TenantSettings {
         }
     }
 
-    fn failed(&self, round: &mut Round, tenant: TenantId, error: &str) {
+    fn failed(&self, refresh: &mut Refresh, tenant: TenantId, error: &str) {
         self.failures.fetch_add(1, Ordering::Relaxed);
-        round.failing.insert(tenant);
-        if round.outage.note_failure() {
+        refresh.failing.insert(tenant);
+        if refresh.outage.note_failure() {
             tracing::warn!(%tenant, error, "the provider of tenant settings failed. Its last answers hold");
         }
     }
 }
 
-impl Round {
+impl Refresh {
     fn note_answer(&mut self, tenant: TenantId) {
         self.failing.remove(&tenant);
         if self.failing.is_empty()

@@ -163,9 +163,9 @@ impl Process {
 }
 
 /// Answers the requests of other front ends.
-struct Peer(Frontend);
+struct PeerHandler(Frontend);
 
-impl RequestHandler for Peer {
+impl RequestHandler for PeerHandler {
     fn answer(&self, _from: NodeId, request: Bytes) -> Option<BoxFuture<'static, Bytes>> {
         let frontend = self.0.clone();
         Some(async move { frontend.handle_peer(request).await }.boxed())
@@ -312,7 +312,7 @@ impl Node {
             let nodes = u32::try_from(env.plan.topology.0.len())?;
             frontend.share_limits(NonZeroU32::try_from(nodes)?);
         }
-        link.serve(Service::Frontend, Peer(frontend.clone()));
+        link.serve(Service::Frontend, PeerHandler(frontend.clone()));
         tokio::spawn(frontend.background().run(stop.clone()));
         stops_unless_open.disarm();
         Ok(Process {

@@ -17,7 +17,7 @@ use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use self::plan::{Peer, Planner, Weight};
+use self::plan::{Planner, Weight, WeightedNode};
 use crate::layout::{Layout, NodePlacement, Reassignments};
 use crate::link::NodeLink;
 use crate::open_engine::OpenEngine;
@@ -147,7 +147,7 @@ impl Rebalancer {
 
 impl Sample {
     /// The weights since an earlier sample. `None`: the layout has changed meanwhile, or a peer was restarted.
-    fn peers_since(&self, first: &Self) -> Option<Vec<Peer<'_>>> {
+    fn peers_since(&self, first: &Self) -> Option<Vec<WeightedNode<'_>>> {
         let millis = u64::try_from((self.at - first.at).as_millis()).ok()?;
         let weight = |((work, before), bytes): ((&u64, &u64), &u64)| Weight {
             load: work.saturating_sub(*before) / WORK_PER_COMMAND * 1_000 / millis.max(1),
@@ -158,7 +158,7 @@ impl Sample {
             let before = before.filter(|before| before.incarnation == report.incarnation)?;
             let slots = report.work.iter().zip(&before.work).zip(&report.bytes);
             let placement = self.layout.placement(*node)?;
-            Some(Peer::new(
+            Some(WeightedNode::new(
                 &self.layout,
                 placement,
                 report.has_room,

@@ -42,11 +42,11 @@ enum Action {
         limit: u32,
     },
     /// Prints the whole payload of a message. A terminal gets invisible characters spelled out, and a pipe gets the bytes.
-    Get(Place),
+    Get(TopicArgs),
     /// Sets the message of a topic. Subscribers get it.
     Set(SetArgs),
     /// Removes the message of a topic. Subscribers get an empty message.
-    Delete(Place),
+    Delete(TopicArgs),
     /// Removes all messages that a filter matches, and tells no subscriber. Without --yes, it only counts them.
     Purge {
         /// The tenant's id or slug.
@@ -60,7 +60,7 @@ enum Action {
 }
 
 #[derive(Debug, clap::Args)]
-struct Place {
+struct TopicArgs {
     /// The tenant's id or slug.
     tenant: String,
     /// The topic.
@@ -70,7 +70,7 @@ struct Place {
 #[derive(Debug, clap::Args)]
 struct SetArgs {
     #[command(flatten)]
-    place: Place,
+    target: TopicArgs,
     /// The payload. If it is absent or -, it is read from standard input.
     #[arg(allow_negative_numbers = true)]
     payload: Option<String>,
@@ -103,14 +103,14 @@ impl RetainedArgs {
                     limit as usize,
                 )
             }
-            Action::Get(place) => {
-                let read = place.read(&client).await;
+            Action::Get(target) => {
+                let read = target.read(&client).await;
                 let (message, payload) =
-                    read.with_context(|| format!("reading {}", place.topic))?;
+                    read.with_context(|| format!("reading {}", target.topic))?;
                 print_message(format, message, &payload)
             }
             Action::Set(set) => set.run(&client).await,
-            Action::Delete(Place { tenant, topic }) => {
+            Action::Delete(TopicArgs { tenant, topic }) => {
                 let deleted = client.api().delete_retained_message(&tenant, &topic).await;
                 deleted.with_context(|| format!("removing {topic}"))?;
                 note("removed");
@@ -128,7 +128,7 @@ impl RetainedArgs {
     }
 }
 
-impl Place {
+impl TopicArgs {
     /// The first part of the message, and its whole payload.
     async fn read(&self, client: &Client) -> anyhow::Result<(StoredMessage, Vec<u8>)> {
         let request = || client.api().get_retained_message(&self.tenant, &self.topic);
@@ -157,7 +157,7 @@ impl SetArgs {
         (put.payload, put.payload_base64) = text_or_base64(&payload(self.payload.as_deref())?);
         put.qos = Some(self.qos);
         put.content_type = self.content_type;
-        let Place { tenant, topic } = self.place;
+        let TopicArgs { tenant, topic } = self.target;
         let set = client
             .api()
             .put_retained_message(&tenant, &topic, &put)

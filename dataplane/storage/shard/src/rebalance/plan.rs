@@ -52,14 +52,14 @@ impl Sum for Weight {
 
 /// A node, with the weights of its slots.
 #[derive(Debug)]
-pub(super) struct Peer<'a> {
+pub(super) struct WeightedNode<'a> {
     placement: &'a NodePlacement,
     has_room: bool,
     slots: Vec<Weight>,
     pub(super) total: Weight,
 }
 
-impl<'a> Peer<'a> {
+impl<'a> WeightedNode<'a> {
     /// `slots` are in order. Those that the node should not have do not count: their replicas are about to go.
     pub(super) fn new(
         layout: &Layout,
@@ -113,12 +113,16 @@ struct Candidate<'a> {
 /// The peers of a node, and the node itself.
 pub(super) struct Planner<'a> {
     layout: &'a Layout,
-    peers: &'a [Peer<'a>],
+    peers: &'a [WeightedNode<'a>],
     mean: Weight,
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(layout: &'a Layout, peers: &'a [Peer<'a>], options: Rebalancing) -> Self {
+    pub(super) fn new(
+        layout: &'a Layout,
+        peers: &'a [WeightedNode<'a>],
+        options: Rebalancing,
+    ) -> Self {
         let sum: Weight = peers.iter().map(|peer| peer.total).sum();
         let mean = |sum: u64, least: u64| (sum / peers.len().max(1) as u64).max(least).max(1);
         Self {
@@ -178,7 +182,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The one node that has all slots of a part for their owner.
-    fn holder(&self, owner: NodeId, part: &Part) -> Option<&'a Peer<'a>> {
+    fn holder(&self, owner: NodeId, part: &Part) -> Option<&'a WeightedNode<'a>> {
         let mut holders = part.slots().map(|slot| self.layout.holder(owner, slot));
         let first = holders.next()??;
         let peer = self.peers.iter().find(|peer| peer.placement.node == first);

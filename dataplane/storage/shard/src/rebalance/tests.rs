@@ -53,12 +53,12 @@ impl Cluster {
         Layout::new(self.placements.clone(), Replication::BySlice)
     }
 
-    fn plan<T>(&self, ask: impl FnOnce(&Planner<'_>, &[Peer<'_>]) -> T) -> T {
+    fn plan<T>(&self, ask: impl FnOnce(&Planner<'_>, &[WeightedNode<'_>]) -> T) -> T {
         let layout = self.layout();
         let peers = layout.placements().iter().filter(|one| one.is_peer_of(one));
         let peers = Vec::from_iter(peers.map(|one| {
             let has_room = !self.full.contains(&one.node);
-            Peer::new(&layout, one, has_room, self.slots.iter().copied())
+            WeightedNode::new(&layout, one, has_room, self.slots.iter().copied())
         }));
         ask(
             &Planner::new(&layout, &peers, Rebalancing::default()),

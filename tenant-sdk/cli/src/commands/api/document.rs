@@ -21,14 +21,14 @@ pub(super) struct Operation {
 #[derive(Debug)]
 pub(super) struct Parameter {
     pub(super) name: &'static str,
-    pub(super) place: Place,
+    pub(super) location: Location,
     pub(super) is_required: bool,
     pub(super) description: &'static str,
     pub(super) schema: Schema,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum Location {
     Path,
     Query,
     Header,
@@ -82,10 +82,10 @@ impl Operation {
         let parameters = self.described["parameters"].as_array();
         parameters.into_iter().flatten().map(|described| Parameter {
             name: text(&described["name"]),
-            place: match text(&described["in"]) {
-                "path" => Place::Path,
-                "query" => Place::Query,
-                _ => Place::Header,
+            location: match text(&described["in"]) {
+                "path" => Location::Path,
+                "query" => Location::Query,
+                _ => Location::Header,
             },
             is_required: described["required"] == true,
             description: text(&described["description"]),

@@ -7,7 +7,7 @@ use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, Command};
 use serde_json::Value;
 
-use super::document::{Operation, Place};
+use super::document::{Location, Operation};
 use super::request::{BODY_PREFIX, IF_MATCH, WAIT};
 use super::schema::{Kind, Schema};
 
@@ -124,8 +124,8 @@ pub(crate) fn with_operations(api: Command) -> Command {
 /// The parameters of an operation, then the members of its body.
 pub(super) fn names(operation: Operation) -> Vec<Name> {
     let parameters = operation.parameters();
-    let parameters =
-        parameters.filter(|parameter| parameter.place != Place::Header && parameter.name != WAIT);
+    let parameters = parameters
+        .filter(|parameter| parameter.location != Location::Header && parameter.name != WAIT);
     let mut names: Vec<Name> = parameters
         .map(|parameter| Name {
             name: parameter.name.to_owned(),

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, Value};
 use tessera_sdk::rest::untyped::UntypedRequest;
 
-use super::document::{Operation, Place, proposal};
+use super::document::{Location, Operation, proposal};
 use super::schema::{Kind, Schema};
 use crate::exit::WrongArgument;
 
@@ -132,7 +132,7 @@ impl RequestArgs {
                         .to_owned(),
                 );
             }
-            if parameter.place != Place::Header && !parameters.contains_key(name) {
+            if parameter.location != Location::Header && !parameters.contains_key(name) {
                 return wrong(format!("needs {name}=VALUE"));
             }
         }
@@ -185,7 +185,7 @@ fn add(
     let all = || {
         operation
             .parameters()
-            .filter(|parameter| parameter.place != Place::Header)
+            .filter(|parameter| parameter.location != Location::Header)
     };
     if let Some(parameter) = all().find(|parameter| parameter.name == name) {
         let value = typed(given, &parameter.schema)?;

@@ -6,7 +6,7 @@ use clap::{Args as _, Command, FromArgMatches as _};
 use serde_json::{Value, json};
 use tessera_sdk::rest::untyped::UntypedRequest;
 
-use super::document::{Operation, Place};
+use super::document::{Location, Operation};
 use super::request::{IF_MATCH, WAIT};
 use super::response::{JoinedPages, take_lines};
 use super::schema::{Kind, Schema};
@@ -42,7 +42,7 @@ fn every_operation_can_be_called_with_every_parameter_and_member() {
         }
         for header in operation
             .parameters()
-            .filter(|parameter| parameter.place == Place::Header)
+            .filter(|parameter| parameter.location == Location::Header)
         {
             line += &format!(" --{} 1", header.name.to_lowercase());
         }
@@ -50,7 +50,7 @@ fn every_operation_can_be_called_with_every_parameter_and_member() {
         assert!(!request.segments.concat().contains('{'), "{line}");
         for parameter in operation
             .parameters()
-            .filter(|parameter| parameter.place == Place::Query)
+            .filter(|parameter| parameter.location == Location::Query)
         {
             let mut sent = request.query.iter();
             assert!(sent.any(|(name, _)| name == parameter.name), "{line}");
