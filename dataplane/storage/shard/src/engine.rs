@@ -25,13 +25,13 @@ use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
 use crate::notices::Watcher;
 use crate::open_engine::{OpenEngine, keep_measuring};
+use crate::open_store::{OpenStore, recorded};
 use crate::options::EngineOptions;
 use crate::placement::{hand_over_all, keep_placed};
 use crate::range::{ShardId, StoreKind};
 use crate::rebalance::Rebalancer;
 use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::ReplicaSetup;
-use crate::replicas::{OpenStore, recorded};
 use crate::reserve::{Reserve, release_reserve};
 
 use crate::snapshot::TRANSFERS_MAX;

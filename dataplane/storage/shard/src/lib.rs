@@ -20,8 +20,8 @@
 //! - `log`: the journal, the archive and the one writer for the logs of all groups of the node.
 //! - `state`: the state files ("stripes") with their changes in memory; checkpoints and snapshots.
 //! - `purge`: how much of the log is kept for other replicas. `writeback`: syncing a large write in steps.
-//! - `replica`, `replicas`: one group on this node; all groups of a store and their background
-//!   tasks.
+//! - `replica`, `replicas`: one group on this node; all groups of a store. `open_store`: their files and
+//!   background tasks.
 //! - `members`, `split`, `growth`, `snapshot`: changing the members of a group; splitting a range;
 //!   finding ranges that are too large; sending snapshots to replicas that are far behind.
 //! - [`Engine::keep_placed`], `layout`, `placement`: which nodes have replicas, vote and lead.
@@ -154,6 +154,7 @@ mod measure;
 mod members;
 mod notices;
 mod open_engine;
+mod open_store;
 mod options;
 mod peer;
 mod placement;

@@ -29,10 +29,10 @@ use crate::log::{
     GroupLog, LogEnd, LogOptions, NodeLog, read_owner, read_ranges, read_removal, write_alone,
 };
 use crate::machine::{ApplyContext, RowsMut, Scope, StateMachine};
+use crate::open_store::{stripe_path, unrecorded};
 use crate::raft_types::Membership;
 use crate::range::{RangeRecord, ShardId, StoreKind, is_partition};
 use crate::replica::check_log_reaches_state;
-use crate::replicas::{stripe_path, unrecorded};
 use crate::state::{
     CheckpointPolicy, Extent, SplitCommand, StateHandle, Stripe, first_position_after,
 };

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::Serialize;
 
+use crate::open_store::OpenStore;
 use crate::raft::{Inner, RunToCompletion};
 use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
 use crate::range::ShardId;
-use crate::replicas::OpenStore;
 use crate::walks::Walks;
 use crate::wire::{Refusal, Request, answer};
 

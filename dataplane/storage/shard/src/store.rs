@@ -17,12 +17,13 @@ use crate::level::KnownLevel;
 use crate::machine::{Scope, StateMachine};
 use crate::notices::Watcher;
 use crate::open_engine::OpenEngine;
+use crate::open_store::MakeMachine;
 use crate::proposal::{Proposal, Responder};
 use crate::proposer::Proposer;
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::remote::RemoteStore;
 use crate::replica::Replica;
-use crate::replicas::{MakeMachine, Replicas};
+use crate::replicas::Replicas;
 
 use crate::layout::{Layout, PlacementGroups};
 use crate::space::DiskState;

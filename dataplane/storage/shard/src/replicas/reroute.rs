@@ -52,7 +52,7 @@ impl Replicas {
     }
 
     /// Reroutes waiting commands until the node is fenced.
-    pub(super) async fn reroute(self: Arc<Self>) {
+    pub(crate) async fn reroute(self: Arc<Self>) {
         loop {
             tokio::select! {
                 biased;

@@ -7,7 +7,8 @@ use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
 use crate::fence::Fence;
-use crate::replicas::{OpenStore, Replicas};
+use crate::open_store::OpenStore;
+use crate::replicas::Replicas;
 
 /// How often the leader looks for unfinished changes of members.
 const FINISH_INTERVAL: Duration = Duration::from_secs(1);

@@ -1,0 +1,150 @@
+//! The command line of `tessera node`.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use tessera_node::{IpNet, ListenOn, NodeOptions, Role};
+use tessera_tenancy::TenantId;
+
+use crate::node_file::network;
+use crate::process::ProcessArgs;
+
+/// Stands below the options in the help.
+pub(crate) const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
+
+data-dir = "/var/lib/tessera"
+# Limits and settings of tenants that hold instead of the control plane's. From a file: { from = "file", file = "tenants.json" }.
+tenant-settings = { from = "webhook", url = "https://settings.example.com", secret-file = "settings.secret" }
+
+[[listener]]
+on = "mqtts://0.0.0.0:8883"
+# Chosen by the server name that the client asks for. Without any: --tls-certificate-file.
+certificates = [{ certificate-file = "mqtt.pem", key-file = "mqtt.key" }]
+# "off", "optional" (the tenant's authorities decide at login) or "required".
+client-certificates = { demand = "required", ca-file = "ca.pem", revocation-files = ["revoked.pem"] }
+# These addresses must name the device: in a header of the PROXY protocol or, for HTTP, in X-Forwarded-For.
+proxies = ["10.0.0.0/8"]
+# false: no device gets a TLS session ticket.
+session-tickets = true
+# false: this port takes no messages over HTTP. Without it: --http-messages.
+http-messages = true"#;
+
+/// The options as the command line has them.
+#[derive(Debug, clap::Args)]
+#[command(after_long_help = FILE_HELP)]
+pub(super) struct Flags {
+    /// Reads options from a file (TOML). Its keys are the names of these options, and each [[listener]] in it is a port
+    /// for devices. An option of the command line comes before the file's.
+    #[arg(long, value_name = "FILE")]
+    pub(super) config: Option<PathBuf>,
+    /// Prints the options that hold, as such a file, and ends.
+    #[arg(long)]
+    pub(super) print_config: bool,
+    /// The folder for the node's data.
+    #[arg(long, value_name = "FOLDER", required_unless_present = "config")]
+    pub(super) data_dir: Option<PathBuf>,
+    /// The address for MQTT over plain TCP. If the file has ports, the default does not hold.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:1883")]
+    pub(super) mqtt_listen: SocketAddr,
+    /// A further address for MQTT: mqtt://, mqtts://, ws:// or wss://, then an IP address and a port. May be
+    /// given several times. mqtts:// and wss:// both serve MQTT and WebSocket. WebSocket clients may use any path.
+    #[arg(long, value_name = "URL")]
+    pub(super) listen: Vec<ListenOn>,
+    /// The node's certificate and its intermediate certificates (PEM). Read again when the file changes.
+    #[arg(long, value_name = "FILE", requires = "tls_key_file")]
+    pub(super) tls_certificate_file: Option<PathBuf>,
+    /// The private key of the certificate (PEM).
+    #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
+    pub(super) tls_key_file: Option<PathBuf>,
+    /// For `tessera dev`: the key of its authority. The node issues a certificate with it for each name under .localhost
+    /// that a client asks for.
+    #[arg(long, value_name = "FILE")]
+    pub(super) dev_ca_key_file: Option<PathBuf>,
+    /// Asks devices on mqtts:// ports for a certificate. They may have none. Who issued it is judged at login, by the
+    /// tenant's authorities. Not on wss:// ports: browsers without a certificate would not connect.
+    #[arg(long)]
+    pub(super) ask_client_certificates: bool,
+    /// Whether the ports that serve WebSocket also take messages in HTTP requests. Default: true.
+    #[arg(long, value_name = "BOOL")]
+    pub(super) http_messages: Option<bool>,
+    /// The domain in which each tenant has a server name: with mqtt.example.com, the devices of tenant acme may
+    /// connect to acme.mqtt.example.com and leave the tenant out of their user names.
+    #[arg(long, value_name = "DOMAIN")]
+    pub(super) device_domain: Option<String>,
+    /// A private network, such as 10.1.0.0/16, in which webhooks and the key addresses of token issuers may be, on any port.
+    /// Every tenant can then have requests sent there. May be given several times. The control plane needs the same list.
+    #[arg(long, value_name = "NETWORK", value_parser = network)]
+    pub(super) egress_allow: Vec<IpNet>,
+    /// Further authorities that the certificates of webhooks and key addresses may come from (PEM). Those of the system
+    /// stay trusted.
+    #[arg(long, value_name = "FILE")]
+    pub(super) egress_ca_file: Option<PathBuf>,
+    /// The address for /healthz, /readyz and /metrics.
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7881")]
+    pub(super) admin_listen: SocketAddr,
+    /// The address of the control plane.
+    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:7880")]
+    pub(super) control_url: String,
+    /// The authorities that the certificate of an https:// control plane must come from (PEM). Default: those of the
+    /// system.
+    #[arg(long, value_name = "FILE")]
+    pub(super) control_ca_file: Option<PathBuf>,
+    /// The key with which the control plane signs configuration changes: 64 hexadecimal digits. Further lines hold
+    /// other keys that are accepted, so that a key can be replaced without an interruption.
+    #[arg(long, value_name = "FILE", required_unless_present = "config")]
+    pub(super) push_key_file: Option<PathBuf>,
+    /// The key with which the secrets of devices are hashed: 64 hexadecimal digits. Further lines hold former keys:
+    /// secrets from their time are still accepted.
+    #[arg(long, value_name = "FILE", required_unless_present = "config")]
+    pub(super) server_key_file: Option<PathBuf>,
+    /// Creates a new cluster if the data folder has none.
+    #[arg(long)]
+    pub(super) init_cluster: bool,
+    /// The address for the other nodes of a cluster, usually with port 7882. Without it the node is alone. A node that
+    /// had it once always needs it.
+    #[arg(long, value_name = "ADDRESS")]
+    pub(super) cluster_listen: Option<SocketAddr>,
+    /// The address at which other nodes reach this one. Default: that of --cluster-listen.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(super) cluster_advertise: Option<String>,
+    /// The address of a member. A node with an empty data folder joins its cluster. A member asks there for the addresses of
+    /// members that it cannot reach. May be given several times: one node that answers is enough.
+    #[arg(long, value_name = "HOST:PORT", conflicts_with = "init_cluster")]
+    pub(super) join: Vec<String>,
+    /// The file with the token to join with, if the data folder is empty. `tessera cluster token` makes one.
+    #[arg(long, value_name = "FILE")]
+    pub(super) join_token_file: Option<PathBuf>,
+    /// What this member of a cluster may do, separated by commas: serve `devices`, and vote for routes (`dist`), sessions
+    /// (`inbox`) or retained messages (`retain`). Default: all of it.
+    #[arg(long, value_name = "ROLES", value_delimiter = ',', value_parser = role_named)]
+    pub(super) roles: Vec<Role>,
+    /// Makes this an ephemeral node, which can be added and taken away in seconds. It serves the devices of all tenants, and
+    /// keeps no sessions or messages. It joins as a new member at each start, so it needs --join and --join-token-file.
+    #[arg(long)]
+    pub(super) ephemeral: bool,
+    /// Gives this node to one tenant, which moves to it and its other dedicated nodes. No other tenant gets a share of it. This
+    /// needs the tenant's id, and cannot be changed after the node has joined.
+    #[arg(long, value_name = "TENANT_ID")]
+    pub(super) dedicated_to: Option<TenantId>,
+    /// The zone of this member of a cluster, such as `eu-central-1a`. The three copies of each tenant's data are kept in
+    /// different zones, if there are enough. Default: a zone that has no other node.
+    #[arg(long, value_name = "ZONE")]
+    pub(super) zone: Option<tessera_tenancy::Zone>,
+    /// The highest level of the cluster at which this node works. At level 1, every node has all data. Default: the highest
+    /// that this version knows.
+    #[arg(long, value_name = "LEVEL")]
+    pub(super) cluster_level_max: Option<u16>,
+    /// The number of key ranges in a new cluster, for each kind of store.
+    #[arg(long, value_name = "RANGES", default_value_t = NodeOptions::INITIAL_RANGES_DEFAULT)]
+    pub(super) initial_ranges: usize,
+    /// How often the node reports what tenants have used: every 1 to 60 seconds. Each report writes rows for each active tenant.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    pub(super) usage_interval_seconds: u64,
+    #[command(flatten)]
+    pub(super) process: ProcessArgs,
+}
+
+fn role_named(name: &str) -> Result<Role, String> {
+    let role = Role::ALL.into_iter().find(|role| role.name() == name);
+    role.ok_or_else(|| format!("the roles are {}", Role::ALL.map(Role::name).join(", ")))
+}
