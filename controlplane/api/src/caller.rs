@@ -6,6 +6,7 @@ use std::time::Instant;
 use axum::extract::FromRequestParts;
 use axum::http::header;
 use axum::http::request::Parts;
+use futures_util::FutureExt as _;
 use tessera_api_types::ErrorCode;
 use tessera_domain::{Actor, KeyOwner, Reach, Scope, Scopes};
 use tessera_store::{TenantRow, View};
@@ -199,7 +200,7 @@ impl FromRequestParts<Arc<App>> for Caller {
             }
             Ok(caller)
         };
-        let entered = tokio::time::timeout_at(deadline, entering).await;
+        let entered = tokio::time::timeout_at(deadline, entering.boxed()).await;
         entered.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }
 }

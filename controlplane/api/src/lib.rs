@@ -10,6 +10,7 @@
 //!   `tenant_permits`: how many streams and other long requests a tenant may have at once.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do. `visible`: the tenant or organization that its path names.
+//!   `references`: the organization or plan that its body names.
 //! - `user_session`: the user of a cookie. `visitor`: a request without a caller, such as a sign-in. `public_url`: the origin
 //!   and the cookies of both. `client_address`: where a request comes from.
 //! - `passwords`, `password_hashing`, `links`, `members`: what the routes of people share.
@@ -20,7 +21,7 @@
 //!   it came to, `precondition` what its caller has read. `read`: one read.
 //! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file. `sse`: sends a stream.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
-//!   such a file hands over.
+//!   such a file hands over. `handler` gives all handlers one type.
 //! - `action_routes`: resources whose name is also that of an action.
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
@@ -71,6 +72,7 @@ mod event_streams;
 mod extract;
 mod filters;
 mod forwarding;
+mod handler;
 mod jobs;
 mod json;
 mod links;
@@ -97,6 +99,7 @@ mod quote;
 mod random;
 mod read;
 mod read_events;
+mod references;
 mod request_log;
 mod request_rates;
 mod resource;

@@ -7,6 +7,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Json, Response};
+use futures_util::FutureExt as _;
 use serde::Serialize;
 use tessera_api_types::headers::etag;
 use tessera_domain::{Reach, Scope};
@@ -72,7 +73,9 @@ impl Read {
         scope: Scope,
         organization: &str,
     ) -> Result<(Tx, OrganizationRow), ApiError> {
-        open_organization(&self.app, &self.caller, scope.into(), organization).await
+        open_organization(&self.app, &self.caller, scope.into(), organization)
+            .boxed()
+            .await
     }
 
     /// A transaction that sees one tenant, in which the caller has this scope.
@@ -81,7 +84,9 @@ impl Read {
         scope: Scope,
         tenant: &str,
     ) -> Result<(Tx, TenantRow), ApiError> {
-        open_tenant(&self.app, &self.caller, scope.into(), tenant).await
+        open_tenant(&self.app, &self.caller, scope.into(), tenant)
+            .boxed()
+            .await
     }
 
     /// Finds a tenant whose payloads the caller may read, and notes in its audit log that the caller does so.

@@ -10,6 +10,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use tessera_api_types::ErrorCode;
 use tessera_domain::Actor;
@@ -89,7 +90,7 @@ where
         }
         result
     };
-    let limited = timeout(DATABASE_LIMIT, working).await;
+    let limited = timeout(DATABASE_LIMIT, working.boxed()).await;
     limited.unwrap_or_else(|_| Err(ApiError::unavailable()))
 }
 

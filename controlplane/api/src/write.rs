@@ -65,6 +65,11 @@ pub(crate) struct Write {
     permits: Option<RequestPermits>,
 }
 
+type WriteFuture<'a> = BoxFuture<'a, Result<Response, ApiError>>;
+type EffectFuture<'t> = BoxFuture<'t, Result<Audited, ApiError>>;
+/// What a route does in the transaction, given the row of its tenant or organization.
+type Effect<'a, Row> = Box<dyn for<'t> FnOnce(&'t mut Tx, Row) -> EffectFuture<'t> + Send + 'a>;
+
 /// What is stored under an idempotency key.
 #[derive(Serialize, Deserialize)]
 enum StoredOutcome {
@@ -132,36 +137,69 @@ impl Write {
     }
 
     /// Writes outside any tenant and organization, for a platform role with this scope.
-    pub(crate) async fn on_platform<F>(
+    pub(crate) fn on_platform<'a>(
         self,
         scope: Scope,
-        body: &[u8],
-        effect: F,
-    ) -> Result<Response, ApiError>
-    where
-        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
-    {
-        self.caller.require_platform(scope)?;
-        self.with_every_row(body, effect).await
+        body: &'a [u8],
+        effect: impl for<'t> FnOnce(&'t mut Tx) -> EffectFuture<'t> + Send + 'a,
+    ) -> WriteFuture<'a> {
+        let allowed = self.caller.require_platform(scope);
+        Box::pin(self.run_with_every_row(allowed, body, Box::new(|tx, ()| effect(tx))))
     }
 
     /// Writes the account of the user who calls. That needs no scope, so `effect` must touch no other account.
-    pub(crate) async fn on_own_account<F>(
+    pub(crate) fn on_own_account<'a>(
         self,
-        body: &[u8],
-        effect: F,
-    ) -> Result<Response, ApiError>
-    where
-        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
-    {
-        self.caller.user()?;
-        self.with_every_row(body, effect).await
+        body: &'a [u8],
+        effect: impl for<'t> FnOnce(&'t mut Tx) -> EffectFuture<'t> + Send + 'a,
+    ) -> WriteFuture<'a> {
+        let allowed = self.caller.user().map(drop);
+        Box::pin(self.run_with_every_row(allowed, body, Box::new(|tx, ()| effect(tx))))
     }
 
-    async fn with_every_row<F>(self, body: &[u8], effect: F) -> Result<Response, ApiError>
-    where
-        F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
-    {
+    /// Writes inside the organization of this name, in which the caller has these scopes. The organization is held until
+    /// the transaction ends, so what is counted against its limits is exact.
+    pub(crate) fn in_organization<'a>(
+        self,
+        scopes: &[Scope],
+        organization: &'a str,
+        body: &'a [u8],
+        effect: impl for<'t> FnOnce(&'t mut Tx, OrganizationRow) -> EffectFuture<'t> + Send + 'a,
+    ) -> WriteFuture<'a> {
+        let scopes = Scopes::of(scopes);
+        Box::pin(self.run_in_organization(scopes, organization, body, Box::new(effect)))
+    }
+
+    /// Writes inside the tenant that the path names, in which the caller has these scopes. The tenant is held
+    /// until the transaction ends.
+    pub(crate) fn in_tenant<'a>(
+        self,
+        scopes: &[Scope],
+        tenant: &'a str,
+        body: &'a [u8],
+        effect: impl for<'t> FnOnce(&'t mut Tx, TenantRow) -> EffectFuture<'t> + Send + 'a,
+    ) -> WriteFuture<'a> {
+        Box::pin(self.run_in_tenant(Scopes::of(scopes), tenant, body, Box::new(effect)))
+    }
+
+    /// For a request that does no harm twice, and that usually only reads. It stores no answer, and always waits for the
+    /// nodes. The tenant is not held: `effect` must lock it before it writes.
+    pub(crate) fn repeatably_in_tenant<'a>(
+        self,
+        scope: Scope,
+        tenant: &'a str,
+        effect: impl for<'t> FnOnce(&'t mut Tx, TenantRow) -> EffectFuture<'t> + Send + 'a,
+    ) -> WriteFuture<'a> {
+        Box::pin(self.run_repeatably_in_tenant(scope, tenant, Box::new(effect)))
+    }
+
+    async fn run_with_every_row(
+        self,
+        allowed: Result<(), ApiError>,
+        body: &[u8],
+        effect: Effect<'_, ()>,
+    ) -> Result<Response, ApiError> {
+        allowed?;
         let view = &View::Platform;
         let writing = async {
             let mut tx = self.app.store.begin(View::Platform).await?;
@@ -169,7 +207,7 @@ impl Write {
             if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
                 return Ok(earlier);
             }
-            let result = effect(&mut tx).await;
+            let result = effect(&mut tx, ()).await;
             let result = self.record(&mut tx, &AuditLogs::default(), result).await;
             self.settle(tx, view, idempotency.as_ref(), result).await
         };
@@ -177,23 +215,16 @@ impl Write {
         Ok(self.answer(settled).await)
     }
 
-    /// Writes inside the organization of this name, in which the caller has these scopes. The organization is held until
-    /// the transaction ends, so what is counted against its limits is exact.
-    pub(crate) async fn in_organization<F>(
+    async fn run_in_organization(
         self,
-        scopes: &[Scope],
+        scopes: Scopes,
         organization: &str,
         body: &[u8],
-        effect: F,
-    ) -> Result<Response, ApiError>
-    where
-        F: for<'t> FnOnce(&'t mut Tx, OrganizationRow) -> BoxFuture<'t, Result<Audited, ApiError>>
-            + Send,
-    {
+        effect: Effect<'_, OrganizationRow>,
+    ) -> Result<Response, ApiError> {
         let writing = async {
             let (mut tx, found) =
-                open_organization(&self.app, &self.caller, Scopes::of(scopes), organization)
-                    .await?;
+                open_organization(&self.app, &self.caller, scopes, organization).await?;
             let view = &View::organization(found.id);
             let idempotency = self.idempotency(body);
             if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
@@ -213,33 +244,22 @@ impl Write {
         Ok(self.answer(settled).await)
     }
 
-    /// Writes inside the tenant that the path names, in which the caller has these scopes. The tenant is held
-    /// until the transaction ends.
-    pub(crate) async fn in_tenant<F>(
+    async fn run_in_tenant(
         self,
-        scopes: &[Scope],
+        scopes: Scopes,
         tenant: &str,
         body: &[u8],
-        effect: F,
-    ) -> Result<Response, ApiError>
-    where
-        F: for<'t> FnOnce(&'t mut Tx, TenantRow) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
-    {
+        effect: Effect<'_, TenantRow>,
+    ) -> Result<Response, ApiError> {
         let writing = async {
-            let (mut tx, found) =
-                open_tenant(&self.app, &self.caller, Scopes::of(scopes), tenant).await?;
+            let (mut tx, found) = open_tenant(&self.app, &self.caller, scopes, tenant).await?;
             let view = &View::Tenant(found.id);
             let idempotency = self.idempotency(body);
             if let Some(earlier) = self.claim(&mut tx, idempotency.as_ref()).await? {
                 return Ok(earlier);
             }
             let result = match tx.lock_tenant(found.id).await? {
-                Some(locked)
-                    if self
-                        .caller
-                        .require_in_tenant(&locked, Scopes::of(scopes))
-                        .is_ok() =>
-                {
+                Some(locked) if self.caller.require_in_tenant(&locked, scopes).is_ok() => {
                     let logs = AuditLogs::of_tenant(&locked);
                     let result = effect(&mut tx, locked).await;
                     self.record(&mut tx, &logs, result).await
@@ -253,17 +273,12 @@ impl Write {
         Ok(self.answer(settled).await)
     }
 
-    /// For a request that does no harm twice, and that usually only reads. It stores no answer, and always waits for the
-    /// nodes. The tenant is not held: `effect` must lock it before it writes.
-    pub(crate) async fn repeatably_in_tenant<F>(
+    async fn run_repeatably_in_tenant(
         mut self,
         scope: Scope,
         tenant: &str,
-        effect: F,
-    ) -> Result<Response, ApiError>
-    where
-        F: for<'t> FnOnce(&'t mut Tx, TenantRow) -> BoxFuture<'t, Result<Audited, ApiError>> + Send,
-    {
+        effect: Effect<'_, TenantRow>,
+    ) -> Result<Response, ApiError> {
         self.wait = Some(Wait::Applied);
         let writing = async {
             let (mut tx, found) =

@@ -9,13 +9,13 @@ use tessera_tenancy::{ApiKeyId, SecretKind, ServerKey};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::outcome::{Audited, Outcome};
 use crate::precondition::Precondition;

@@ -13,12 +13,12 @@ use tessera_domain::{Actor, Scope, Scopes};
 use tessera_store::{ActorFilter, AuditId, AuditLog, AuditQuery, AuditRow, Tx, View};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::csv::{Cell, CsvExport, ROWS_MAX, Row, check_row_count};
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

@@ -10,11 +10,11 @@ use tessera_tenancy::{
     SubscriptionPage, TenantId,
 };
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::{Resource, text_schema};

@@ -11,13 +11,13 @@ use tessera_tenancy::{
 };
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
 use crate::filters;
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::node_requests::CollectedResponses;
 use crate::read::Read;

@@ -10,12 +10,12 @@ use tessera_api_types::{
 use tessera_domain::Scope;
 use tessera_tenancy::{ClusterRequest, NodeId, NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::{Resource, text_schema};
 

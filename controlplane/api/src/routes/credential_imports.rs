@@ -13,11 +13,11 @@ use tessera_domain::{Scope, Violation};
 use tessera_store::CredentialToImport;
 use tessera_tenancy::{CredentialId, Policy};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::{ApiError, field_error};
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::logins::{PolicyChoice, SharedPolicies};
 use crate::outcome::Outcome;
 use crate::random::random_bytes;

@@ -9,11 +9,11 @@ use tessera_domain::Scope;
 use tessera_store::{CredentialFilter, FoundCredentials, View};
 use tessera_tenancy::{CredentialId, NodeRequestKind, NodeResponse, TenantId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

@@ -25,12 +25,12 @@ use tessera_tenancy::{
     TenantId,
 };
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody};
+use crate::handler::routes;
 use crate::logins::{
     PolicyChoice, at_rest, certificates_of, device_secret, is_password, password_of,
 };

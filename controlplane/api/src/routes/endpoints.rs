@@ -4,10 +4,10 @@ use axum::{Extension, Json};
 use tessera_api_types::Endpoints;
 use tessera_domain::Scope;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::At;
+use crate::handler::routes;
 use crate::options::TENANT_IN_HOST;
 use crate::read::Read;
 use crate::resource::Resource;

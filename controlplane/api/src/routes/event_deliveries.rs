@@ -13,13 +13,13 @@ use tessera_tenancy::event_request::{
 };
 use tessera_tenancy::{EventLog, NodeRequestKind, NodeResponse, ObjectId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::objects::{self, ObjectResource as _};
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::event_requests::{parse_cursor, time_of, unexpected_response};
 use crate::extract::{At, Body, NoBody};
+use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::write::idempotency_key;

@@ -9,13 +9,13 @@ use tessera_tenancy::event_request::{EventFilter, EventQuery};
 use tessera_tenancy::object::LOG_EVENT_TYPES;
 use tessera_tenancy::{CLIENT_ID_LEN_MAX, EventCursor};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::clients::find_tenant;
 use crate::error::ApiError;
 use crate::event_requests::{foreign_cursor, parse_cursor};
 use crate::event_streams::follow;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

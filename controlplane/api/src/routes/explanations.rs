@@ -19,12 +19,12 @@ use tessera_tenancy::{LimitCode, NodeId, ObjectType, TenantId, TenantObject, Ten
 use time::OffsetDateTime;
 use tokio::time::timeout_at;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::credentials::found;
 use crate::error::ApiError;
 use crate::event_requests::time_of;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::time_limits::database_deadline;

@@ -4,11 +4,11 @@ use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{Identity, Page};
 use tessera_store::{IdentityRow, View};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, NoBody, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::Read;

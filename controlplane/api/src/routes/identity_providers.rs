@@ -8,19 +8,19 @@ use tessera_store::{ProviderRow, ProviderSettings};
 use tessera_tenancy::ObjectName;
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::logins::check_url;
 use crate::oidc::{no_such_provider, redirect_uri};
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
+use crate::references::known_organization;
 use crate::resource::{Resource, text_schema};
-use crate::routes::tenants::known_organization;
 use crate::routes::users::require_authority_over;
 use crate::write::{Write, WriteParams};
 

@@ -11,13 +11,13 @@ use tessera_store::{
 };
 use tessera_tenancy::{LinkId, OrganizationId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::links::{self, IssuedLink};
 use crate::list::{ListParams, Paging};
 use crate::mail::Mail;

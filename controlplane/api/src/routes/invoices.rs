@@ -10,10 +10,10 @@ use tessera_store::billing::{
     BilledMonth, BillingSubject, InvoiceRange, InvoiceRow, Pricing, TenantInvoiceRow,
 };
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::quote::shortened;
 use crate::read::Read;

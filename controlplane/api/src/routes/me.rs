@@ -7,13 +7,13 @@ use tessera_domain::Violation;
 use tessera_store::{Tx, UserRow, UserSessionRow, View};
 use tessera_tenancy::{PasswordHash, UserSessionId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
 use crate::client_address::ClientAddress;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::members::check_not_last_owner;
 use crate::outcome::Outcome;

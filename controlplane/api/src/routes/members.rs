@@ -6,12 +6,12 @@ use tessera_domain::{Actor, Scope};
 use tessera_store::{MemberRow, Tx};
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::members::{check_not_last_owner, require_authority_over};
 use crate::outcome::Outcome;

@@ -10,11 +10,11 @@ use tessera_domain::{Scope, Violation};
 use tessera_tenancy::message::BATCH_MESSAGES_MAX;
 use tessera_tenancy::{PublishOutcome, PublishRequest, TenantId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, single};
+use crate::handler::routes;
 use crate::publish::{code_of, to_node};
 use crate::quote::shortened;
 use crate::read::Read;

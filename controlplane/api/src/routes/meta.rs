@@ -13,11 +13,11 @@ use tessera_api_types::{
 use tessera_domain::{Actor, KeyOwner};
 use tessera_store::{OrganizationRef, TenantRef};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::At;
+use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::shape;

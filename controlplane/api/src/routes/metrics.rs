@@ -7,10 +7,10 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tessera_domain::Scope;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::At;
+use crate::handler::routes;
 use crate::metrics::{PlatformFigures, RequestTimes, tenant_page};
 use crate::read::Read;
 use crate::resource::Resource;

@@ -12,10 +12,10 @@ use tessera_store::CheckInRow;
 use tessera_tenancy::{Incarnation, NodeId};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::Params;
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

@@ -14,11 +14,11 @@ use tessera_domain::Allowance;
 use tessera_store::ProviderRow;
 use tessera_tenancy::ObjectName;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::Body;
+use crate::handler::routes;
 use crate::list::unix_now;
 use crate::oidc::pending::{COOKIE, LIFETIME, PendingSignIn};
 use crate::oidc::{no_such_provider, redirect_uri};

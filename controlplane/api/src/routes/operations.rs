@@ -6,10 +6,10 @@ use tessera_domain::{Reach, Scope};
 use tessera_store::{DeletionRow, ErasureRow, View};
 use tessera_tenancy::OperationId;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::At;
+use crate::handler::routes;
 use crate::random::{NoRandomness, random_bytes};
 use crate::read::Read;
 use crate::resource::{Resource, id_schema};

@@ -8,15 +8,15 @@ use tessera_domain::{self as domain, Scope, Violation};
 use tessera_store::{OrganizationRow, Tx};
 use tessera_tenancy::PlanSlug;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
+use crate::references::known_plan;
 use crate::resource::Resource;
-use crate::routes::tenants::known_plan;
 use crate::shape;
 use crate::write::{Write, WriteParams};
 

@@ -9,11 +9,11 @@ use tessera_domain::{OrganizationLimits, Scope};
 use tessera_store::{CreateOrganizationError, OrganizationNew, OrganizationRow};
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::list::SearchParams;
 use crate::outcome::Outcome;
 use crate::random::random_bytes;

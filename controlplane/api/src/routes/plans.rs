@@ -10,12 +10,12 @@ use tessera_domain::quota::{check_name, check_value};
 use tessera_domain::text::check_plan;
 use tessera_store::{PlanRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::Read;

@@ -7,11 +7,11 @@ use tessera_domain::Scope;
 use tessera_store::ConfigHeadRow;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{NoBody, Params};
+use crate::handler::routes;
 use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::Resource;

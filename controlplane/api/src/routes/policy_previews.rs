@@ -8,11 +8,11 @@ use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse, Preview, P
 use tessera_tenancy::{ObjectId, Statement, TenantId};
 use tokio::time::timeout_at;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::objects::found;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::node_requests::{CollectedResponses, ONE_NODE_LIMIT};
 use crate::read::Read;
 use crate::resource::Resource;

@@ -7,10 +7,10 @@ use tessera_domain::{Scope, Violation};
 use tessera_store::Tx;
 use tessera_tenancy::{Action, DeviceUsername, Policy, TenantId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::logins::{PolicyChoice, SharedPolicies};
 use crate::outcome::Outcome;
 use crate::resource::Resource;

@@ -7,13 +7,13 @@ use tessera_domain::Scope;
 use tessera_tenancy::TenantId;
 use tessera_tenancy::event_request::{EventRequest, EventResponse, ListedPresence, PresencePage};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::clients::{check_client_id, find_tenant};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::event_requests::{time_of, unexpected_response};
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

@@ -7,10 +7,10 @@ use tessera_domain::Scope;
 use tessera_domain::billing::{Money, Price, Prices, check_currency};
 use tessera_store::{PlanRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::routes::collect;

@@ -7,11 +7,11 @@ use tessera_domain::Scope;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 use tessera_tenancy::{ClusterLevel, NodeRequestKind};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

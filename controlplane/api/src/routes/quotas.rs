@@ -12,11 +12,11 @@ use tessera_domain::{Override, Overrides, Scope};
 use tessera_store::{QuotaRows, Tx};
 use tessera_tenancy::{LimitCode, TenantId};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging, unix_now};
 use crate::outcome::{Audited, Outcome};
 use crate::read::{Read, with_etag};

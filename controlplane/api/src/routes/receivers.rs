@@ -7,10 +7,10 @@ use tessera_domain::stored::{AllReceivers, check_topic};
 use tessera_tenancy::stored::{self, StoredRequest, StoredResponse};
 use tessera_tenancy::{NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::routes::clients::find_tenant;

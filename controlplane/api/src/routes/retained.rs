@@ -12,12 +12,12 @@ use tessera_domain::{Scope, Violation};
 use tessera_tenancy::stored::{MessageExcerpt, StoredRequest, StoredResponse};
 use tessera_tenancy::{TenantId, encode_hex};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::publish::to_node;
 use crate::random::random_bytes;

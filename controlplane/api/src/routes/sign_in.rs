@@ -11,11 +11,11 @@ use tessera_domain::EmailAddress;
 use tessera_domain::user::{FAILURES_PER_ADDRESS, RESET_MAILS, check_email};
 use tessera_store::{LinkPurpose, LinkRequest, Tx};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{Body, NoBody};
+use crate::handler::routes;
 use crate::mail::Mail;
 use crate::passwords::wrong_password;
 use crate::resource::Resource;
@@ -28,8 +28,7 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(sign_in))
         .routes(routes!(sign_out))
         .routes(routes!(request_password_reset))
-        .routes(routes!(link::use_link))
-        .routes(routes!(link::describe_link));
+        .merge(link::operations());
     Resource::new(operations)
 }
 

@@ -7,11 +7,11 @@ use tessera_domain::billing::{self, Money};
 use tessera_store::billing::{BillingSubject, SpendLimitRow};
 use tessera_store::{TenantRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody};
+use crate::handler::routes;
 use crate::outcome::{Audited, Outcome};
 use crate::precondition::Precondition;
 use crate::read::{Read, with_etag};

@@ -12,10 +12,10 @@ use tessera_store::{ObjectRow, TenantRow, Tx};
 use tessera_tenancy::{ObjectId, ObjectType, Statement, TenantObject};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::list::unix_now;
 use crate::outcome::{Audited, Outcome};
 use crate::random::random_bytes;

@@ -18,13 +18,13 @@ use tessera_tenancy::{NodeRequestId, TenantId};
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep_until};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::clients::find_tenant;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::event_requests::time_of;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::node_requests::{ALL_NODES_LIMIT, CollectedResponses};
 use crate::random::random_bytes;
 use crate::read::Read;

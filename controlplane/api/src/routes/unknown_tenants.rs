@@ -11,17 +11,18 @@ use tessera_domain::Scope;
 use tessera_store::{Tx, UnknownTenantRow};
 use tessera_tenancy::TenantId;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::Resource;
-use crate::routes::{operations, tenants};
+use crate::routes::operations;
+use crate::routes::tenants::create::{CheckedTenant, create};
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
@@ -91,12 +92,12 @@ async fn adopt_unknown_tenant(
     body: Body<UnknownTenantAdopt>,
 ) -> Result<Response, ApiError> {
     let UnknownTenantAdopt { slug, plan } = body.value;
-    let wanted = tenants::CheckedTenant::of(&slug, &plan)?;
+    let wanted = CheckedTenant::of(&slug, &plan)?;
     write
         .on_platform(Scope::TenantsManage, &body.bytes, move |tx| {
             Box::pin(async move {
                 let tenant = found(tx, &name).await?;
-                tenants::create(tx, tenant, wanted).await
+                create(tx, tenant, wanted).await
             })
         })
         .await

@@ -10,12 +10,12 @@ use tessera_store::{TenantUsageRow, Tx, UsageOf};
 use tessera_tenancy::TenantId;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::csv::{Cell, CsvExport, ROWS_MAX, Row, check_row_count};
 use crate::error::ApiError;
 use crate::extract::{At, Params};
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::Resource;

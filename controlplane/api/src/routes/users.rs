@@ -8,12 +8,12 @@ use tessera_domain::{Role, Scope};
 use tessera_store::{LinkCreator, LinkPurpose, LinkRequest, Tx, UserRow};
 use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::audit::Audit;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
+use crate::handler::routes;
 use crate::links;
 use crate::list::SearchParams;
 use crate::outcome::Outcome;

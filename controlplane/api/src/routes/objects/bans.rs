@@ -5,10 +5,10 @@ use tessera_domain::ban::NewBan;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::error::ApiError;
+use crate::handler::routes;
 use crate::resource::Resource;
 
 pub(crate) fn resource() -> Resource {

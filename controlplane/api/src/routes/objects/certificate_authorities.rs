@@ -12,11 +12,11 @@ use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
+use crate::handler::routes;
 use crate::list::unix_now;
 use crate::logins::PolicyChoice;
 use crate::outcome::Outcome;

@@ -5,7 +5,6 @@ use tessera_api_types::{LoginWebhook, LoginWebhookPut, ObjectInfo, Secret};
 use tessera_domain::object;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::webhook_secret::{RotateParams, Rotation};
 use super::{
@@ -13,6 +12,7 @@ use super::{
 };
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
+use crate::handler::routes;
 use crate::logins::{PolicyChoice, check_url};
 use crate::resource::Resource;
 

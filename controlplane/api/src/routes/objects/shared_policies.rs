@@ -5,13 +5,13 @@ use tessera_api_types::{ErrorCode, ObjectInfo, PolicyPut, PolicyRename, SharedPo
 use tessera_domain::{Violation, policy};
 use tessera_tenancy::{NameError, ObjectName, ObjectType, Statement, TenantObject, object};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{
     ObjectResource, ShowContext, WriteContext, found, name_schema, object_operations, store,
 };
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::handler::routes;
 use crate::resource::Resource;
 use crate::shape;
 use crate::write::{Write, WriteParams};

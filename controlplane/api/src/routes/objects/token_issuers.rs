@@ -7,11 +7,11 @@ use tessera_login_methods::token::TokenVerifier;
 use tessera_tenancy::object::TokenKeys;
 use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::app::App;
 use crate::error::ApiError;
+use crate::handler::routes;
 use crate::logins::{PolicyChoice, check_url};
 use crate::resource::Resource;
 

@@ -4,6 +4,8 @@
 //! account that exists: that takes the account's own password or cookie. And only a link that was mailed verifies the
 //! address.
 
+use std::sync::Arc;
+
 use axum::Json;
 use tessera_api_types::{
     ErrorCode, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse, Me, Secret,
@@ -11,10 +13,13 @@ use tessera_api_types::{
 use tessera_domain::{Role, Violation};
 use tessera_store::{InvitedRole, LinkPurpose, LinkRow, OrganizationRef, Tx, UserNew, UserRow};
 use tessera_tenancy::{GeneratedSecret, PasswordHash, SecretKind, UserId};
+use utoipa_axum::router::OpenApiRouter;
 
+use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::Body;
+use crate::handler::routes;
 use crate::members::{self, Bound};
 use crate::passwords;
 use crate::random::random_bytes;
@@ -23,13 +28,19 @@ use crate::sign_up;
 use crate::user_session::{SignedIn, session_ended};
 use crate::visitor::{OpenedSession, Visitor};
 
+pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new()
+        .routes(routes!(use_link))
+        .routes(routes!(describe_link))
+}
+
 /// Tells what a link is for and what its use needs, without using it up.
 ///
 /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too old
 /// gets 410.
 #[utoipa::path(post, path = "/v1/login/link/describe", tag = "sign-in", security(()), request_body = LinkToken,
     responses((status = 200, body = LinkDescription, description = "The link can be used")))]
-pub(super) async fn describe_link(
+async fn describe_link(
     visitor: Visitor,
     body: Body<LinkToken>,
 ) -> Result<Json<LinkDescription>, ApiError> {
@@ -63,10 +74,7 @@ pub(super) async fn describe_link(
 #[utoipa::path(post, path = "/v1/login/link", tag = "sign-in", security(()), request_body = LinkUse,
     extensions(("x-repeatable" = json!(false))),
     responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
-pub(super) async fn use_link(
-    visitor: Visitor,
-    body: Body<LinkUse>,
-) -> Result<OpenedSession, ApiError> {
+async fn use_link(visitor: Visitor, body: Body<LinkUse>) -> Result<OpenedSession, ApiError> {
     let body = body.value;
     let (link, account) = find(&visitor, &body.token).await?;
     let proof = match (&link.purpose, account) {

@@ -1,5 +1,7 @@
 //! `GET /v1/tenants`
 
+use std::sync::Arc;
+
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{ErrorCode, Page, TenantDetails, TenantStatus as StatusShape};
@@ -8,14 +10,21 @@ use tessera_domain::{KeyOwner, Scope, Violation};
 use tessera_store::TenantFilter;
 use tessera_tenancy::TenantStatus;
 use tessera_tenancy::names::LABEL_LEN_MAX;
+use utoipa_axum::router::OpenApiRouter;
 
+use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::Params;
 use crate::filters::check_search_text;
+use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::shape;
 use crate::visible::find_organization;
+
+pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new().routes(routes!(list_tenants))
+}
 
 /// Which tenants.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -42,7 +51,7 @@ pub(super) struct TenantListParams {
 /// Lists the tenants that the caller may see, by slug.
 #[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(TenantListParams),
     responses((status = 200, body = Page<TenantDetails>, description = "A page")))]
-pub(super) async fn list_tenants(
+async fn list_tenants(
     read: Read,
     Params(params): Params<TenantListParams>,
 ) -> Result<Response, ApiError> {

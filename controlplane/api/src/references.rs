@@ -1,0 +1,43 @@
+//! Finds the organization or plan that a request's body names. An unknown one is a violation of that member.
+
+use tessera_domain::Violation;
+use tessera_store::Tx;
+use tessera_tenancy::{OrganizationId, PlanSlug};
+
+use crate::error::ApiError;
+use crate::visible::find_organization;
+
+pub(crate) async fn known_organization(
+    tx: &mut Tx,
+    name: Option<&str>,
+) -> Result<Option<OrganizationId>, ApiError> {
+    let Some(name) = name else {
+        return Ok(None);
+    };
+    let found = find_organization(tx, name).await?;
+    Ok(Some(found.ok_or_else(|| unknown_organization(name))?.id))
+}
+
+pub(crate) fn unknown_organization(name: &str) -> Violation {
+    let detail = format!("there is no organization {name}");
+    Violation::new("/organization", "unknown_organization", detail)
+}
+
+pub(crate) async fn known_plan(
+    tx: &mut Tx,
+    pointer: &str,
+    slug: PlanSlug,
+) -> Result<PlanSlug, ApiError> {
+    match tx.plan(&slug).await? {
+        Some(plan) => Ok(plan.slug),
+        None => {
+            let known = tx.plans().await?;
+            let known: Vec<_> = known.iter().map(|plan| plan.slug.as_str()).collect();
+            let detail = format!(
+                "there is no plan {slug}; the plans are: {}",
+                known.join(", ")
+            );
+            Err(Violation::new(pointer, "unknown_plan", detail).into())
+        }
+    }
+}

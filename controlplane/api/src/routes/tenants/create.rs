@@ -1,0 +1,301 @@
+//! `POST /v1/tenants` and `PUT /v1/tenants/{tenant}`
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::response::Response;
+use tessera_api_types::{ErrorCode, NewTenant, TenantDefinition, TenantDetails};
+use tessera_domain::text::{check_plan, check_slug};
+use tessera_domain::{Scope, Violation, labels};
+use tessera_store::{
+    CreateTenantError, OrganizationRow, TenantNew, TenantRef, TenantRow, Tx, View,
+};
+use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
+use utoipa_axum::router::OpenApiRouter;
+
+use super::outcomes::{created, unchanged};
+use crate::app::App;
+use crate::error::ApiError;
+use crate::extract::{At, Body};
+use crate::handler::routes;
+use crate::outcome::Audited;
+use crate::precondition::Precondition;
+use crate::random::random_bytes;
+use crate::references::{known_organization, known_plan, unknown_organization};
+use crate::routes::collect;
+use crate::write::{Write, WriteParams};
+
+pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
+    OpenApiRouter::new()
+        .routes(routes!(create_tenant))
+        .routes(routes!(ensure_tenant))
+}
+
+/// What a body says of a new tenant, once it is well formed.
+pub(in crate::routes) struct CheckedTenant {
+    slug: TenantSlug,
+    plan: PlanSlug,
+    organization: Option<String>,
+    labels: BTreeMap<String, String>,
+    deletion_protection: bool,
+    is_spread: bool,
+}
+
+impl CheckedTenant {
+    /// A tenant without an owner and labels.
+    pub(in crate::routes) fn of(slug: &str, plan: &str) -> Result<Self, ApiError> {
+        let mut definition = TenantDefinition::default();
+        plan.clone_into(&mut definition.plan);
+        checked(slug, definition)
+    }
+
+    fn into_new(self, id: TenantId, organization: Option<OrganizationId>) -> TenantNew {
+        TenantNew {
+            id,
+            slug: self.slug,
+            plan: self.plan,
+            organization,
+            labels: self.labels,
+            deletion_protection: self.deletion_protection,
+        }
+    }
+}
+
+/// Creates a tenant.
+///
+/// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as many
+/// tenants as it may have.
+#[utoipa::path(post, path = "/v1/tenants", tag = "tenants", params(WriteParams),
+    request_body = NewTenant, responses((status = 201, body = TenantDetails, description = "Created"),
+    (status = 202, body = TenantDetails, description = "Created; some node has not applied it yet")))]
+async fn create_tenant(write: Write, body: Body<NewTenant>) -> Result<Response, ApiError> {
+    let (slug, definition) = body.value.into_parts();
+    let wanted = checked(&slug, definition)?;
+    write_new_tenant(write, &body.bytes, wanted, IfTaken::Refuse).await
+}
+
+/// Creates a tenant, or returns the one that has the slug, unchanged.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}", tag = "tenants",
+    params(("tenant" = String, Path, description = "Its slug; its id, if it exists"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    request_body = TenantDefinition, responses((status = 200, body = TenantDetails, description = "It was there"),
+    (status = 201, body = TenantDetails, description = "Created"),
+    (status = 202, body = TenantDetails, description = "Some node has not applied it yet")))]
+async fn ensure_tenant(
+    write: Write,
+    At(name): At<String>,
+    body: Body<TenantDefinition>,
+) -> Result<Response, ApiError> {
+    if name.parse::<TenantId>().is_ok() {
+        let plan = check_plan("/plan", &body.value.plan)?;
+        return tenant_with_id(write, &name, &body.bytes, plan).await;
+    }
+    let wanted = checked(&name, body.value)?;
+    let if_taken = IfTaken::Return(write.precondition());
+    write_new_tenant(write, &body.bytes, wanted, if_taken).await
+}
+
+/// What a request to create a tenant gets if its slug is taken by one that the caller sees.
+enum IfTaken {
+    Refuse,
+    Return(Precondition),
+}
+
+/// The platform creates any tenant. A customer does so inside its organization, and within its limits.
+async fn write_new_tenant(
+    write: Write,
+    body: &[u8],
+    wanted: CheckedTenant,
+    if_taken: IfTaken,
+) -> Result<Response, ApiError> {
+    let id = TenantId::new(random_bytes()?, wanted.is_spread);
+    let about = write.caller.about.clone();
+    if write.caller.has_on_platform(Scope::TenantsCreate) {
+        if wanted.is_spread {
+            write.app.require_upgraded_nodes("a spread tenant")?;
+        }
+        let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
+            Box::pin(async move {
+                let new = resolved(tx, id, wanted).await?;
+                let row = create_or_find(tx, &new, None, &if_taken).await?;
+                about.tenant(row.id);
+                Ok(created_or_unchanged(row, id))
+            })
+        });
+        return writing.await;
+    }
+    write.caller.require_anywhere(Scope::TenantsCreate)?;
+    if wanted.is_spread {
+        return Err(ApiError::new(
+            ErrorCode::Forbidden,
+            "only the platform creates spread tenants",
+        ));
+    }
+    let required = || {
+        Violation::new(
+            "/organization",
+            "missing",
+            "is required: only the platform has tenants without one",
+        )
+    };
+    let name = wanted.organization.clone().ok_or_else(required)?;
+    let writing = write.in_organization(
+        &[Scope::TenantsCreate],
+        &name,
+        body,
+        move |tx, organization| {
+            Box::pin(async move {
+                let new = wanted.into_new(id, Some(organization.id));
+                let row = create_or_find(tx, &new, Some(&organization), &if_taken).await?;
+                about.tenant(row.id);
+                Ok(created_or_unchanged(row, id))
+            })
+        },
+    );
+    // The organization stands in the body here, not in the path.
+    writing.await.map_err(|error| {
+        if error.refusal().code == ErrorCode::NotFound {
+            return unknown_organization(&name).into();
+        }
+        error
+    })
+}
+
+/// `limited_by`: the locked organization of a customer.
+async fn create_or_find(
+    tx: &mut Tx,
+    new: &TenantNew,
+    limited_by: Option<&OrganizationRow>,
+    if_taken: &IfTaken,
+) -> Result<TenantRow, ApiError> {
+    if let Some(row) = existing(tx, &new.slug, if_taken).await? {
+        return Ok(row);
+    }
+    let created = match limited_by {
+        None => tx.create_tenant(new).await,
+        Some(organization) => {
+            check_limits(tx, organization, &new.plan).await?;
+            // A new tenant has rows inside it, which the view of an organization cannot write.
+            tx.set_view(View::Tenant(new.id)).await?;
+            let created = tx.create_tenant(new).await;
+            if let Err(CreateTenantError::Store(error)) = created {
+                return Err(error.into());
+            }
+            tx.set_view(View::organization(organization.id)).await?;
+            created
+        }
+    };
+    // Another request may have created it since we looked.
+    if let Err(CreateTenantError::SlugTaken) = created
+        && let Some(row) = existing(tx, &new.slug, if_taken).await?
+    {
+        return Ok(row);
+    }
+    Ok(created?)
+}
+
+async fn existing(
+    tx: &mut Tx,
+    slug: &TenantSlug,
+    if_taken: &IfTaken,
+) -> Result<Option<TenantRow>, ApiError> {
+    let IfTaken::Return(precondition) = if_taken else {
+        return Ok(None);
+    };
+    let found = tx.tenant(&TenantRef::Slug(slug.clone())).await?;
+    if let Some(row) = &found {
+        precondition.check(row.revision)?;
+    }
+    Ok(found)
+}
+
+async fn check_limits(
+    tx: &mut Tx,
+    organization: &OrganizationRow,
+    plan: &PlanSlug,
+) -> Result<(), ApiError> {
+    organization.limits.check_plan("/plan", plan)?;
+    if let Some(limit) = organization.limits.tenants
+        && tx.has_tenants(organization.id, limit).await?
+    {
+        let detail = format!(
+            "organization {} has reached its limit of {limit} tenants",
+            organization.slug
+        );
+        return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
+    }
+    Ok(())
+}
+
+fn created_or_unchanged(row: TenantRow, new_id: TenantId) -> Audited {
+    if row.id == new_id {
+        created(row)
+    } else {
+        unchanged(row)
+    }
+}
+
+/// An id names a tenant that exists: a new one gets its id from the server.
+async fn tenant_with_id(
+    write: Write,
+    id: &str,
+    body: &[u8],
+    plan: PlanSlug,
+) -> Result<Response, ApiError> {
+    let precondition = write.precondition();
+    write
+        .in_tenant(&[Scope::TenantsCreate], id, body, |tx, row| {
+            Box::pin(async move {
+                known_plan(tx, "/plan", plan).await?;
+                precondition.check(row.revision)?;
+                Ok(unchanged(row))
+            })
+        })
+        .await
+}
+
+/// Creates a tenant with that id.
+pub(in crate::routes) async fn create(
+    tx: &mut Tx,
+    id: TenantId,
+    wanted: CheckedTenant,
+) -> Result<Audited, ApiError> {
+    let new = resolved(tx, id, wanted).await?;
+    Ok(created(tx.create_tenant(&new).await?))
+}
+
+fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiError> {
+    let mut violations = Vec::new();
+    let slug = collect(&mut violations, check_slug("/slug", slug));
+    let plan = collect(&mut violations, check_plan("/plan", &given.plan));
+    violations.extend(labels::violations(&given.labels));
+    match (slug, plan) {
+        (Some(slug), Some(plan)) if violations.is_empty() => Ok(CheckedTenant {
+            slug,
+            plan,
+            organization: given.organization,
+            labels: given.labels,
+            deletion_protection: given.deletion_protection,
+            is_spread: given.spread,
+        }),
+        _ => Err(ApiError::invalid(violations)),
+    }
+}
+
+/// Checks that the organization and the plan exist.
+async fn resolved(tx: &mut Tx, id: TenantId, wanted: CheckedTenant) -> Result<TenantNew, ApiError> {
+    let organization = known_organization(tx, wanted.organization.as_deref()).await?;
+    known_plan(tx, "/plan", wanted.plan.clone()).await?;
+    Ok(wanted.into_new(id, organization))
+}
+
+impl From<CreateTenantError> for ApiError {
+    fn from(error: CreateTenantError) -> Self {
+        match error {
+            CreateTenantError::SlugTaken => {
+                Self::taken(ErrorCode::SlugTaken, "/slug", "another tenant")
+            }
+            CreateTenantError::Store(error) => error.into(),
+        }
+    }
+}
