@@ -2,8 +2,10 @@
 
 use std::future::Future;
 use std::io::Write as _;
+use std::pin::{Pin, pin};
 
 use clap::CommandFactory as _;
+use tokio::runtime::Builder;
 
 use crate::backup::{BackupArgs, RestoreArgs};
 use crate::commands::api::{self, ApiCallArgs, with_operations};
@@ -235,18 +237,20 @@ fn print_completion(shell: clap_complete::Shell) -> anyhow::Result<()> {
 }
 
 fn on_this_thread(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(work)
+    block_on(Builder::new_current_thread(), pin!(work))
 }
 
 #[cfg(feature = "server")]
 fn on_all_cores(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(work)
+    block_on(Builder::new_multi_thread(), pin!(work))
+}
+
+/// This is not generic, so that the runtime is not compiled again for each command.
+fn block_on(
+    mut runtime: Builder,
+    work: Pin<&mut dyn Future<Output = anyhow::Result<()>>>,
+) -> anyhow::Result<()> {
+    runtime.enable_all().build()?.block_on(work)
 }
 
 #[cfg(feature = "server")]
