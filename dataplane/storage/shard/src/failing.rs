@@ -14,6 +14,8 @@ use tokio::time::Instant;
 /// How long a tenant stays noted. This is longer than the time between two checks of a stalled proposer, and much longer
 /// than an error takes to reach its caller.
 const NOTED_FOR: Duration = Duration::from_secs(5);
+/// For so long after a failure, a caller that has checked just before it may still submit its next command.
+pub(crate) const FAILURE_UNSEEN_MAX: Duration = Duration::from_secs(1);
 
 /// The partitions of a spread tenant count as one, because a client's messages go to several of them.
 #[derive(Debug, Default)]
@@ -26,6 +28,8 @@ pub(crate) struct FailingTenants {
 #[derive(Debug, Default)]
 struct Notes {
     by_tenant: BTreeMap<TenantId, Instant>,
+    /// When a proposer last failed commands of each tenant.
+    failures: BTreeMap<TenantId, Instant>,
     latest: Option<Instant>,
 }
 
@@ -35,6 +39,19 @@ impl FailingTenants {
         notes.by_tenant.insert(tenant.whole(), now);
         notes.latest = Some(now);
         self.has_any.store(true, Ordering::Release);
+    }
+
+    /// Notes the tenant, and that its commands fail now.
+    pub(crate) fn note_failure(&self, tenant: TenantId) {
+        self.note(tenant);
+        let failures = &mut self.notes.lock().failures;
+        failures.insert(tenant.whole(), Instant::now());
+    }
+
+    /// Whether a command that the tenant submits now may follow a failed one, although its caller has checked.
+    pub(crate) fn has_just_failed(&self, tenant: TenantId) -> bool {
+        let failed_at = self.notes.lock().failures.get(&tenant.whole()).copied();
+        failed_at.is_some_and(|at| at.elapsed() < FAILURE_UNSEEN_MAX)
     }
 
     #[inline]

@@ -13,7 +13,6 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -30,9 +29,6 @@ use crate::submission::{DiskUse, Submission};
 
 /// Bytes of a tenant's commands that may wait for their range.
 const WAITING_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// For so long after commands have failed, their callers may not know of it, and submit the next ones. Later they have either
-/// seen the error, or found their tenant in [`FailingTenants`].
-const FAILURE_UNSEEN_MAX: Duration = Duration::from_secs(1);
 
 /// Which shard refused a command, and the epoch that its range had then.
 pub(crate) type RefusedBy = (ShardId, u64);
@@ -53,8 +49,6 @@ pub(crate) struct Rerouting {
 #[derive(Debug, Default)]
 struct Queues {
     by_tenant: BTreeMap<TenantId, TenantQueue>,
-    /// When a proposer last failed commands of a tenant.
-    failed_at: Option<Instant>,
     /// Why no command may wait any more.
     ended: Option<ProposeError>,
 }
@@ -100,8 +94,7 @@ impl Rerouting {
     pub(crate) fn note_failed(&self, scopes: impl Iterator<Item = Scope>) {
         let mut queues = self.queues.lock();
         for tenant in scopes.filter_map(Scope::tenant) {
-            self.failing.note(tenant);
-            queues.failed_at = Some(Instant::now());
+            self.failing.note_failure(tenant);
             if let Some(queue) = queues.by_tenant.get_mut(&tenant) {
                 queue.has_failed = true;
             }
@@ -149,11 +142,8 @@ impl Rerouting {
             drop(queues);
             return command.responder.respond(Err(why));
         }
-        let is_unseen = |at: Instant| at.elapsed() < FAILURE_UNSEEN_MAX;
-        let may_follow_failure =
-            queues.failed_at.is_some_and(is_unseen) && self.failing.has(tenant);
         let queue = self.queue(&mut queues, tenant);
-        queue.has_failed |= may_follow_failure;
+        queue.has_failed |= self.failing.has_just_failed(tenant);
         let (queued_bytes, bytes) = (queue.bytes, command.bytes());
         let is_full = queued_bytes > 0 && queued_bytes + bytes > WAITING_BYTES_MAX;
         if is_full && command.refused_by.is_none() {
@@ -272,6 +262,7 @@ mod tests {
     use futures_util::FutureExt as _;
 
     use super::*;
+    use crate::failing::FAILURE_UNSEEN_MAX;
     use crate::fence::Fence;
 
     #[test]
@@ -295,6 +286,7 @@ mod tests {
             rerouting.add_new(tenant, responder, Bytes::new().into());
             rerouting.has_failed(tenant)
         };
+        rerouting.note_stalled([Scope::Tenant(neighbour)]);
         rerouting.note_failed([first, second].map(Scope::Tenant).into_iter());
         assert!(must_fail(first) && !must_fail(neighbour));
         tokio::time::advance(FAILURE_UNSEEN_MAX).await;
