@@ -121,6 +121,14 @@ impl Config {
         Some(Arc::clone(&memory.tenant(tenant)?.record))
     }
 
+    /// A number that changes with the tenant, its credentials and its objects, but with nothing of other tenants. What was
+    /// read after this call is valid while the number stays. `None`: the tenant does not exist.
+    pub fn epoch(&self, tenant: TenantId) -> Option<u64> {
+        let memory = self.shared.memory.read();
+        let known = memory.tenant(tenant)?;
+        Some(known.epoch.max(known.objects_epoch))
+    }
+
     /// How many tenants there are.
     pub fn tenant_count(&self) -> usize {
         self.shared.memory.read().tenant_count()

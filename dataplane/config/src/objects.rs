@@ -19,22 +19,24 @@ impl Config {
     /// What a tenant has besides its credentials. While that does not change, it is the same `Arc` if it is still in the
     /// cache. If the disk cannot be read, there is nothing. May block for a read of the disk.
     pub fn objects(&self, tenant: TenantId) -> Arc<TenantObjects> {
+        self.try_objects(tenant).unwrap_or_default()
+    }
+
+    /// The same, but `None` if the disk cannot be read.
+    pub fn try_objects(&self, tenant: TenantId) -> Option<Arc<TenantObjects>> {
         let Some(epoch) = self.objects_epoch(tenant) else {
-            return Arc::default();
+            return Some(Arc::default());
         };
         if let Some((of, objects)) = self.objects_cache().get(&tenant)
             && of == epoch
         {
-            return objects;
+            return Some(objects);
         }
         let read = self.read_stable(|bank| self.read_objects(tenant, bank));
-        let Some(by_id) = self.answered(read) else {
-            return Arc::default();
-        };
-        let objects = Arc::new(TenantObjects::new(by_id));
+        let objects = Arc::new(TenantObjects::new(self.answered(read)?));
         let entry = (epoch, Arc::clone(&objects));
         self.objects_cache().insert(tenant, entry);
-        objects
+        Some(objects)
     }
 
     /// Which tenant knows what a device shows. Two reads of the disk at most.

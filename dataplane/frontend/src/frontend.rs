@@ -328,7 +328,6 @@ impl Listener for ConfigListener {
             ..
         } = &*state;
         events.forget_answers();
-        state.publisher_rights.forget();
         match change {
             ConfigChange::TenantSet { tenant, record } => {
                 let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);

@@ -18,6 +18,7 @@ use crate::outbox::bounds::{MEMORY_STEP_BYTES, is_far_from_full};
 use crate::outbox::{EndReason, WillPath};
 use crate::publish::system_topics::send_current_values;
 use crate::state::FrontendState;
+use crate::tenant::publisher_rights::RightsUnreadable;
 
 /// Bytes of one fetch from the inbox.
 const FETCH_BYTES_MAX: usize = 256 * 1024;
@@ -157,7 +158,7 @@ impl Session {
         }
     }
 
-    /// `read_at`: when the fetch began. `false`: the outbox has no room for all of them. The rest is fetched again later.
+    /// `read_at`: when the fetch began. `false`: not all of them are in the outbox. The rest is fetched again later.
     fn deliver_fetched(
         &mut self,
         state: &Arc<FrontendState>,
@@ -167,7 +168,10 @@ impl Session {
         let now = state.clock.now();
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
-        let denied = self.denied(state, fetched);
+        let Ok(denied) = self.denied(state, fetched) else {
+            self.outbox.end(EndReason::RightsUnreadable);
+            return false;
+        };
         let mut superseded = self.superseded(&fetched.messages, &denied);
         self.add_repeated_wills(&fetched.messages, &mut superseded);
         let (mut delivered, mut too_large, mut expired) = (0, 0, 0);
@@ -314,19 +318,21 @@ impl Session {
     /// The sequence numbers of messages that the client may not receive, or whose writers may not publish them any more,
     /// in order. A QoS 2 message that an earlier connection may have sent is not among them: its handshake must be
     /// finished.
-    fn denied(&self, state: &FrontendState, fetched: &Fetched) -> Vec<u64> {
-        let tenant = self.tenant.id;
-        let is_denied = |queued: &&Queued| {
-            let topic = &queued.message.topic;
-            let publisher_rights = &state.publisher_rights;
-            let is_allowed = || {
-                self.may_receive(queued)
-                    && publisher_rights.may_deliver(tenant, queued.writer, topic)
-            };
-            !self.may_be_in_handshake(queued) && !is_allowed()
-        };
-        let denied = fetched.messages.iter().filter(is_denied);
-        denied.map(|queued| queued.sequence).collect()
+    fn denied(
+        &self,
+        state: &FrontendState,
+        fetched: &Fetched,
+    ) -> Result<Vec<u64>, RightsUnreadable> {
+        let (mut rights, mut denied) = (state.publisher_rights.of(self.tenant.id), Vec::new());
+        for queued in &fetched.messages {
+            let is_allowed = self.may_be_in_handshake(queued)
+                || (self.may_receive(queued)
+                    && rights.may_deliver(queued.writer, &queued.message.topic)?);
+            if !is_allowed {
+                denied.push(queued.sequence);
+            }
+        }
+        Ok(denied)
     }
 
     /// Follows up an acknowledgement of the client.

@@ -24,9 +24,11 @@ use super::session::Session;
 use super::{Connection, End};
 use crate::clock::waited;
 use crate::metrics::DropReason;
+use crate::outbox::EndReason;
 use crate::outbox::bounds::queue_bounds;
 use crate::outbox::{HeldMessage, Position};
 use crate::state::FrontendState;
+use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::Mark;
 
 /// Rows that are searched before the SUBACK leaves.
@@ -248,10 +250,11 @@ impl Session {
         if !self.may_receive_retained(&topic) {
             return;
         }
-        let publisher_rights = &state.publisher_rights;
-        if !publisher_rights.may_deliver_retained(self.tenant.id, retained.writer, &topic) {
-            self.outbox.note_dropped(DropReason::NotAuthorized, 1);
-            return;
+        let mut rights = state.publisher_rights.of(self.tenant.id);
+        match rights.may_deliver_retained(retained.writer, &topic) {
+            Ok(true) => {}
+            Ok(false) => return self.outbox.note_dropped(DropReason::NotAuthorized, 1),
+            Err(RightsUnreadable) => return self.outbox.end(EndReason::RightsUnreadable),
         }
         let is_latest = mark.deliver_latest(&topic, || {
             self.deliver_retained(state, retained, sending);

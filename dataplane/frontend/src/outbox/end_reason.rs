@@ -28,6 +28,8 @@ pub(crate) enum EndReason {
     ShuttingDown,
     /// The node has lost its lease: other nodes may have taken its sessions over.
     LeaseLost,
+    /// The node cannot read whether a stored message may be delivered. The message stays for the next connection.
+    RightsUnreadable,
 }
 
 impl EndReason {
@@ -43,6 +45,7 @@ impl EndReason {
             | Self::EndedByOperator
             | Self::Banned
             | Self::SubscriptionDenied
+            | Self::RightsUnreadable
             | Self::ShuttingDown => false,
         }
     }
@@ -60,7 +63,7 @@ impl EndReason {
                 ReasonCode::AdministrativeAction
             }
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
-            Self::LeaseLost => ReasonCode::ServerBusy,
+            Self::LeaseLost | Self::RightsUnreadable => ReasonCode::ServerBusy,
         }
     }
 
@@ -76,7 +79,7 @@ impl EndReason {
             Self::EndedByOperator => "ended_by_operator",
             Self::Banned => "banned",
             Self::ShuttingDown => "server_shutdown",
-            Self::LeaseLost => ConnectionEnd::SERVER_FAILED,
+            Self::LeaseLost | Self::RightsUnreadable => ConnectionEnd::SERVER_FAILED,
         }
     }
 
@@ -94,6 +97,7 @@ impl EndReason {
             Self::Banned => "the client is banned",
             Self::ShuttingDown => "the server is shutting down",
             Self::LeaseLost => "this node was cut off from the others",
+            Self::RightsUnreadable => "this node cannot read the rights of a message's publisher",
         }
     }
 }

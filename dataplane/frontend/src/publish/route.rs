@@ -418,8 +418,8 @@ impl Walk<'_> {
             ..
         } = &**self.state;
         let principal = inbox.principal_of(tenant, &target.client, target.incarnation);
-        let is_denied =
-            |reader| publisher_rights.is_denied_reading(tenant, reader, &target.client, topic);
+        let mut rights = publisher_rights.of(tenant);
+        let is_denied = |reader| rights.is_denied_reading(reader, &target.client, topic);
         principal.ok().flatten().is_some_and(is_denied)
     }
 }

@@ -20,6 +20,7 @@ use crate::publish::route::{DeliveryError, Publication, Refused, Routed, route};
 use crate::publish::targets::{InboxTarget, Origin, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
+use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// Wills of one tenant that are published before the next tenant's turn.
@@ -36,6 +37,8 @@ const WAIT_MAX: Duration = Duration::from_secs(1);
 pub(crate) enum WillError {
     #[error("wills not read: {0}")]
     Read(#[from] ReadError),
+    #[error("a will was not published: {0}")]
+    Rights(#[from] RightsUnreadable),
     #[error("a will has not reached all receivers: {0}")]
     Deliver(#[from] DeliveryError),
     #[error("a published will was not removed: {0}")]
@@ -128,14 +131,14 @@ pub(crate) async fn publish_earlier(
 
 /// Publishes one will, then has the inbox forget it.
 async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillError> {
-    if is_allowed(state, &will) {
+    if is_allowed(state, &will)? {
         deliver(state, &will).await?;
     }
     Ok(state.inbox.forget_will(&will).await?)
 }
 
 /// Whether the tenant is active and the credential may publish the will now.
-fn is_allowed(state: &FrontendState, will: &DueWill) -> bool {
+fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnreadable> {
     let serves = state
         .config
         .tenant(will.tenant)
@@ -143,11 +146,8 @@ fn is_allowed(state: &FrontendState, will: &DueWill) -> bool {
     let topic = &will.message.topic;
     // An older version may have stored such a topic.
     let is_fit = !will.message.has_disallowed_characters();
-    serves
-        && is_fit
-        && state
-            .publisher_rights
-            .may_publish_will(will.tenant, will.writer, &will.client, topic)
+    let mut rights = state.publisher_rights.of(will.tenant);
+    Ok(serves && is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
 }
 
 async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {

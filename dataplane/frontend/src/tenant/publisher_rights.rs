@@ -2,10 +2,9 @@
 //! messages).
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use moka::sync::Cache;
-use tessera_config::{Config, MessageWriter};
+use tessera_config::{Config, MessageWriter, TenantObjects};
 use tessera_login::is_device_of;
 use tessera_mqtt::{ClientId, TopicName};
 use tessera_tenancy::{
@@ -16,11 +15,25 @@ use tessera_tenancy::{
 #[derive(Debug)]
 pub(crate) struct PublisherRights {
     config: Config,
-    /// Recently used publishers, each with the generation in which it was read.
+    /// Recently used publishers, each with the [epoch](Config::epoch) of its tenant in which it was read.
     cache: Cache<(TenantId, PrincipalId), (u64, CachedPublisher)>,
-    /// Increased with each change of a credential, an object or a tenant.
-    generation: AtomicU64,
 }
+
+/// The rights of one tenant's publishers at one moment. It remembers the last publisher, because messages that follow each
+/// other often have the same one.
+#[derive(Debug)]
+pub(crate) struct TenantRights<'a> {
+    all: &'a PublisherRights,
+    tenant: TenantId,
+    /// `None`: the tenant was deleted.
+    epoch: Option<u64>,
+    last: Option<(PrincipalId, CachedPublisher)>,
+}
+
+/// The configuration cannot be read from the disk. The message must be neither delivered nor dropped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("the rights of its publisher cannot be read")]
+pub(crate) struct RightsUnreadable;
 
 /// Publishers that are cached. Each takes about 150 bytes, and up to 6,000 more if its policy has statements.
 const CACHED_PUBLISHERS_MAX: u64 = 65_536;
@@ -65,151 +78,170 @@ impl BoundPolicy {
 
 impl PublisherRights {
     pub(crate) fn new(config: Config) -> Self {
-        Self {
-            config,
-            cache: Cache::new(CACHED_PUBLISHERS_MAX),
-            generation: AtomicU64::new(0),
+        let cache = Cache::new(CACHED_PUBLISHERS_MAX);
+        Self { config, cache }
+    }
+
+    /// The rights that hold now. Do not keep the value across a wait.
+    pub(crate) fn of(&self, tenant: TenantId) -> TenantRights<'_> {
+        TenantRights {
+            all: self,
+            tenant,
+            epoch: self.config.epoch(tenant),
+            last: None,
         }
     }
 
-    /// The configuration has changed: cached publishers must be read again.
-    pub(crate) fn forget(&self) {
-        self.generation.fetch_add(1, Ordering::AcqRel);
-    }
-
-    /// Whether a stored message may be delivered: its publisher may publish it now, or was deleted without its
-    /// messages. The client identifier of the publisher is not stored, so it is enough if any identifier would be allowed.
-    /// Nor is it stored how the message was published.
-    pub(crate) fn may_deliver(
+    /// Reads each publisher once in each epoch of its tenant.
+    fn cached(
         &self,
         tenant: TenantId,
+        epoch: u64,
         publisher: PrincipalId,
-        topic: &TopicName,
-    ) -> bool {
-        let ways = [Action::Publish, Action::PublishRetained, Action::Will];
-        self.may_deliver_published(tenant, publisher, &ways, topic)
-    }
-
-    /// The same for a retained message.
-    pub(crate) fn may_deliver_retained(
-        &self,
-        tenant: TenantId,
-        publisher: PrincipalId,
-        topic: &TopicName,
-    ) -> bool {
-        self.may_deliver_published(tenant, publisher, &[Action::PublishRetained], topic)
-    }
-
-    fn may_deliver_published(
-        &self,
-        tenant: TenantId,
-        publisher: PrincipalId,
-        ways: &[Action],
-        topic: &TopicName,
-    ) -> bool {
-        match self.known(tenant, publisher).rights {
-            Rights::None => false,
-            Rights::All => true,
-            Rights::Policy(bound) => {
-                let BoundPolicy { policy, username } = &*bound;
-                let topic = topic.as_bytes();
-                let mut ways = ways.iter();
-                ways.any(|action| policy.allows_publisher(*action, username.as_ref(), topic))
-            }
+    ) -> Result<CachedPublisher, RightsUnreadable> {
+        if let Some((of, known)) = self.cache.get(&(tenant, publisher))
+            && of == epoch
+        {
+            return Ok(known);
         }
+        let found = self.read(tenant, publisher).ok_or(RightsUnreadable)?;
+        self.cache
+            .insert((tenant, publisher), (epoch, found.clone()));
+        Ok(found)
     }
 
-    /// Whether a client may publish its will now: its credential is there and allows it.
-    pub(crate) fn may_publish_will(
-        &self,
-        tenant: TenantId,
-        publisher: PrincipalId,
-        client: &ClientId,
-        topic: &TopicName,
-    ) -> bool {
-        let publisher = self.known(tenant, publisher);
-        publisher.is_present
-            && match publisher.rights {
-                Rights::None => false,
-                Rights::All => true,
-                Rights::Policy(bound) => bound.allows(Action::Will, client, topic),
-            }
-    }
-
-    /// Whether the policy of a stored session's owner surely denies it a topic. If the owner cannot log in any more, the
-    /// session may pass to another login, so nothing is denied.
-    pub(crate) fn is_denied_reading(
-        &self,
-        tenant: TenantId,
-        owner: PrincipalId,
-        client: &ClientId,
-        topic: &TopicName,
-    ) -> bool {
-        let owner = self.known(tenant, owner);
-        match owner.rights {
-            Rights::None | Rights::All => false,
-            Rights::Policy(bound) => {
-                owner.is_present && !bound.allows(Action::Subscribe, client, topic)
-            }
-        }
-    }
-
-    /// Reads each publisher once after a change of the configuration.
-    fn known(&self, tenant: TenantId, publisher: PrincipalId) -> CachedPublisher {
-        // Before the configuration is read: if it changes in between, the publisher is only read again sooner.
-        let generation = self.generation.load(Ordering::Acquire);
-        match self.cache.get(&(tenant, publisher)) {
-            Some((of, known)) if of == generation => known,
-            Some(_) | None => {
-                let found = self.read(tenant, publisher);
-                let remembered = (generation, found.clone());
-                self.cache.insert((tenant, publisher), remembered);
-                found
-            }
-        }
-    }
-
-    fn read(&self, tenant: TenantId, publisher: PrincipalId) -> CachedPublisher {
+    /// `None`: the disk cannot be read, or the tenant has just been deleted.
+    fn read(&self, tenant: TenantId, publisher: PrincipalId) -> Option<CachedPublisher> {
         let credential = CredentialId::from_bytes(*publisher.as_bytes());
         let rights = |record: Arc<CredentialRecord>| {
             let username = Some(record.username.clone());
             self.rights(tenant, &record.policy, username)
         };
-        let (is_present, rights) = match self.config.message_writer(tenant, credential) {
-            None => (false, Rights::None),
-            Some(MessageWriter::Present(record)) => (true, rights(record)),
-            Some(MessageWriter::Deleted(Some(former))) => (false, rights(former)),
-            Some(MessageWriter::Deleted(None)) => match self.rights_of_object(tenant, publisher) {
-                Some(rights) => (true, rights),
-                None => (false, Rights::All),
-            },
+        let (is_present, rights) = match self.config.message_writer(tenant, credential)? {
+            MessageWriter::Present(record) => (true, rights(record)?),
+            MessageWriter::Deleted(Some(former)) => (false, rights(former)?),
+            MessageWriter::Deleted(None) => {
+                let objects = self.config.try_objects(tenant)?;
+                match policy_of_issuer(&objects, publisher) {
+                    Some(policy) => (true, self.rights(tenant, policy, None)?),
+                    None => (false, Rights::All),
+                }
+            }
         };
-        CachedPublisher { is_present, rights }
+        Some(CachedPublisher { is_present, rights })
     }
 
-    /// What the devices of a token issuer or a certificate authority may do, if the publisher is one of them.
-    fn rights_of_object(&self, tenant: TenantId, publisher: PrincipalId) -> Option<Rights> {
-        let objects = self.config.objects(tenant);
-        let mut objects = objects.iter();
-        let policy = objects.find_map(|(id, object)| {
-            let is_its = is_device_of(publisher, id);
-            is_its.then(|| object.policy_of_devices()).flatten()
-        })?;
-        Some(self.rights(tenant, policy, None))
-    }
-
+    /// `None`: the disk cannot be read.
     fn rights(
         &self,
         tenant: TenantId,
         policy: &Policy,
         username: Option<DeviceUsername>,
-    ) -> Rights {
-        let policy = policy.resolved(|id| self.config.objects(tenant).policy(id));
-        match policy {
-            Policy::AllowAll => Rights::All,
-            Policy::Statements(_) | Policy::Shared(_) => {
-                Rights::Policy(Arc::new(BoundPolicy { policy, username }))
+    ) -> Option<Rights> {
+        let policy = match policy {
+            Policy::AllowAll => return Some(Rights::All),
+            Policy::Statements(_) => policy.clone(),
+            Policy::Shared(_) => {
+                let objects = self.config.try_objects(tenant)?;
+                policy.resolved(|id| objects.policy(id))
             }
-        }
+        };
+        Some(Rights::Policy(Arc::new(BoundPolicy { policy, username })))
+    }
+}
+
+/// What the devices of a token issuer or a certificate authority may do, if the publisher is one of them.
+fn policy_of_issuer(objects: &TenantObjects, publisher: PrincipalId) -> Option<&Policy> {
+    objects.iter().find_map(|(id, object)| {
+        let is_its = is_device_of(publisher, id);
+        is_its.then(|| object.policy_of_devices()).flatten()
+    })
+}
+
+impl TenantRights<'_> {
+    /// Whether a stored message may be delivered: its publisher may publish it now, or was deleted without its
+    /// messages. The client identifier of the publisher is not stored, so it is enough if any identifier would be allowed.
+    /// Nor is it stored how the message was published.
+    pub(crate) fn may_deliver(
+        &mut self,
+        publisher: PrincipalId,
+        topic: &TopicName,
+    ) -> Result<bool, RightsUnreadable> {
+        let ways = [Action::Publish, Action::PublishRetained, Action::Will];
+        self.may_deliver_published(publisher, &ways, topic)
+    }
+
+    /// The same for a retained message.
+    pub(crate) fn may_deliver_retained(
+        &mut self,
+        publisher: PrincipalId,
+        topic: &TopicName,
+    ) -> Result<bool, RightsUnreadable> {
+        self.may_deliver_published(publisher, &[Action::PublishRetained], topic)
+    }
+
+    /// Whether a client may publish its will now: its credential is there and allows it.
+    pub(crate) fn may_publish_will(
+        &mut self,
+        publisher: PrincipalId,
+        client: &ClientId,
+        topic: &TopicName,
+    ) -> Result<bool, RightsUnreadable> {
+        let publisher = self.publisher(publisher)?;
+        Ok(publisher.is_present
+            && match &publisher.rights {
+                Rights::None => false,
+                Rights::All => true,
+                Rights::Policy(bound) => bound.allows(Action::Will, client, topic),
+            })
+    }
+
+    /// Whether the policy of a stored session's owner surely denies it a topic. If the owner cannot log in any more, the
+    /// session may pass to another login, so nothing is denied.
+    pub(crate) fn is_denied_reading(
+        &mut self,
+        owner: PrincipalId,
+        client: &ClientId,
+        topic: &TopicName,
+    ) -> bool {
+        self.publisher(owner)
+            .is_ok_and(|owner| match &owner.rights {
+                Rights::None | Rights::All => false,
+                Rights::Policy(bound) => {
+                    owner.is_present && !bound.allows(Action::Subscribe, client, topic)
+                }
+            })
+    }
+
+    fn may_deliver_published(
+        &mut self,
+        publisher: PrincipalId,
+        ways: &[Action],
+        topic: &TopicName,
+    ) -> Result<bool, RightsUnreadable> {
+        Ok(match &self.publisher(publisher)?.rights {
+            Rights::None => false,
+            Rights::All => true,
+            Rights::Policy(bound) => {
+                let BoundPolicy { policy, username } = &**bound;
+                let topic = topic.as_bytes();
+                let mut ways = ways.iter();
+                ways.any(|action| policy.allows_publisher(*action, username.as_ref(), topic))
+            }
+        })
+    }
+
+    fn publisher(&mut self, id: PrincipalId) -> Result<&CachedPublisher, RightsUnreadable> {
+        let Some(epoch) = self.epoch else {
+            return Ok(&CachedPublisher {
+                is_present: false,
+                rights: Rights::None,
+            });
+        };
+        let last = match self.last.take() {
+            Some(last) if last.0 == id => last,
+            Some(_) | None => (id, self.all.cached(self.tenant, epoch, id)?),
+        };
+        Ok(&self.last.insert(last).1)
     }
 }

@@ -25,6 +25,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::client::{Device, Hello};
+use crate::config_disk::ConfigDisk;
 use crate::events::Told;
 
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
@@ -53,7 +54,7 @@ pub(crate) struct Harness {
     folder: TempDir,
     incarnation: u64,
     disk: MemoryDisk,
-    held: Weak<MemoryDisk>,
+    held: Weak<ConfigDisk>,
     /// The events of all tenants.
     pub(crate) told: Arc<Told>,
 }
@@ -119,7 +120,7 @@ impl Harness {
     }
 
     /// What the front end holds as long as anybody holds the front end.
-    pub(crate) fn held(&self) -> Weak<MemoryDisk> {
+    pub(crate) fn held(&self) -> Weak<ConfigDisk> {
         self.held.clone()
     }
 
@@ -191,7 +192,7 @@ impl Harness {
         options.environment.disk = stores;
         let engine = Engine::open(options).unwrap();
         let stores = Stores::open(&engine, 2).await.unwrap();
-        let held = Arc::new(disk.clone());
+        let held = Arc::new(ConfigDisk::new(disk.clone()));
         let config = Config::open(Arc::clone(&held) as Arc<dyn Disk>).unwrap();
         let held = Arc::downgrade(&held);
         let told = Arc::<Told>::default();

@@ -17,6 +17,7 @@ mod held_disk;
 
 mod buffered;
 mod cluster;
+mod config_disk;
 mod crossing;
 mod diagnosis;
 mod durable;

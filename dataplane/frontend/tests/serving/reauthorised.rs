@@ -2,11 +2,11 @@
 //! receive them any more (PROTOCOLS.md, Rights of stored messages).
 
 use tessera_frontend::DropReason;
-use tessera_mqtt::{Packet, Qos, ReasonCode};
+use tessera_mqtt::{Packet, Qos, ReasonCode, SubscriptionOptions};
 use tessera_tenancy::{Action, ChangeBody, CredentialRecord, Effect};
 
-use crate::client::{Device, Hello, message};
-use crate::harness::{ACME, Harness, purge, revoke, set_policy, tenant_id};
+use crate::client::{Device, Hello, message, subscription};
+use crate::harness::{ACME, BETA, Harness, purge, revoke, set_policy, tenant_id};
 
 const ALLOW: Effect = Effect::Allow;
 const DENY: Effect = Effect::Deny;
@@ -277,6 +277,60 @@ async fn after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
         reader.expect_nothing().await;
         assert_eq!(denied(&harness), 2);
         writer.farewell().await;
+        harness.stop().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_another_tenant_makes_no_delivery_read_the_disk() {
+    let harness = Harness::start().await;
+    let disk = harness.held().upgrade().unwrap();
+    let mut reader = harness.connected(&Hello::persistent(ACME, "reader")).await;
+    reader.subscribe("a", Qos::AtLeastOnce).await;
+    let mut writer = writer(&harness, "two").await;
+    let mut reads_of_a_delivery = async || {
+        let before = disk.reads();
+        let queued = message("a", "x", Qos::AtLeastOnce);
+        writer.publish_message(queued).await;
+        reader.receive_all(1).await;
+        disk.reads() - before
+    };
+    assert_ne!(reads_of_a_delivery().await, 0);
+    harness.change(revoke(BETA, "two"));
+    assert_eq!(reads_of_a_delivery().await, 0);
+    harness.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stored_messages_stay_while_the_rights_of_their_publisher_cannot_be_read() {
+    for is_retained in [false, true] {
+        let harness = Harness::start().await;
+        let disk = harness.held().upgrade().unwrap();
+        let hello = Hello::persistent(ACME, "reader");
+        let mut reader = harness.connected(&hello).await;
+        let mut writer = writer(&harness, "two").await;
+        if is_retained {
+            writer.retain("a", "kept").await;
+            disk.fail_reads(true);
+            let options = SubscriptionOptions::default();
+            reader.send(&subscription("a", options, None)).await;
+            while let Some(packet) = reader.next_or_end().await {
+                assert!(!matches!(packet, Packet::Publish(_)), "{packet:?}");
+            }
+        } else {
+            reader.subscribe("a", Qos::AtLeastOnce).await;
+            disk.fail_reads(true);
+            let queued = message("a", "kept", Qos::AtLeastOnce);
+            writer.publish_message(queued).await;
+            assert_eq!(reader.ended_with().await, ReasonCode::ServerBusy);
+        }
+        assert_eq!(denied(&harness), 0);
+        disk.fail_reads(false);
+        let mut reader = harness.connected(&hello).await;
+        if is_retained {
+            reader.subscribe("a", Qos::AtMostOnce).await;
+        }
+        assert_eq!(reader.receive_payload().await, "kept");
         harness.stop().await;
     }
 }

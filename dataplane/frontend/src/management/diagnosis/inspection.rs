@@ -91,8 +91,8 @@ impl Frontend {
     async fn is_retained(&self, tenant: TenantId, topic: &TopicName) -> Result<bool, ReadError> {
         let (state, now_ms) = (&self.state, self.state.environment.now_ms());
         let writer = state.retain.writer_of(tenant, topic, now_ms).await?;
-        let rights = &state.publisher_rights;
-        Ok(writer.is_some_and(|writer| rights.may_deliver_retained(tenant, writer, topic)))
+        let mut rights = state.publisher_rights.of(tenant);
+        Ok(writer.is_some_and(|writer| rights.may_deliver_retained(writer, topic) == Ok(true)))
     }
 
     /// `None` also if the event log is off or cannot be read now.
