@@ -200,6 +200,7 @@ impl FromRequestParts<Arc<App>> for Caller {
             }
             Ok(caller)
         };
+        // Boxed to save compile time: see `handler`.
         let entered = tokio::time::timeout_at(deadline, entering.boxed()).await;
         entered.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }

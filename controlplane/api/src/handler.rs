@@ -1,7 +1,8 @@
 //! Gives all handlers one type before axum sees them.
 //!
 //! axum's routing is generic over the handler. With a type for each of some 200 operations, it would be compiled as often, and
-//! the compiler would prove dozens of times for each handler that its future can be sent to another thread.
+//! the compiler would prove dozens of times for each handler that its future can be sent to another thread. For the same
+//! reason, futures that many handlers await are boxed (`caller`, `read`, `visitor`).
 
 use std::sync::Arc;
 

@@ -73,6 +73,7 @@ impl Read {
         scope: Scope,
         organization: &str,
     ) -> Result<(Tx, OrganizationRow), ApiError> {
+        // Boxed to save compile time, as the next one is: see `handler`.
         open_organization(&self.app, &self.caller, scope.into(), organization)
             .boxed()
             .await

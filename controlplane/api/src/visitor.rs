@@ -90,6 +90,7 @@ where
         }
         result
     };
+    // Boxed to save compile time: see `handler`.
     let limited = timeout(DATABASE_LIMIT, working.boxed()).await;
     limited.unwrap_or_else(|_| Err(ApiError::unavailable()))
 }

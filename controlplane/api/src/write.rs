@@ -65,6 +65,7 @@ pub(crate) struct Write {
     permits: Option<RequestPermits>,
 }
 
+/// A write and its effect are boxed, so that the frame of a write is compiled once, and not for each route.
 type WriteFuture<'a> = BoxFuture<'a, Result<Response, ApiError>>;
 type EffectFuture<'t> = BoxFuture<'t, Result<Audited, ApiError>>;
 /// What a route does in the transaction, given the row of its tenant or organization.
@@ -143,8 +144,7 @@ impl Write {
         body: &'a [u8],
         effect: impl for<'t> FnOnce(&'t mut Tx) -> EffectFuture<'t> + Send + 'a,
     ) -> WriteFuture<'a> {
-        let allowed = self.caller.require_platform(scope);
-        Box::pin(self.run_with_every_row(allowed, body, Box::new(|tx, ()| effect(tx))))
+        Box::pin(self.run_on_platform(scope, body, Box::new(|tx, ()| effect(tx))))
     }
 
     /// Writes the account of the user who calls. That needs no scope, so `effect` must touch no other account.
@@ -153,8 +153,7 @@ impl Write {
         body: &'a [u8],
         effect: impl for<'t> FnOnce(&'t mut Tx) -> EffectFuture<'t> + Send + 'a,
     ) -> WriteFuture<'a> {
-        let allowed = self.caller.user().map(drop);
-        Box::pin(self.run_with_every_row(allowed, body, Box::new(|tx, ()| effect(tx))))
+        Box::pin(self.run_on_own_account(body, Box::new(|tx, ()| effect(tx))))
     }
 
     /// Writes inside the organization of this name, in which the caller has these scopes. The organization is held until
@@ -193,13 +192,30 @@ impl Write {
         Box::pin(self.run_repeatably_in_tenant(scope, tenant, Box::new(effect)))
     }
 
-    async fn run_with_every_row(
+    async fn run_on_platform(
         self,
-        allowed: Result<(), ApiError>,
+        scope: Scope,
         body: &[u8],
         effect: Effect<'_, ()>,
     ) -> Result<Response, ApiError> {
-        allowed?;
+        self.caller.require_platform(scope)?;
+        self.run_with_every_row(body, effect).await
+    }
+
+    async fn run_on_own_account(
+        self,
+        body: &[u8],
+        effect: Effect<'_, ()>,
+    ) -> Result<Response, ApiError> {
+        self.caller.user()?;
+        self.run_with_every_row(body, effect).await
+    }
+
+    async fn run_with_every_row(
+        self,
+        body: &[u8],
+        effect: Effect<'_, ()>,
+    ) -> Result<Response, ApiError> {
         let view = &View::Platform;
         let writing = async {
             let mut tx = self.app.store.begin(View::Platform).await?;
