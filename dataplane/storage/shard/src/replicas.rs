@@ -27,7 +27,7 @@ pub(crate) struct Replicas {
     /// Set if this node uses the store without replicas. Then it never gets any.
     remote: Option<Arc<RemoteStore>>,
     /// The same store without replicas, through which a node that has some uses it for spread tenants.
-    pub(crate) for_spread: Option<Arc<Self>>,
+    pub(crate) of_spread_tenants: Option<Arc<Self>>,
 }
 
 impl Replicas {
@@ -40,7 +40,7 @@ impl Replicas {
             rerouting: rerouting.unwrap_or_default(),
             fence,
             remote,
-            for_spread: None,
+            of_spread_tenants: None,
         }
     }
 
@@ -51,19 +51,19 @@ impl Replicas {
         remote: Option<Arc<RemoteStore>>,
     ) -> Self {
         let needs_other_nodes = kind.has_partitions() && setup.options.transport.is_some();
-        let for_spread = (needs_other_nodes && remote.is_none()).then(|| {
+        let of_spread_tenants = (needs_other_nodes && remote.is_none()).then(|| {
             let remote = RemoteStore::open(setup.clone(), kind, RemoteUse::SpreadTenants);
             Arc::new(Self::new(setup.fence.clone(), Some(remote)))
         });
         Self {
-            for_spread,
+            of_spread_tenants,
             ..Self::new(setup.fence.clone(), remote)
         }
     }
 
     /// What the node uses for spread tenants.
     pub(crate) fn for_spread(&self) -> &Self {
-        self.for_spread.as_deref().unwrap_or(self)
+        self.of_spread_tenants.as_deref().unwrap_or(self)
     }
 
     pub(crate) const fn remote(&self) -> Option<&Arc<RemoteStore>> {

@@ -43,8 +43,8 @@ pub(super) fn start(store: &Arc<OpenStore>) -> Vec<JoinHandle<()>> {
         )),
         tokio::spawn(Arc::clone(replicas).reroute()),
     ];
-    let for_spread = replicas.for_spread.clone();
-    background.extend(for_spread.map(|replicas| tokio::spawn(replicas.reroute())));
+    let of_spread_tenants = replicas.of_spread_tenants.clone();
+    background.extend(of_spread_tenants.map(|replicas| tokio::spawn(replicas.reroute())));
     if let Some(bytes_max) = options.range_bytes_max {
         let (replicas, ranges_max) = (Arc::clone(replicas), options.ranges_max);
         let splitting = split_grown(weak, replicas, fence.clone(), bytes_max, ranges_max);
