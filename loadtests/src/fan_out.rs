@@ -90,13 +90,13 @@ pub(crate) async fn run(options: &FanOutOptions) -> anyhow::Result<FanOut> {
         ..Message::new(topic, vec![b'x'; options.payload])
     };
     let request = InsertRequest {
-        message: Arc::new(message),
+        message,
         waited: Duration::ZERO,
         now_ms: 0,
         writer: PrincipalId::from_bytes([1; 16]),
         bounds: BOUNDS,
         origin: None,
-        targets,
+        targets: targets.into(),
     };
     let (before, begun) = (bytes_written()?, Instant::now());
     let mut sent = 0;

@@ -36,6 +36,7 @@ mod session;
 mod shared_memberships;
 mod shared_subscriptions;
 mod steps;
+mod storing;
 mod subscribe;
 mod subscription_error;
 mod subscription_state;

@@ -10,26 +10,27 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
+use smallvec::SmallVec;
 use tessera_inbox::{Fetched, SessionError};
 use tessera_limits::Refusal;
 use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
 
 use super::replay::{Page, TopicReplay};
-use crate::publish::route::DeliveryError;
+use crate::tenant::store_batch::{Added, Outcomes};
+use crate::tenant::store_future::{DeliveryError, StoreOutcome, or_never_submitted};
+
+/// Commands for which a connection's publishes wait without a future of their own. Each is polled whenever the connection is
+/// woken, so they are few.
+const BATCHES_MAX: usize = 4;
 
 /// Work that is done, or failed.
 #[derive(Debug)]
 pub(crate) enum Completion {
+    /// The stores have answered for a PUBLISH that has no number in the inbox.
+    Stored(PendingPublish, StoreOutcome),
     /// A PUBLISH was handed to all receivers: it can be acknowledged, or must be refused.
-    Publish {
-        ticket: Ticket,
-        outcome: Result<PublishOutcome, PublishError>,
-        /// See [`Session::waiting_bytes`](super::session::Session::waiting_bytes).
-        waiting_bytes: usize,
-        /// When it was handled.
-        since: Duration,
-    },
+    Publish(PendingPublish, Result<PublishOutcome, PublishError>),
     /// After PUBREL: the packet identifier can be used again.
     Released {
         packet_id: PacketId,
@@ -54,6 +55,16 @@ pub(crate) enum Completion {
     RetainedQueued(Option<Box<TopicReplay>>),
     /// The inbox was told which messages the client has acknowledged.
     Acknowledged { outcome: Result<(), SessionError> },
+}
+
+/// A PUBLISH whose acknowledgement waits for stores or receivers.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PendingPublish {
+    pub(super) ticket: Ticket,
+    /// See [`Session::waiting_bytes`](super::session::Session::waiting_bytes).
+    pub(super) waiting_bytes: usize,
+    /// When it was handled.
+    pub(super) since: Duration,
 }
 
 /// A fetch on a node without a replica.
@@ -139,6 +150,17 @@ struct Waiting {
     /// Most connections wait for one thing at a time. That needs none of the allocations of a set.
     first: Option<Pending>,
     others: Option<FuturesUnordered<Pending>>,
+    /// The oldest first.
+    batches: SmallVec<[BatchedPublishes; 1]>,
+}
+
+/// The publishes of a connection that wait for the same command, and for nothing else.
+struct BatchedPublishes {
+    outcomes: Outcomes<StoreOutcome>,
+    /// Each with its position in the command.
+    publishes: SmallVec<[(usize, PendingPublish); 1]>,
+    /// How many of them have completed. Never all.
+    completed: usize,
 }
 
 impl fmt::Debug for Waiting {
@@ -154,6 +176,26 @@ impl Completions {
             waiting.first = Some(pending);
         } else {
             waiting.others.get_or_insert_default().push(pending);
+        }
+    }
+
+    /// Adds a publish that waits for nothing but a command that it shares with others.
+    pub(crate) fn push_batched(&mut self, publish: PendingPublish, added: Added<StoreOutcome>) {
+        let batches = &mut self.0.get_or_insert_default().batches;
+        if let Some(last) = batches.last_mut()
+            && last.outcomes.is_same(&added.outcomes)
+        {
+            last.publishes.push((added.index, publish));
+        } else if batches.len() < BATCHES_MAX {
+            batches.push(BatchedPublishes {
+                outcomes: added.outcomes,
+                publishes: SmallVec::from([(added.index, publish)]),
+                completed: 0,
+            });
+        } else {
+            self.push(
+                added.map(move |stored| Completion::Stored(publish, or_never_submitted(stored))),
+            );
         }
     }
 
@@ -173,12 +215,7 @@ impl Completions {
             return Poll::Pending;
         };
         let polled = waiting.poll_next(cx);
-        if waiting.first.is_none()
-            && waiting
-                .others
-                .as_ref()
-                .is_none_or(FuturesUnordered::is_empty)
-        {
+        if waiting.is_empty() {
             self.0 = None;
         }
         polled
@@ -191,7 +228,31 @@ impl Completions {
 }
 
 impl Waiting {
+    fn is_empty(&self) -> bool {
+        self.first.is_none()
+            && self.batches.is_empty()
+            && self.others.as_ref().is_none_or(FuturesUnordered::is_empty)
+    }
+
+    /// A later command may fail while an earlier one waits, and the connection must then end at once. So all are polled.
+    fn poll_batches(&mut self, cx: &mut Context<'_>) -> Option<Completion> {
+        for (at, batch) in self.batches.iter_mut().enumerate() {
+            let (index, publish) = batch.publishes[batch.completed];
+            if let Poll::Ready(stored) = batch.outcomes.poll_one(cx, index) {
+                batch.completed += 1;
+                if batch.completed == batch.publishes.len() {
+                    self.batches.remove(at);
+                }
+                return Some(Completion::Stored(publish, or_never_submitted(stored)));
+            }
+        }
+        None
+    }
+
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Completion> {
+        if let Some(completion) = self.poll_batches(cx) {
+            return Poll::Ready(completion);
+        }
         if let Some(Poll::Ready(completion)) = self.first.as_mut().map(|first| first.poll_unpin(cx))
         {
             self.first = None;

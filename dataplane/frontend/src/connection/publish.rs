@@ -5,51 +5,28 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use tessera_inbox::PublishOrigin;
-use tessera_mqtt::{Message, PacketId, Qos, ReasonCode};
+use tessera_mqtt::{Message, Qos, ReasonCode};
 use tessera_session::Ticket;
-use tessera_shard::DiskState;
 use tokio::io::Interest;
 
-use super::completions::{Completion, PublishError, PublishOutcome};
+use super::completions::{PendingPublish, PublishOutcome};
 use super::rate::RateDecision;
 use super::session::Session;
 use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
+use super::storing::OnRefusal;
 use super::{Connection, End};
 use crate::diagnostics::{Affected, Loss};
-use crate::publish::route::{
-    DeliveryError, FanOut, Publication, Refused, Routed, StoreFuture, Transient, store_detached,
-};
+use crate::publish::route::{FanOut, Publication, Routed, Transient};
 use crate::publish::targets::{Origin, TargetCache, Targets};
-use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
-use crate::tenant::store_future::{STORE_TIMEOUT, all_stored};
+use crate::tenant::store_future::STORE_TIMEOUT;
 
 /// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
 const BURST_RECEIVERS_MIN: usize = 8;
 /// A blocked publish is tried again after as long as it has waited already, within these bounds.
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);
 const BLOCKED_PAUSE_MAX: Duration = Duration::from_millis(50);
-
-/// What happens to a QoS 2 publish that is refused because something is full.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum OnRefusal {
-    /// The client is told the reason.
-    Tell,
-    /// The client cannot be told: the connection ends, and the client sends the message again.
-    Disconnect,
-    /// The client has sent it again already: it is acknowledged and dropped.
-    Drop,
-}
-
-/// What the acknowledgement of a publish waits for.
-struct PendingAck {
-    store_futures: Vec<StoreFuture>,
-    /// See [`Session::waiting_bytes`].
-    waiting_bytes: usize,
-    /// When the message was handled.
-    since: Duration,
-}
 
 impl Connection {
     /// Hands a message of the client to its receivers. Returns a step if that has to wait for something.
@@ -300,15 +277,15 @@ impl Connection {
             .add_copies(bytes, receivers, routed.stored_copies);
         self.turn.note_stored(routed.stored_copies);
         let is_waiting = !routed.store_futures.is_empty() || qos2.is_some();
-        let pending_ack = PendingAck {
-            waiting_bytes: match is_waiting && ticket.is_some() {
-                true => bytes,
-                false => 0,
-            },
-            store_futures: routed.store_futures,
-            since: self.now,
+        let (store_futures, since) = (routed.store_futures, self.now);
+        let mut pending = |ticket| {
+            session.waiting_bytes += bytes;
+            PendingPublish {
+                ticket,
+                waiting_bytes: bytes,
+                since,
+            }
         };
-        session.waiting_bytes += pending_ack.waiting_bytes;
         match (ticket, qos2) {
             (Some(ticket), Some(qos2)) => {
                 let on_refusal = match (is_v5, qos2.dup) {
@@ -316,13 +293,14 @@ impl Connection {
                     (false, true) => OnRefusal::Drop,
                     (false, false) => OnRefusal::Disconnect,
                 };
-                let publish = (&qos2, &publication.message);
-                session.store_qos2(&self.state, ticket, publish, pending_ack, on_refusal);
+                let (pending, publish) = (pending(ticket), (&qos2, &publication.message));
+                session.store_qos2(&self.state, pending, publish, store_futures, on_refusal);
             }
             (Some(ticket), None) if is_waiting => {
-                session.store(&self.state, ticket, pending_ack, is_v5);
+                let pending = pending(ticket);
+                session.store(pending, store_futures, is_v5);
             }
-            (None, _) if is_waiting => session.store_qos0(pending_ack.store_futures),
+            (None, _) if is_waiting => session.store_qos0(store_futures),
             (Some(ticket), None) => {
                 let code = if receivers > 0 || publication.message.retain {
                     ReasonCode::Success
@@ -346,151 +324,6 @@ impl Connection {
             Poll::Pending => false,
         }
     }
-}
-
-impl Session {
-    /// A QoS 0 message has no acknowledgement. But if the client subscribes after it, it must find the message.
-    fn store_qos0(&mut self, store_futures: Vec<StoreFuture>) {
-        self.pending_qos0 += 1;
-        self.completions.push(async move {
-            let stored = all_stored(store_futures, true).await;
-            if let Err(error) = &stored {
-                tracing::debug!(%error, "QoS 0 message not stored");
-            }
-            let needs_flush = matches!(stored, Err(DeliveryError::Transient(_)));
-            Completion::StoredQos0 { needs_flush }
-        });
-    }
-
-    fn store(
-        &mut self,
-        state: &Arc<FrontendState>,
-        ticket: Ticket,
-        pending_ack: PendingAck,
-        can_refuse: bool,
-    ) {
-        let PendingAck {
-            store_futures,
-            waiting_bytes,
-            since,
-        } = pending_ack;
-        let stored = stored_or_refused(all_stored(store_futures, can_refuse), state, can_refuse);
-        self.completions.push(async move {
-            let outcome = match stored.await {
-                Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
-                Err(DeliveryError::Refused(refused)) => Ok(refusal_of(&refused)),
-                Err(error @ DeliveryError::Transient(_)) => Err(error.into()),
-            };
-            Completion::Publish {
-                ticket,
-                outcome,
-                waiting_bytes,
-                since,
-            }
-        });
-    }
-
-    /// Stores the refusal before it leaves. Otherwise the client's next message with that identifier would
-    /// get the number of this one, and receivers would drop it.
-    fn refuse_repeated(
-        &mut self,
-        state: &Arc<FrontendState>,
-        (ticket, id, message): (Ticket, PacketId, &Message),
-        outcome: PublishOutcome,
-        since: Duration,
-    ) {
-        let recorded = self.inbox.qos2_refused(state, id, message);
-        self.completions.push(async move {
-            Completion::Publish {
-                ticket,
-                outcome: recorded.await.map(|()| outcome).map_err(PublishError::from),
-                waiting_bytes: 0,
-                since,
-            }
-        });
-    }
-
-    /// Before PUBREC leaves, the publisher's session must store that all receivers have the message. This goes on if
-    /// the connection ends. If the client sends the message again, receivers that have it skip it.
-    fn store_qos2(
-        &mut self,
-        state: &Arc<FrontendState>,
-        ticket: Ticket,
-        (qos2, message): (&Qos2Publish, &Message),
-        pending_ack: PendingAck,
-        on_refusal: OnRefusal,
-    ) {
-        let PendingAck {
-            store_futures,
-            waiting_bytes,
-            since,
-        } = pending_ack;
-        let received = self.inbox.qos2_received(state, qos2.id);
-        let outcome = store_detached(state, Arc::clone(&self.tenant), async move {
-            match all_stored(store_futures, on_refusal == OnRefusal::Tell).await {
-                // There will be room on the disk again, so the message is not dropped.
-                Err(full @ DeliveryError::Refused(Refused::DiskFull)) => Err(full),
-                Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
-                Ok(()) | Err(_) => received.await.map_err(|error| DeliveryError::store(&error)),
-            }
-        });
-        let recorded = self.inbox.qos2_refused(state, qos2.id, message);
-        // A repeated message may be in its queues already, so it waits for room on the disk.
-        let can_refuse = on_refusal == OnRefusal::Tell && !qos2.is_repeated;
-        let stored = stored_or_refused(outcome, state, can_refuse);
-        self.completions.push(async move {
-            let outcome = match stored.await {
-                Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
-                // After a refusal the client uses the packet identifier for another message.
-                Err(DeliveryError::Refused(refused)) if on_refusal == OnRefusal::Tell => recorded
-                    .await
-                    .map(|()| refusal_of(&refused))
-                    .map_err(PublishError::from),
-                // Some receivers may have the message. After a refusal the client would send it as a new one, and
-                // they would get it twice. So the connection ends, and the client sends the same one again.
-                Err(error) => Err(error.into()),
-            };
-            Completion::Publish {
-                ticket,
-                outcome,
-                waiting_bytes,
-                since,
-            }
-        });
-    }
-}
-
-/// Waits until the message is stored, or its client can be told why not. MQTT 3 has no answer for a refusal: the
-/// connection ends, and the client sends the message again. While the disk is full that would not help, so the
-/// client stays connected and waits for its answer until there is room.
-fn stored_or_refused<F: Future<Output = Result<(), DeliveryError>>>(
-    stored: F,
-    state: &Arc<FrontendState>,
-    can_refuse: bool,
-) -> impl Future<Output = Result<(), DeliveryError>> + use<F> {
-    let disk = (!can_refuse).then(|| state.inbox.disk_state());
-    async move {
-        match (stored.await, disk) {
-            (Err(full @ DeliveryError::Refused(Refused::DiskFull)), Some(mut disk)) => {
-                // An error means that the node is shutting down.
-                drop(disk.wait_for(|disk| *disk != DiskState::Full).await);
-                // Not as a refusal: a refused message that comes again is dropped.
-                Err(DeliveryError::store(&full))
-            }
-            (stored, _) => stored,
-        }
-    }
-}
-
-fn refusal_of(refused: &Refused) -> PublishOutcome {
-    let code = match refused {
-        Refused::QueueFull(full) | Refused::RetainedFull(full) => {
-            return PublishOutcome::full(refused.to_string(), full.of.name(), full.max);
-        }
-        Refused::DiskFull => ReasonCode::QuotaExceeded,
-        Refused::Unstorable(_) => ReasonCode::UnspecifiedError,
-    };
-    PublishOutcome::refused(code, refused.to_string())
 }
 
 /// The receivers of a message, if they are found without a long search.

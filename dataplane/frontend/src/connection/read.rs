@@ -6,7 +6,7 @@ use tessera_limits::Refusal;
 use tessera_mqtt::{Packet, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, TopicName};
 use tessera_session::{ClientAck, Event, Ticket};
 
-use super::completions::{Completion, PublishOutcome};
+use super::completions::{Completion, PendingPublish, PublishError, PublishOutcome};
 use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
@@ -185,25 +185,8 @@ impl Connection {
 
     pub(super) fn complete_one(&mut self, completion: Completion) -> Result<(), End> {
         match completion {
-            Completion::Publish {
-                ticket,
-                outcome,
-                waiting_bytes,
-                since,
-            } => {
-                self.note_not_waiting(waiting_bytes);
-                self.count_acknowledgements(1, since);
-                match outcome {
-                    Ok(outcome) => self.complete_publish(ticket, outcome),
-                    Err(error) => {
-                        self.inbound.abandon_publish(ticket);
-                        if let Some(session) = &mut self.session {
-                            session.needs_flush = true;
-                        }
-                        Err(End::unknown_outcome(&error))
-                    }
-                }
-            }
+            Completion::Stored(publish, stored) => self.complete_stored(publish, stored),
+            Completion::Publish(publish, outcome) => self.complete_pending(publish, outcome),
             Completion::Released { packet_id, outcome } => {
                 outcome.map_err(|error| End::unknown_outcome(&error))?;
                 self.inbound
@@ -261,10 +244,23 @@ impl Connection {
         }
     }
 
-    /// A message does not wait for receivers any more.
-    fn note_not_waiting(&mut self, bytes: usize) {
+    /// A publish does not wait for stores or receivers any more.
+    pub(super) fn complete_pending(
+        &mut self,
+        publish: PendingPublish,
+        outcome: Result<PublishOutcome, PublishError>,
+    ) -> Result<(), End> {
         if let Some(session) = &mut self.session {
-            session.waiting_bytes -= bytes;
+            session.waiting_bytes -= publish.waiting_bytes;
+            session.needs_flush |= outcome.is_err();
+        }
+        self.count_acknowledgements(1, publish.since);
+        match outcome {
+            Ok(outcome) => self.complete_publish(publish.ticket, outcome),
+            Err(error) => {
+                self.inbound.abandon_publish(publish.ticket);
+                Err(End::unknown_outcome(&error))
+            }
         }
     }
 

@@ -11,7 +11,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_inbox::{InsertRequest, OverflowPolicy, QueueBounds, Queued, Target};
+use tessera_inbox::{InsertRequest, InsertTargets, OverflowPolicy, QueueBounds, Queued, Target};
 use tessera_mqtt::{ClientId, Message, Qos, SubscriptionId, TopicFilter, TopicName};
 use tessera_retain::{MatchCursor, Matches, RetainedMessage};
 use tessera_session::{Delivery, Grant, delivered_qos};
@@ -335,21 +335,21 @@ impl Session {
         let request = InsertRequest {
             waited: waited(&message, sending.expires_at, state.clock.now()),
             now_ms: state.environment.now_ms(),
-            message: Arc::new(message),
+            message,
             writer: retained.writer,
             bounds: QueueBounds {
                 overflow: OverflowPolicy::DropOldest,
                 ..queue_bounds(&self.tenant.limits, false)
             },
             origin: None,
-            targets: vec![Target {
+            targets: InsertTargets::from([Target {
                 client: ClientId::clone(&self.inbox.session.client),
                 incarnation: self.inbox.session.incarnation,
                 qos: sending.qos,
                 retain: true,
                 subscription_ids: sending.subscription_id.into_iter().collect(),
                 share: None,
-            }],
+            }]),
         };
         let Some(again) = self.replay.begin_queueing(topic) else {
             return;

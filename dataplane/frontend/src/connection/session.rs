@@ -46,8 +46,8 @@ pub(crate) struct Session {
     pub(crate) charges: PendingCharges,
     pub(crate) rate_limit: RateLimit,
     pub(crate) completions: Completions,
-    /// Marks that the inbox has to store before the session may have another owner.
-    pub(crate) pending_marks: Option<JoinSet<()>>,
+    /// Marks that the inbox has to store before the session may have another owner. Few sessions have any.
+    pub(crate) pending_marks: Option<Box<JoinSet<()>>>,
     /// QoS 0 messages of the client that are not stored yet.
     pub(crate) pending_qos0: u32,
     /// A command or message of this connection, or of the one that it has replaced, may take effect although nobody waits

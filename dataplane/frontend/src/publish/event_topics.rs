@@ -13,7 +13,7 @@ use tessera_tenancy::{LimitCode, PrincipalId, TenantId, encode_hex};
 
 use crate::clock::expiry_of;
 use crate::publish::route::{
-    DeliveryError, FanOut, Publication, Refused, StoreFuture, submit_batches,
+    DeliveryError, FanOut, Publication, Refused, StoreFutures, submit_batches,
 };
 use crate::publish::targets::{Origin, Targets};
 use crate::state::FrontendState;
@@ -142,9 +142,9 @@ impl Batch<'_> {
         Ok(())
     }
 
-    async fn route(&mut self, event: &LogEvent) -> Vec<StoreFuture> {
+    async fn route(&mut self, event: &LogEvent) -> StoreFutures {
         let Some(topic) = topic_of(event) else {
-            return Vec::new();
+            return StoreFutures::new();
         };
         let (state, tenant) = (self.state, self.tenant);
         // The client counts as the publisher, so that an ordered group gives all its events to one member.

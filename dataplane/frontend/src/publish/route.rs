@@ -13,13 +13,15 @@ mod stored;
 pub(crate) use share::return_loan;
 pub(crate) use stored::{submit_batches, submit_batches_soon};
 
-pub(crate) use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture, Transient};
+pub(crate) use crate::tenant::store_future::{
+    DeliveryError, Refused, StoreFuture, StoreFutures, Transient,
+};
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use tessera_inbox::{PublishOrigin, SharedTarget, Target, WillNumber};
+use tessera_inbox::{InsertTargets, PublishOrigin, SharedTarget, Target, WillNumber};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{Message, Qos};
 use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
@@ -45,7 +47,7 @@ const QUEUES_PER_INSERT: usize = 240;
 #[derive(Default)]
 pub(crate) struct Routed {
     /// The publisher is acknowledged when all of these have finished.
-    pub(crate) store_futures: Vec<StoreFuture>,
+    pub(crate) store_futures: StoreFutures,
     /// How many stored queues get the message, and 1 more if it is retained.
     pub(crate) stored_copies: usize,
 }
@@ -59,10 +61,10 @@ impl Routed {
         permit: MemoryPermit,
     ) {
         let permit = Arc::new(permit);
-        let detach = |storing: StoreFuture| -> StoreFuture {
+        let detach = |storing: StoreFuture| {
             let permit = Arc::clone(&permit);
             let storing = storing.inspect(move |_| drop(permit));
-            Box::pin(store_detached(state, Arc::clone(tenant), storing))
+            StoreFuture::boxed(store_detached(state, Arc::clone(tenant), storing))
         };
         self.store_futures = self.store_futures.drain(..).map(detach).collect();
     }
@@ -125,7 +127,7 @@ pub(crate) struct FanOut {
     /// The number of receivers that have had their turn.
     done: usize,
     pub(crate) routed: Routed,
-    inboxes: Vec<Target>,
+    inboxes: InsertTargets,
     /// For a shared subscription with stored and other members: the position of the stored member in `inboxes`, and
     /// the others. If that session has ended, one of them gets the message.
     fallbacks: Vec<(usize, Group)>,
@@ -244,8 +246,8 @@ fn needs_inbox(message: &Message, targets: &Targets) -> bool {
 fn without_lease(qos: Qos) -> Routed {
     let mut routed = Routed::default();
     if qos > Qos::AtMostOnce {
-        let failed = std::future::ready(Err(Transient::NoLease.into()));
-        routed.store_futures.push(Box::pin(failed));
+        let failed = StoreFuture::failed(Transient::NoLease);
+        routed.store_futures.push(failed);
     }
     routed
 }
@@ -315,6 +317,11 @@ impl Walk<'_> {
         }
     }
 
+    /// The publisher is acknowledged only when this has finished.
+    fn wait_for(&mut self, storing: StoreFuture) {
+        self.fan_out.routed.store_futures.push(storing);
+    }
+
     /// Whether these receivers do not have the publish yet. Only a publish that may come again has an origin and
     /// needs this check.
     fn is_first(&self, to: impl FnOnce() -> Receivers) -> bool {
@@ -364,7 +371,7 @@ impl Walk<'_> {
         if !refusable {
             return;
         }
-        self.fan_out.routed.store_futures.push(Box::pin(async move {
+        self.wait_for(StoreFuture::boxed(async move {
             match outcome.await {
                 Ok(HeldOutcome::Refused(full)) => Err(Refused::QueueFull(full).into()),
                 // An error means that the receiver's connection has ended.

@@ -8,6 +8,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -59,17 +60,44 @@ pub(crate) struct Size {
     pub(crate) bytes: usize,
 }
 
-/// A message that was added.
+/// A message that was added. Resolves when the store has answered; to `None` if the message was never submitted.
 #[derive(Clone)]
 pub(crate) struct Added<O> {
-    index: usize,
-    outcomes: Shared<Pending<O>>,
+    /// Its position in the command.
+    pub(crate) index: usize,
+    pub(crate) outcomes: Outcomes<O>,
 }
 
-impl<O: Clone + Send + Sync + 'static> Added<O> {
-    /// Resolves when the store has answered. `None`: the message was never submitted.
-    pub(crate) async fn outcome(self) -> Option<O> {
-        self.outcomes.await.get(self.index).cloned()
+/// What has happened to the messages of one command.
+#[derive(Clone)]
+pub(crate) enum Outcomes<O> {
+    Awaited(Shared<Pending<O>>),
+    Known(Arc<[O]>),
+}
+
+impl<O: Clone> Outcomes<O> {
+    /// Whether both wait for the same command.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        matches!((self, other), (Self::Awaited(a), Self::Awaited(b)) if a.ptr_eq(b))
+    }
+
+    /// The outcome of one message. `None`: it was never submitted.
+    pub(crate) fn poll_one(&mut self, cx: &mut Context<'_>, index: usize) -> Poll<Option<O>> {
+        loop {
+            match self {
+                Self::Awaited(shared) => *self = Self::Known(ready!(shared.poll_unpin(cx))),
+                Self::Known(outcomes) => return Poll::Ready(outcomes.get(index).cloned()),
+            }
+        }
+    }
+}
+
+impl<O: Clone> Future for Added<O> {
+    type Output = Option<O>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<O>> {
+        let index = self.index;
+        self.outcomes.poll_one(cx, index)
     }
 }
 
@@ -92,13 +120,15 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
         send: impl FnOnce(Vec<R>) -> Pending<O>,
     ) -> Added<O> {
         let mut open = self.open.lock();
-        if open.as_ref().is_some_and(|batch| !batch.has_room(size)) {
-            submit(open.take(), send);
+        let mut expected = 1;
+        if let Some(full) = open.take_if(|batch| !batch.has_room(size)) {
+            expected = full.messages.len();
+            submit(Some(full), send);
         }
-        let batch = open.get_or_insert_with(OpenBatch::new);
+        let batch = open.get_or_insert_with(|| OpenBatch::new(expected));
         let added = Added {
             index: batch.messages.len(),
-            outcomes: batch.outcomes.clone(),
+            outcomes: Outcomes::Awaited(batch.outcomes.clone()),
         };
         batch.parts += size.parts;
         batch.bytes += size.bytes;
@@ -165,7 +195,8 @@ fn submit<R, O>(batch: Option<OpenBatch<R, O>>, send: impl FnOnce(Vec<R>) -> Pen
 }
 
 impl<R, O: Clone + Send + Sync + 'static> OpenBatch<R, O> {
-    fn new() -> Self {
+    /// With room for so many messages.
+    fn new(expected: usize) -> Self {
         let (submitted, pending) = oneshot::channel::<Pending<O>>();
         let outcomes: Pending<O> = Box::pin(async move {
             match pending.await {
@@ -174,7 +205,7 @@ impl<R, O: Clone + Send + Sync + 'static> OpenBatch<R, O> {
             }
         });
         Self {
-            messages: Vec::new(),
+            messages: Vec::with_capacity(expected),
             parts: 0,
             bytes: 0,
             submitted,
@@ -231,7 +262,7 @@ mod tests {
         batch.submit_before(send, || sent.lock().push(vec![7]));
         let expected = [vec![1, 2, 3], vec![4], vec![5], vec![6], vec![7]];
         assert_eq!(*sent.lock(), expected);
-        let outcomes = futures_util::future::join_all(added.map(Added::outcome)).await;
+        let outcomes = futures_util::future::join_all(added).await;
         assert_eq!(outcomes, [10, 20, 30, 40, 50, 60].map(Some));
     }
 
@@ -261,6 +292,6 @@ mod tests {
         let batch = StoreBatch::<u32, u32>::default();
         let added = batch.add(1, size(1), |_| unreachable!("there is room"));
         drop(batch);
-        assert_eq!(added.outcome().await, None);
+        assert_eq!(added.await, None);
     }
 }

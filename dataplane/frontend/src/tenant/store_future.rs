@@ -3,8 +3,10 @@
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
+use smallvec::SmallVec;
 use tessera_inbox::InsertError;
 use tessera_retain::PutError;
 use tessera_shard::ProposeError;
@@ -12,6 +14,7 @@ use tessera_store_base::try_each_finished;
 
 use crate::outbox::bounds::Full;
 use crate::peers::PeerStreamError;
+use crate::tenant::store_batch::Added;
 
 /// How long a message may take to be stored. After this the publisher gets an error.
 pub(crate) const STORE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -121,7 +124,43 @@ impl From<PeerStreamError> for DeliveryError {
 }
 
 /// Resolves when one store has the message on disk, or when a receiver that was full has it in its queue.
-pub(crate) type StoreFuture = Pin<Box<dyn Future<Output = Result<(), DeliveryError>> + Send>>;
+pub(crate) enum StoreFuture {
+    /// The message shares its command with others. Most do, and so need no future of their own.
+    Batched(Added<StoreOutcome>),
+    Boxed(Pin<Box<dyn Future<Output = StoreOutcome> + Send>>),
+}
+
+/// What the acknowledgement of one message waits for. Most wait for one store.
+pub(crate) type StoreFutures = SmallVec<[StoreFuture; 1]>;
+
+/// Whether a message was stored.
+pub(crate) type StoreOutcome = Result<(), DeliveryError>;
+
+impl StoreFuture {
+    pub(crate) fn boxed(storing: impl Future<Output = StoreOutcome> + Send + 'static) -> Self {
+        Self::Boxed(Box::pin(storing))
+    }
+
+    pub(crate) fn failed(error: impl Into<DeliveryError>) -> Self {
+        Self::boxed(std::future::ready(Err(error.into())))
+    }
+}
+
+impl Future for StoreFuture {
+    type Output = StoreOutcome;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<StoreOutcome> {
+        match &mut *self {
+            Self::Batched(added) => Pin::new(added).poll(cx).map(or_never_submitted),
+            Self::Boxed(storing) => storing.as_mut().poll(cx),
+        }
+    }
+}
+
+/// The outcome of a message in a batch. One that was never submitted has none.
+pub(crate) fn or_never_submitted(outcome: Option<StoreOutcome>) -> StoreOutcome {
+    outcome.unwrap_or_else(|| Err(Transient::Timeout.into()))
+}
 
 pub(crate) async fn within_deadline<T, E: Into<DeliveryError>>(
     pending: impl Future<Output = Result<T, E>>,
@@ -135,29 +174,33 @@ pub(crate) async fn within_deadline<T, E: Into<DeliveryError>>(
 
 /// Waits for all. An error with an unknown outcome is returned at once, also after a refusal: the connection has to end before
 /// its next message takes the place of this one.
-///
-/// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
-/// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
-pub(crate) async fn all_stored(
-    store_futures: Vec<StoreFuture>,
-    can_refuse: bool,
-) -> Result<(), DeliveryError> {
+pub(crate) async fn all_stored(store_futures: StoreFutures, can_refuse: bool) -> StoreOutcome {
     let mut first_refusal = None;
-    try_each_finished(store_futures, |outcome| match outcome {
-        Err(DeliveryError::Refused(Refused::RetainedFull(_))) if !can_refuse => Ok(()),
-        Err(refusal @ DeliveryError::Refused(_)) => {
-            first_refusal.get_or_insert(refusal);
-            Ok(())
+    try_each_finished(store_futures, |outcome| {
+        match for_publisher(outcome, can_refuse) {
+            Err(refusal @ DeliveryError::Refused(_)) => {
+                first_refusal.get_or_insert(refusal);
+                Ok(())
+            }
+            outcome @ (Ok(()) | Err(DeliveryError::Transient(_))) => outcome,
         }
-        Ok(()) | Err(DeliveryError::Transient(_)) => outcome,
     })
     .await?;
     first_refusal.map_or(Ok(()), Err)
 }
 
+/// If the client cannot be told, it is no error that the message is not retained. Subscribers have it, and it would find
+/// no room the next time either: a client that retains its state after each CONNECT would be disconnected for ever.
+pub(crate) fn for_publisher(outcome: StoreOutcome, can_refuse: bool) -> StoreOutcome {
+    match outcome {
+        Err(DeliveryError::Refused(Refused::RetainedFull(_))) if !can_refuse => Ok(()),
+        Ok(()) | Err(_) => outcome,
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::future::{pending, ready};
+    use std::future::pending;
 
     use futures_util::FutureExt as _;
 
@@ -166,16 +209,23 @@ mod tests {
     #[test]
     fn a_slow_store_delays_a_refusal_but_not_a_failure() {
         let (failure, refusal) = (Transient::Timeout.into(), Refused::DiskFull.into());
-        let failed = |error: &DeliveryError| ready(Err(error.clone())).boxed();
-        let outcome = |store_futures| all_stored(store_futures, true).now_or_never();
+        let failed = |error: &DeliveryError| StoreFuture::failed(error.clone());
+        let outcome = |all: Vec<StoreFuture>| all_stored(all.into(), true).now_or_never();
 
-        assert_eq!(outcome(vec![pending().boxed(), failed(&refusal)]), None);
         assert_eq!(
-            outcome(vec![pending().boxed(), failed(&refusal), failed(&failure)]),
+            outcome(vec![StoreFuture::boxed(pending()), failed(&refusal)]),
+            None
+        );
+        assert_eq!(
+            outcome(vec![
+                StoreFuture::boxed(pending()),
+                failed(&refusal),
+                failed(&failure)
+            ]),
             Some(Err(failure))
         );
         assert_eq!(
-            outcome(vec![failed(&refusal), ready(Ok(())).boxed()]),
+            outcome(vec![failed(&refusal), StoreFuture::boxed(async { Ok(()) })]),
             Some(Err(refusal))
         );
     }

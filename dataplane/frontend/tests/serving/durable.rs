@@ -80,6 +80,36 @@ async fn puback_comes_after_the_sync_of_a_retained_message() {
     is_acknowledged_after_its_sync(retained).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn publishes_that_wait_for_many_commands_are_all_acknowledged_in_order() {
+    let disk = HeldDisk::new();
+    let harness = Harness::start_on(Arc::new(disk.clone())).await;
+    let mut away = harness.connected(&Hello::persistent(ACME, "away")).await;
+    away.subscribe("queued", Qos::AtLeastOnce).await;
+    away.farewell().await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    disk.hold();
+    for number in 1..=24 {
+        let queued = message("queued", "x", Qos::AtLeastOnce);
+        let publish = Publish::new(queued, Some(id(number)));
+        publisher.send(&Packet::Publish(publish)).await;
+        if number % 3 == 0 {
+            // The next ones come with another read, and so get another command.
+            publisher.expect_nothing().await;
+        }
+    }
+    disk.release();
+    for number in 1..=24 {
+        let Packet::PubAck(ack) = publisher.next().await else {
+            panic!("PUBACK comes next")
+        };
+        assert_eq!(
+            (ack.packet_id, ack.reason.is_failure()),
+            (id(number), false)
+        );
+    }
+}
+
 /// A connection that ends waits for the disk. Meanwhile other busy connections need their turns.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn busy_connections_go_on_while_others_that_were_busy_wait_for_their_end() {

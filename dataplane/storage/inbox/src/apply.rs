@@ -17,6 +17,7 @@ mod remove;
 mod review;
 mod share;
 mod subscription;
+mod tenant_rows;
 mod transfer;
 mod will;
 mod write_buffer;

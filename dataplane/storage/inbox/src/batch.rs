@@ -8,6 +8,7 @@
 //! The key of a batch has its last sequence number. Each reference is one sequence number, without
 //! gaps.
 
+use smallvec::SmallVec;
 use tessera_mqtt::{Qos, SubscriptionId, SubscriptionIds};
 use tessera_store_base::{Reader, Writer};
 
@@ -162,7 +163,7 @@ pub(crate) struct Batch {
     /// The log index of the entry. It is the first half of the id of each block.
     pub(crate) index: u64,
     pub(crate) stored_at_ms: u64,
-    pub(crate) references: Vec<Reference>,
+    pub(crate) references: SmallVec<[Reference; 1]>,
 }
 
 impl Batch {
@@ -171,7 +172,7 @@ impl Batch {
         let header = Header::read(value)?;
         let mut reader = Reader::new(&value[HEADER_LEN..]);
         let count = usize::try_from(header.count).ok()?;
-        let mut references = Vec::with_capacity(count);
+        let mut references = SmallVec::with_capacity(count);
         for _ in 0..count {
             references.push(Reference {
                 chunk: reader.varint_u32()?,
@@ -195,7 +196,7 @@ impl Batch {
         let mut bytes = Header { index, ..header }.write();
         for mut reference in Self::decode(value)?.references {
             reference.delivery.will = None;
-            bytes.extend(encode_reference(&reference));
+            add_reference(&mut bytes, &reference);
         }
         Some(bytes)
     }
@@ -214,16 +215,12 @@ impl Batch {
     }
 
     /// The blocks that it refers to, each once.
-    pub(crate) fn blocks(&self) -> Vec<BlockId> {
-        let mut chunks: Vec<u32> = self.references.iter().map(|at| at.chunk).collect();
-        chunks.dedup();
-        chunks
-            .into_iter()
-            .map(|chunk| BlockId {
-                index: self.index,
-                chunk,
-            })
-            .collect()
+    pub(crate) fn blocks(&self) -> impl Iterator<Item = BlockId> {
+        let of_one_block = self.references.chunk_by(|a, b| a.chunk == b.chunk);
+        of_one_block.map(|references| BlockId {
+            index: self.index,
+            chunk: references[0].chunk,
+        })
     }
 }
 
@@ -274,7 +271,7 @@ impl BatchBytes {
             last_chunk: reference.chunk,
         };
         let mut value = header.write();
-        value.extend_from_slice(&encode_reference(reference));
+        add_reference(&mut value, reference);
         Self(value)
     }
 
@@ -296,7 +293,7 @@ impl BatchBytes {
         let count = header.count + 1;
         self.0[COUNT_AT..LAST_CHUNK_AT].copy_from_slice(&count.to_be_bytes());
         self.0[LAST_CHUNK_AT..HEADER_LEN].copy_from_slice(&reference.chunk.to_be_bytes());
-        self.0.extend_from_slice(&encode_reference(reference));
+        add_reference(&mut self.0, reference);
         Some(header.last_chunk != reference.chunk)
     }
 
@@ -305,13 +302,13 @@ impl BatchBytes {
     }
 }
 
-fn encode_reference(reference: &Reference) -> Vec<u8> {
-    let mut out = Writer::with_capacity(16);
+fn add_reference(batch: &mut Vec<u8>, reference: &Reference) {
+    let mut out = Writer::from(std::mem::take(batch));
     out.varint(u64::from(reference.chunk))
         .varint(u64::from(reference.offset));
     out.varint(u64::from(reference.len));
     reference.delivery.write(&mut out);
-    out.finish()
+    *batch = out.finish();
 }
 
 #[cfg(test)]
@@ -369,7 +366,10 @@ mod tests {
             encode_hex(&batch.as_bytes()[HEADER_LEN..]),
             "0001ac0226ac02"
         );
-        assert_eq!(Batch::decode(batch.as_bytes()).unwrap().references, [will]);
+        assert_eq!(
+            Batch::decode(batch.as_bytes()).unwrap().references[..],
+            [will]
+        );
         assert_eq!(
             Batch::for_backup(batch.as_bytes(), 10).unwrap(),
             BatchBytes::new(12, 3, &reference(0, &[])).as_bytes()
@@ -385,7 +385,7 @@ mod tests {
         }
         assert_eq!(batch.push(2, &reference(0, &[])), None);
         assert!(BatchBytes::of_entry(batch.as_bytes(), 3).is_none());
-        assert_eq!(Batch::decode(batch.as_bytes()).unwrap().blocks().len(), 1);
+        assert_eq!(Batch::decode(batch.as_bytes()).unwrap().blocks().count(), 1);
     }
 
     proptest! {
@@ -402,9 +402,9 @@ mod tests {
                 blocks += usize::from(batch.push(9, next).unwrap());
             }
             let decoded = Batch::decode(batch.as_bytes()).unwrap();
-            prop_assert_eq!(decoded.blocks().len(), blocks);
+            prop_assert_eq!(decoded.blocks().count(), blocks);
             prop_assert_eq!(decoded.first(100), 101 - references.len() as u64);
-            prop_assert_eq!(decoded, Batch { index: 9, stored_at_ms: 8, references });
+            prop_assert_eq!(decoded, Batch { index: 9, stored_at_ms: 8, references: references.into() });
         }
 
         #[test]

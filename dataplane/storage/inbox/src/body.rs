@@ -22,6 +22,9 @@ const FLAG_EXPIRY: u8 = 0b0000_1000;
 const FLAG_AGE: u8 = 0b0001_0000;
 const FLAG_LARGE: u8 = 0b0010_0000;
 
+/// What a body usually has at most besides topic, properties and payload.
+pub(crate) const FIELDS_LEN: usize = 40;
+
 /// A stored message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Body {
@@ -71,7 +74,18 @@ impl Body {
 
 /// A message and its writer, as bytes.
 pub(crate) fn encode_body(message: &Message, writer: PrincipalId, age: Option<Age>) -> Vec<u8> {
-    let mut out = Writer::with_capacity(message.body_bytes() + 40);
+    let mut out = Writer::with_capacity(message.body_bytes() + FIELDS_LEN);
+    write_body(&mut out, message, writer, age);
+    out.finish()
+}
+
+/// The same after other bytes.
+pub(crate) fn write_body(
+    out: &mut Writer,
+    message: &Message,
+    writer: PrincipalId,
+    age: Option<Age>,
+) {
     let retain = if message.retain { FLAG_RETAIN } else { 0 };
     let age = age.filter(|_| message.expiry_seconds.is_some());
     let expiry = match (message.expiry_seconds, age) {
@@ -90,7 +104,6 @@ pub(crate) fn encode_body(message: &Message, writer: PrincipalId, age: Option<Ag
     out.name(message.topic.as_bytes())
         .blob(message.properties.as_bytes())
         .raw(&message.payload);
-    out.finish()
 }
 
 /// The same for a message whose payload is stored in parts.

@@ -15,12 +15,13 @@ use tessera_store_base::NodeSession;
 use tessera_store_base::payloads::Part;
 use tessera_tenancy::PrincipalId;
 
+use crate::attached::SessionRef;
 use crate::batch::Delivery;
 use crate::keys::shared_queue_name;
 use crate::queue::QueueBounds;
 use crate::reply::Attachment;
 use crate::rows::Mark;
-use crate::session::{SessionRef, WillEnd};
+use crate::session::WillEnd;
 use crate::tenant_bounds::TenantBounds;
 
 pub(crate) use codec::PUT_PART_PREFIX;

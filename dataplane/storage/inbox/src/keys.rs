@@ -42,6 +42,9 @@ use tessera_tenancy::TenantId;
 
 use crate::partition::Review;
 
+/// Most keys are no longer.
+pub(crate) const KEY_LEN: usize = 64;
+
 const TENANT: u8 = 1;
 const CLIENT: u8 = 2;
 const BLOCK: u8 = 3;
@@ -158,18 +161,24 @@ pub(crate) enum Row<'a> {
 impl<'a> Row<'a> {
     /// The whole key.
     pub(crate) fn key(self, tenant: TenantId) -> Vec<u8> {
-        let mut key = Writer::with_capacity(64);
+        let mut key = Writer::with_capacity(KEY_LEN);
+        self.write_key(tenant, &mut key);
+        key.finish()
+    }
+
+    /// The same into a buffer of the caller.
+    pub(crate) fn write_key(self, tenant: TenantId, key: &mut Writer) -> &mut Writer {
         key.raw(tenant.as_bytes());
         match self {
             Self::Tenant => key.u8(TENANT),
-            Self::Session { client } => in_client(&mut key, client, CLIENT_SESSION),
-            Self::Received { of } => in_prefix(&mut key, of, CLIENT_RECEIVED),
+            Self::Session { client } => in_client(key, client, CLIENT_SESSION),
+            Self::Received { of } => in_prefix(key, of, CLIENT_RECEIVED),
             Self::Subscription { of, filter } => {
-                in_prefix(&mut key, of, CLIENT_SUBSCRIPTION).name(filter)
+                in_prefix(key, of, CLIENT_SUBSCRIPTION).name(filter)
             }
-            Self::Queue { of, last } => in_prefix(&mut key, of, CLIENT_QUEUE).u64(last),
-            Self::Mark { of, sequence } => in_prefix(&mut key, of, CLIENT_MARK).u64(sequence),
-            Self::Will { client, number } => in_client(&mut key, client, CLIENT_WILL).u64(number),
+            Self::Queue { of, last } => in_prefix(key, of, CLIENT_QUEUE).u64(last),
+            Self::Mark { of, sequence } => in_prefix(key, of, CLIENT_MARK).u64(sequence),
+            Self::Will { client, number } => in_client(key, client, CLIENT_WILL).u64(number),
             Self::Block(id) => key.u8(BLOCK).u64(id.index).u32(id.chunk),
             Self::BlockRefs(id) => key.u8(BLOCK_REFS).u64(id.index).u32(id.chunk),
             Self::Due { due_ms, client } => key.u8(DUE).u64(due_ms).name(client),
@@ -188,8 +197,7 @@ impl<'a> Row<'a> {
             Self::Review(review) => review.write(key.u8(REVIEW)),
             Self::Transfer { queue } => key.u8(TRANSFER).name(queue),
             Self::TransferPause => key.u8(TRANSFER_PAUSE),
-        };
-        key.finish()
+        }
     }
 
     /// Reads what [`key`](Self::key) wrote.
@@ -448,7 +456,7 @@ fn client_part(tenant: TenantId, client: &[u8], part: u8) -> Vec<u8> {
 }
 
 fn prefix_part(tenant: TenantId, of: SessionPrefix<'_>, part: u8) -> Vec<u8> {
-    let mut key = Writer::with_capacity(64);
+    let mut key = Writer::with_capacity(KEY_LEN);
     key.raw(tenant.as_bytes());
     in_prefix(&mut key, of, part);
     key.finish()

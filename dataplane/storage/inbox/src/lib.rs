@@ -98,6 +98,7 @@
 //!   treats a partition like a tenant. `dataplane/SPREAD_TENANTS.md` explains what crosses partitions.
 
 mod apply;
+mod attached;
 mod backup;
 mod batch;
 mod body;
@@ -134,6 +135,7 @@ mod tenant_bounds;
 mod wake;
 mod will;
 
+pub use attached::{Attached, SessionRef};
 pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
@@ -144,17 +146,17 @@ pub use event_log::{
     Note, ReaderCursor, SeenClient, SeenPage, event_origin,
 };
 pub use queue::{
-    Fetched, InsertOutcome, InsertRequest, OverflowPolicy, QueueBound, QueueBounds, QueueUse,
-    Queued, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
+    Fetched, InsertOutcome, InsertRequest, InsertTargets, OverflowPolicy, QueueBound, QueueBounds,
+    QueueUse, Queued, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
 pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
 pub use routes_walk::{RoutesCursor, SessionRoutes};
 pub use service::{Dropped, FollowedTenant, Inbox, LiveOutcome, PendingDisconnect, ShareMembers};
 pub use session::{
-    AttachRequest, Attached, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
-    NewSubscription, Owner, SessionKind, SessionRef, StoredSubscription, SubscriptionState,
-    TenantFigures, WillEnd,
+    AttachRequest, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
+    NewSubscription, Owner, SessionKind, StoredSubscription, SubscriptionState, TenantFigures,
+    WillEnd,
 };
 pub use session_end::SessionEnd;
 pub use shared_members::SharedMembership;

@@ -103,6 +103,19 @@ impl Entry {
     fn is_of(&self, tenant: TenantId, client: &[u8]) -> bool {
         self.tenant == tenant && self.client.as_bytes() == client
     }
+
+    /// The owner has its progress without a lookup, so it has to be told when it loses its entry.
+    fn end_progress(&self) {
+        if let Some(progress) = &self.registered.progress {
+            progress.end();
+        }
+    }
+}
+
+impl Drop for Entry {
+    fn drop(&mut self) {
+        self.end_progress();
+    }
 }
 
 /// All owners that are connected to this process.
@@ -150,6 +163,7 @@ impl Owners {
         let mut part = self.part(hash).write();
         let known = part.find_mut(hash, |entry| entry.is_of(tenant, client.as_bytes()));
         if let Some(entry) = known {
+            entry.end_progress();
             return Some(std::mem::replace(&mut entry.registered, registered));
         }
         let entry = Box::new(Entry {

@@ -2,7 +2,7 @@
 //! are on their way to it, and acknowledgements that wait while another one is being committed.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
@@ -13,6 +13,8 @@ use crate::rows::ReceivedRow;
 /// The progress of one owner.
 #[derive(Debug, Default)]
 pub(crate) struct OwnerProgress {
+    /// The owner has detached, or another one has taken its place.
+    has_ended: AtomicBool,
     sent_below: AtomicU64,
     /// The owner has put all messages with smaller sequence numbers into its outbox.
     taken_below: AtomicU64,
@@ -91,6 +93,15 @@ impl OwnerProgress {
 
     pub(crate) fn earlier_publishes(&self) -> Option<MutexGuard<'_, ReceivedRow>> {
         self.earlier_publishes.as_deref().map(Mutex::lock)
+    }
+
+    /// The owner is not registered any more.
+    pub(crate) fn end(&self) {
+        self.has_ended.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn has_ended(&self) -> bool {
+        self.has_ended.load(Ordering::Acquire)
     }
 
     /// The client may have all messages with smaller sequence numbers.

@@ -1,9 +1,9 @@
 //! Types of this crate's API that are about queues: messages in, messages out.
 
 use std::ops::Range;
-use std::sync::Arc;
 use std::time::Duration;
 
+use smallvec::SmallVec;
 use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionIds};
 use tessera_store_base::payloads::PayloadRef;
 use tessera_store_base::{PublishOrigin, SessionIncarnation};
@@ -22,7 +22,7 @@ pub const SUBSCRIPTION_IDS_MAX: usize = 255;
 #[derive(Debug, Clone)]
 pub struct InsertRequest {
     /// The message as published.
-    pub message: Arc<Message>,
+    pub message: Message,
     /// How long the server has had the message. This time counts against its Message Expiry
     /// Interval.
     pub waited: Duration,
@@ -37,8 +37,11 @@ pub struct InsertRequest {
     /// only once.
     pub origin: Option<PublishOrigin>,
     /// The queues. A client may be here twice, if its subscriptions ask for two copies.
-    pub targets: Vec<Target>,
+    pub targets: InsertTargets,
 }
+
+/// The queues that get one message. Most messages have one.
+pub type InsertTargets = SmallVec<[Target; 1]>;
 
 /// Targets of messages that share a command. Each may change two rows more than others to make room.
 pub const SHARED_TARGETS_MAX: usize = 64;

@@ -44,6 +44,7 @@ use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 
 use crate::apply::Machine;
+use crate::attached::SessionRef;
 use crate::client_lock::ClientLocks;
 use crate::command::{Command, PUT_PART_PREFIX};
 use crate::keys::Row;
@@ -52,7 +53,7 @@ use crate::query;
 use crate::registration::{Nodes, Registration};
 use crate::reply::Reply;
 use crate::rows::SessionRow;
-use crate::session::{LiveGrant, SessionRef, TenantFigures, WillEnd};
+use crate::session::{LiveGrant, TenantFigures, WillEnd};
 use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
 use crate::will::WillNumber;

@@ -8,16 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tessera_mqtt::{
-    ClientId, FilterSpec, Message, PacketId, SubscriptionId, SubscriptionOptions, Will,
-};
+use tessera_mqtt::{ClientId, FilterSpec, Message, SubscriptionId, SubscriptionOptions, Will};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::{PrincipalId, TenantId};
 
-use crate::event_log::{AttachLog, LoggedConnection};
+use crate::event_log::AttachLog;
 use crate::keys::read_filter;
-use crate::registration::Registration;
-use crate::session_end::SessionEnd;
 use crate::will::WillNumber;
 
 /// A Session Expiry Interval that never ends (MQTT 5, 3.1.2.11.2).
@@ -34,35 +30,6 @@ pub enum SessionKind {
         /// session ends with its connection.
         expiry_seconds: u32,
     },
-}
-
-/// The right to use a session. Each call that changes the session needs it. After another
-/// connection has attached, such a call fails with
-/// [`SessionError::Stale`](crate::SessionError::Stale).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SessionRef {
-    /// The tenant.
-    pub tenant: TenantId,
-    /// The client.
-    pub client: Arc<ClientId>,
-    /// Which of the client's sessions.
-    pub incarnation: SessionIncarnation,
-    /// Which attach of that session.
-    pub epoch: OwnerEpoch,
-    /// The kind that was granted. A request for a transient session that resumed a stored one has a
-    /// persistent session.
-    pub kind: SessionKind,
-    /// The stored will of this connection.
-    pub will: Option<WillNumber>,
-    /// The registration of this connection, if there are several nodes.
-    pub registration: Option<Registration>,
-}
-
-impl SessionRef {
-    /// The id under which the client's rows are stored.
-    pub(crate) fn partition(&self) -> TenantId {
-        self.tenant.partition_of(self.client.as_bytes())
-    }
 }
 
 /// Identifies one attach to one session. The epoch alone is not enough: transient and stored
@@ -198,35 +165,6 @@ impl fmt::Debug for FormerOwner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("FormerOwner")
     }
-}
-
-/// The result of an attach: the caller owns the session.
-#[derive(Debug, Clone)]
-pub struct Attached {
-    /// The right to use the session.
-    pub session: SessionRef,
-    /// A stored session was resumed. [`Inbox::subscriptions`](crate::Inbox::subscriptions) reads
-    /// its subscriptions.
-    pub session_present: bool,
-    /// The client had a stored session that this attach did not resume: why it has ended.
-    pub ended: Option<SessionEnd>,
-    /// Another connection owned the session. It was told, and can change nothing any more.
-    pub former: Option<FormerOwner>,
-    /// The connection is in the event log: [log its end](crate::Inbox::submit_disconnect) too.
-    pub logged: Option<LoggedConnection>,
-    /// `false`: [`Inbox::earlier_wills`](crate::Inbox::earlier_wills) would find none.
-    pub may_have_earlier_wills: bool,
-    /// Packet identifiers of QoS 2 messages from the client that are stored for every receiver and
-    /// wait for their PUBREL. If the client sends one again, do not route it again.
-    pub received_qos2: Vec<PacketId>,
-    /// The first sequence number that is not acknowledged: start sending here.
-    pub cursor: u64,
-    /// An earlier connection may have sent the messages with smaller sequence numbers: set DUP on
-    /// them (MQTT-3.3.1-1). Messages from this number on were never sent.
-    pub sent_below: u64,
-    /// Sequence numbers of messages whose PUBREC is stored and whose PUBCOMP is missing: send
-    /// PUBREL. In order.
-    pub released: Vec<u64>,
 }
 
 /// Some of what an ended session has left. First remove its routes in dist, then call

@@ -18,6 +18,19 @@ impl Writer {
         self.0
     }
 
+    /// The bytes that were written so far.
+    #[inline]
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
+    /// Forgets the bytes, and keeps their memory.
+    #[inline]
+    pub fn clear(&mut self) -> &mut Self {
+        self.0.clear();
+        self
+    }
+
     /// One byte.
     #[inline]
     pub fn u8(&mut self, value: u8) -> &mut Self {
@@ -95,6 +108,14 @@ impl Writer {
     #[inline]
     pub fn count(&mut self, count: usize) -> &mut Self {
         self.varint(u64::try_from(count).unwrap_or(u64::MAX))
+    }
+}
+
+impl From<Vec<u8>> for Writer {
+    /// Appends to these bytes.
+    #[inline]
+    fn from(bytes: Vec<u8>) -> Self {
+        Self(bytes)
     }
 }
 

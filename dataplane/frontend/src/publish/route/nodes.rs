@@ -11,7 +11,7 @@ use crate::diagnostics::{Affected, Loss};
 use crate::metrics::DropReason;
 use crate::peers::{Item, PeerStreamError};
 use crate::publish::targets::InboxTarget;
-use crate::tenant::store_future::within_deadline;
+use crate::tenant::store_future::{StoreFuture, within_deadline};
 
 impl Walk<'_> {
     /// Sends a QoS 0 message to a persistent session that is connected to another node. `false`: it is not connected.
@@ -41,7 +41,7 @@ impl Walk<'_> {
             return false;
         };
         if self.publication.will().is_some() {
-            self.wait_for(delivered);
+            self.wait_for_node(delivered);
         }
         true
     }
@@ -65,7 +65,7 @@ impl Walk<'_> {
                 if self.publication.message.qos > Qos::AtMostOnce
                     || self.publication.will().is_some() =>
             {
-                self.wait_for(delivered);
+                self.wait_for_node(delivered);
             }
             Ok(_) => {}
             Err(error) => self.note_not_sent(error),
@@ -86,11 +86,10 @@ impl Walk<'_> {
     }
 
     /// The publish is complete only when the other node has delivered it.
-    fn wait_for(&mut self, delivered: oneshot::Receiver<()>) {
+    fn wait_for_node(&mut self, delivered: oneshot::Receiver<()>) {
         let ended = |_: RecvError| PeerStreamError::Ended;
         let delivered = async move { delivered.await.map_err(ended) };
-        let store_futures = &mut self.fan_out.routed.store_futures;
-        store_futures.push(Box::pin(within_deadline(delivered)));
+        self.wait_for(StoreFuture::boxed(within_deadline(delivered)));
     }
 
     fn note_not_sent(&mut self, error: PeerStreamError) {
@@ -102,8 +101,7 @@ impl Walk<'_> {
         } else if error == PeerStreamError::Full && self.fan_out.can_wait {
             self.fan_out.is_blocked = true;
         } else {
-            let failed = std::future::ready(Err(error.into()));
-            self.fan_out.routed.store_futures.push(Box::pin(failed));
+            self.wait_for(StoreFuture::failed(error));
         }
     }
 

@@ -19,8 +19,8 @@ use crate::outbox::bounds::{Full, queue_bounds, retain_bounds};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
-use crate::tenant::store_batch::{Added, Pending, Size, SubmitPlan};
-use crate::tenant::store_future::{DeliveryError, Refused, Transient, within_deadline};
+use crate::tenant::store_batch::{Pending, Size, SubmitPlan};
+use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture, within_deadline};
 
 /// Submits the tenant's open batches to the inbox and to the store of retained messages.
 pub(crate) fn submit_batches(state: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
@@ -68,17 +68,14 @@ impl Walk<'_> {
                 bytes: request.message.body_bytes(),
             };
             let stored = tenant.inserts.add(request, size, send);
-            self.fan_out
-                .routed
-                .store_futures
-                .push(Box::pin(result(stored)));
+            self.wait_for(StoreFuture::Batched(stored));
             return;
         }
         let submit = || state.inbox.submit_insert(tenant.id, &request);
         let submitted = tenant.inserts.submit_before(send, submit);
         let (state, tenant) = (Arc::clone(state), Arc::clone(tenant));
         let publication = (!fallbacks.is_empty()).then(|| self.publication.for_one_receiver());
-        self.fan_out.routed.store_futures.push(Box::pin(async move {
+        self.wait_for(StoreFuture::boxed(async move {
             let pending = submitted?;
             let outcomes = within_deadline(pending).await?;
             state.observe(&tenant.limits, LimitCode::SessionBytes);
@@ -96,7 +93,7 @@ impl Walk<'_> {
         let publication = self.publication;
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         InsertRequest {
-            message: Arc::new(publication.message.clone()),
+            message: publication.message.clone(),
             now_ms: self.state.environment.now_ms(),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
@@ -129,24 +126,15 @@ impl Walk<'_> {
         let send = |puts| send_puts(state, tenant, puts);
         if can_share {
             let stored = tenant.puts.add(put, size, send);
-            self.fan_out
-                .routed
-                .store_futures
-                .push(Box::pin(result(stored)));
+            self.wait_for(StoreFuture::Batched(stored));
             return;
         }
         let stored = tenant.puts.submit_before(send, || send(vec![put]));
-        self.fan_out.routed.store_futures.push(Box::pin(async move {
+        self.wait_for(StoreFuture::boxed(async move {
             let outcomes = stored.await;
             outcomes.first().cloned().unwrap_or(Ok(()))
         }));
     }
-}
-
-/// Whether a message is stored that was submitted with others.
-async fn result(stored: Added<Result<(), DeliveryError>>) -> Result<(), DeliveryError> {
-    let never_submitted = || Err(Transient::Timeout.into());
-    stored.outcome().await.unwrap_or_else(never_submitted)
 }
 
 /// Puts messages into stored queues with one command.

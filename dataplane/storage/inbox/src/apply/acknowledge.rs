@@ -105,15 +105,20 @@ pub(super) fn acknowledge_batches(
     if row.cursor >= below {
         return Ok(false);
     }
+    // Most devices acknowledge one message at a time. Its row is found in memory, whereas a scan also searches the file.
+    if below == row.cursor + 1
+        && let Some(len) = change.delete_single_message(row.prefix(client), row.cursor)?
+    {
+        pass_message(change, row, row.cursor, len);
+        return Ok(false);
+    }
     let span = queue_from(change.tenant(), row.prefix(client), row.cursor);
     let page = change.page(&span, REMOVED_ROWS_MAX, REMOVED_BYTES_MAX)?;
     for (key, value) in &page.rows {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
         for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
             if (row.cursor..below).contains(&sequence) {
-                row.cursor = sequence + 1;
-                row.queue_bytes = row.queue_bytes.saturating_sub(u64::from(reference.len));
-                change.count_out(reference.len);
+                pass_message(change, row, sequence, reference.len);
             }
         }
         if last >= below {
@@ -125,6 +130,13 @@ pub(super) fn acknowledge_batches(
         }
     }
     Ok(row.cursor < below)
+}
+
+/// Moves the cursor of a queue past a message of `len` bytes.
+fn pass_message(change: &mut Change<'_>, row: &mut SessionRow, sequence: u64, len: u32) {
+    row.cursor = sequence + 1;
+    row.queue_bytes = row.queue_bytes.saturating_sub(u64::from(len));
+    change.count_out(len);
 }
 
 /// Removes the marks of acknowledged messages. Returns whether there are more.

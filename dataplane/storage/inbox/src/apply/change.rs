@@ -11,6 +11,7 @@ use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use tessera_tenancy::TenantId;
 
 use super::Effects;
+use super::tenant_rows::TenantRows;
 use super::write_buffer::{OpenBatch, OpenBlock, WriteBuffer};
 use crate::batch::{Batch, BatchBytes, Reference};
 use crate::body::{large_payload_of, queued_len};
@@ -29,8 +30,7 @@ use crate::tenant_bounds::TenantBounds;
 /// The changes of one command. [`finish`](Self::finish) writes what was collected.
 pub(super) struct Change<'a> {
     cx: &'a ApplyContext,
-    rows: &'a mut dyn RowsMut,
-    tenant: TenantId,
+    rows: TenantRows<'a>,
     pub(super) figures: TenantRow,
     figures_before: TenantRow,
     pub(super) bounds: TenantBounds,
@@ -72,14 +72,14 @@ impl<'a> Change<'a> {
         rows: &'a mut dyn RowsMut,
         tenant: TenantId,
     ) -> Result<Self, RowError> {
-        let figures = match rows.get(&Row::Tenant.key(tenant))? {
+        let rows = TenantRows::new(rows, tenant);
+        let figures = match rows.get(Row::Tenant)? {
             None => TenantRow::default(),
             Some(value) => decoded(TenantRow::decode(&value), "tenant")?,
         };
         Ok(Self {
             cx,
             rows,
-            tenant,
             figures: TenantRow {
                 last_incarnation: figures.last_incarnation.max(numbers_start(tenant)),
                 ..figures
@@ -97,7 +97,7 @@ impl<'a> Change<'a> {
     /// Writes what is not written yet, removes blocks without references, and returns the other
     /// effects.
     pub(super) fn finish(mut self) -> Result<Effects, RowError> {
-        self.buffer.write(self.rows, self.tenant)?;
+        self.buffer.write(&mut self.rows)?;
         for (block, more) in std::mem::take(&mut self.references) {
             self.update_block_references(block, more)?;
         }
@@ -121,28 +121,28 @@ impl<'a> Change<'a> {
     }
 
     pub(super) fn tenant(&self) -> TenantId {
-        self.tenant
+        self.rows.tenant
     }
 
     /// For rows that are never buffered.
     pub(super) fn rows(&mut self) -> &mut dyn RowsMut {
-        self.rows
+        self.rows.by_key
     }
 
     pub(super) fn get(&self, row: Row<'_>) -> Result<Option<Bytes>, RowError> {
-        self.rows.get(&row.key(self.tenant))
+        self.rows.get(row)
     }
 
     pub(super) fn put(&mut self, row: Row<'_>, value: &[u8]) -> Result<(), RowError> {
-        self.rows.put(&row.key(self.tenant), value)
+        self.rows.put(row, value)
     }
 
     pub(super) fn delete(&mut self, row: Row<'_>) -> Result<(), RowError> {
-        self.delete_key(&row.key(self.tenant))
+        self.rows.delete(row)
     }
 
     pub(super) fn delete_key(&mut self, key: &[u8]) -> Result<(), RowError> {
-        self.rows.delete(key).map(|_existed| ())
+        self.rows.by_key.delete(key).map(|_existed| ())
     }
 
     /// The first rows of a span: at most `rows_max`, and about `bytes_max` bytes. For rows that
@@ -153,10 +153,10 @@ impl<'a> Change<'a> {
         rows_max: usize,
         bytes_max: usize,
     ) -> Result<Page, RowError> {
-        self.buffer.write_batches(self.rows, self.tenant)?;
+        self.buffer.write_batches(&mut self.rows)?;
         let mut page = Page::default();
         let mut bytes = 0;
-        self.rows.scan(&span.0, &span.1, &mut |key, value| {
+        self.rows.by_key.scan(&span.0, &span.1, &mut |key, value| {
             if page.rows.len() >= rows_max || bytes >= bytes_max {
                 page.more = true;
                 return ControlFlow::Break(());
@@ -206,7 +206,7 @@ impl<'a> Change<'a> {
     pub(super) fn delete_session(&mut self, client: &[u8]) -> Result<(), RowError> {
         self.buffer.forget_session(client);
         // Another session with the same name may begin in this command.
-        self.buffer.write_batch(self.rows, self.tenant, client)?;
+        self.buffer.write_batch(&mut self.rows, client)?;
         self.delete(Row::Session { client })
     }
 
@@ -271,8 +271,8 @@ impl<'a> Change<'a> {
     /// The tenant's large payloads.
     pub(super) fn payloads(&mut self) -> PayloadRows<'_> {
         PayloadRows {
-            rows: self.rows,
-            tenant: self.tenant,
+            rows: self.rows.by_key,
+            tenant: self.rows.tenant,
             now_ms: self.cx.time_ms,
             due_ms: &mut self.effects.due_ms,
         }
@@ -289,7 +289,7 @@ impl<'a> Change<'a> {
                     return Ok(block);
                 }
                 self.buffer.block = Some(block);
-                self.buffer.write_block(self.rows, self.tenant)?;
+                self.buffer.write_block(&mut self.rows)?;
                 chunk += 1;
             }
         }
@@ -380,7 +380,7 @@ impl<'a> Change<'a> {
             open.last = row.next;
             return Ok(is_new_block);
         }
-        self.buffer.write_batch(self.rows, self.tenant, name)?;
+        self.buffer.write_batch(&mut self.rows, name)?;
         let batch = OpenBatch {
             batch: BatchBytes::new(entry.index, entry.at_ms, reference),
             last: row.next,
@@ -418,10 +418,33 @@ impl<'a> Change<'a> {
 
     /// Removes a batch and its references to blocks.
     pub(super) fn delete_batch(&mut self, key: &[u8], batch: &Batch) -> Result<(), RowError> {
+        self.release_blocks(batch);
+        self.delete_key(key)
+    }
+
+    /// Removes a batch of a queue if it has no other message than this one. Returns the length of the message.
+    pub(super) fn delete_single_message(
+        &mut self,
+        of: SessionPrefix<'_>,
+        sequence: u64,
+    ) -> Result<Option<u32>, RowError> {
+        self.buffer.write_batches(&mut self.rows)?;
+        let row = Row::Queue { of, last: sequence };
+        let Some(value) = self.get(row)? else {
+            return Ok(None);
+        };
+        let batch = decoded(Batch::decode(&value), "batch")?;
+        let [only] = &batch.references[..] else {
+            return Ok(None);
+        };
+        self.release_blocks(&batch);
+        self.delete(row).map(|()| Some(only.len))
+    }
+
+    fn release_blocks(&mut self, batch: &Batch) {
         for block in batch.blocks() {
             *self.references.entry(block).or_default() -= 1;
         }
-        self.delete_key(key)
     }
 
     /// Whether this step has touched so many blocks, or moved so many messages, that it should end.

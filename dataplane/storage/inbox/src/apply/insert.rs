@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use smallvec::SmallVec;
 use tessera_shard::RowError;
 
 use super::change::{BodyLocation, Change};
@@ -20,7 +21,7 @@ use crate::event_log::PUBLISHER_INCARNATION;
 use crate::handoff::Appended;
 use crate::keys::{Row, shared_queue_name};
 use crate::partition::{Review, is_foreign};
-use crate::queue::{InsertOutcome, OverflowPolicy};
+use crate::queue::{InsertOutcome, OverflowPolicy, SHARED_TARGETS_MAX};
 use crate::reply::Reply;
 use crate::rows::{Presence, Progress, SessionRow};
 use crate::will::WILL_PUBLISH;
@@ -55,10 +56,7 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Rep
         }
     }
     match &insert.origin {
-        None => {
-            let mut rows_left = OVERFLOW_ROWS_MAX;
-            store_all(change, insert, &|_| false, &mut rows_left).map(Reply::Inserted)
-        }
+        None => store_alone(change, insert, &|_| false).map(Reply::Inserted),
         Some(origin) => insert_once(change, insert, origin),
     }
 }
@@ -72,7 +70,7 @@ pub(super) fn insert_all(
     let expired = inserts
         .iter()
         .map(|insert| has_expired(insert.body, now_ms));
-    let Some(expired) = expired.collect::<Option<Vec<bool>>>() else {
+    let Some(expired) = expired.collect::<Option<SmallVec<[bool; SHARED_TARGETS_MAX]>>>() else {
         return Ok(Reply::Malformed);
     };
     let targets = inserts.iter().map(|insert| insert.targets.len()).sum();
@@ -86,7 +84,7 @@ pub(super) fn insert_all(
         if expired {
             outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Expired));
         } else {
-            outcomes.extend(store_all(change, insert, &|_| false, &mut rows_left)?);
+            store_all(change, insert, &|_| false, &mut rows_left, &mut outcomes)?;
         }
     }
     Ok(Reply::Inserted(outcomes))
@@ -121,8 +119,7 @@ fn insert_once(
     if progress != Some(Progress::Complete) && !advance(&mut publisher, origin, last.as_deref()) {
         return Ok(Reply::Full);
     }
-    let mut rows_left = OVERFLOW_ROWS_MAX;
-    let outcomes = store_all(change, insert, &is_stored, &mut rows_left)?;
+    let outcomes = store_alone(change, insert, &is_stored)?;
     let Origin {
         client,
         incarnation,
@@ -257,20 +254,32 @@ fn recipient<'a>(
     }))
 }
 
-/// `rows_left`: rows that the command may still change to make room.
+/// Stores the only message of a command.
+fn store_alone(
+    change: &mut Change<'_>,
+    insert: &Insert<'_>,
+    is_stored: &dyn Fn(&[u8]) -> bool,
+) -> Result<Vec<InsertOutcome>, RowError> {
+    let (mut outcomes, mut rows_left) =
+        (Vec::with_capacity(insert.targets.len()), OVERFLOW_ROWS_MAX);
+    store_all(change, insert, is_stored, &mut rows_left, &mut outcomes)?;
+    Ok(outcomes)
+}
+
+/// Adds an outcome for each target. `rows_left`: rows that the command may still change to make room.
 fn store_all(
     change: &mut Change<'_>,
     insert: &Insert<'_>,
     is_stored: &dyn Fn(&[u8]) -> bool,
     rows_left: &mut usize,
-) -> Result<Vec<InsertOutcome>, RowError> {
+    outcomes: &mut Vec<InsertOutcome>,
+) -> Result<(), RowError> {
     let mut insertion = Insertion {
         insert,
         location: None,
         body: None,
         rows_left,
     };
-    let mut outcomes = Vec::with_capacity(insert.targets.len());
     for target in &insert.targets {
         outcomes.push(if is_stored(&target.progress_key()) {
             InsertOutcome::Duplicate
@@ -278,7 +287,7 @@ fn store_all(
             insertion.store(change, target)?
         });
     }
-    Ok(outcomes)
+    Ok(())
 }
 
 /// One message that is being put into queues.

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use tessera_shard::{RowError, RowsMut};
-use tessera_tenancy::TenantId;
+use tessera_shard::RowError;
 
+use super::tenant_rows::TenantRows;
 use crate::batch::BatchBytes;
 use crate::handoff::QueueName;
 use crate::keys::{BlockId, Row, SessionPrefix};
@@ -67,65 +67,52 @@ impl WriteBuffer {
     /// Writes the batch of one queue.
     pub(super) fn write_batch(
         &mut self,
-        rows: &mut dyn RowsMut,
-        tenant: TenantId,
+        rows: &mut TenantRows<'_>,
         name: &[u8],
     ) -> Result<(), RowError> {
         match self.batches.remove(name) {
-            Some(batch) => batch.write(rows, tenant, name),
+            Some(batch) => batch.write(rows, name),
             None => Ok(()),
         }
     }
 
     /// Writes all batches.
-    pub(super) fn write_batches(
-        &mut self,
-        rows: &mut dyn RowsMut,
-        tenant: TenantId,
-    ) -> Result<(), RowError> {
+    pub(super) fn write_batches(&mut self, rows: &mut TenantRows<'_>) -> Result<(), RowError> {
         for (name, batch) in std::mem::take(&mut self.batches) {
-            batch.write(rows, tenant, &name)?;
+            batch.write(rows, &name)?;
         }
         Ok(())
     }
 
-    pub(super) fn write_block(
-        &mut self,
-        rows: &mut dyn RowsMut,
-        tenant: TenantId,
-    ) -> Result<(), RowError> {
+    pub(super) fn write_block(&mut self, rows: &mut TenantRows<'_>) -> Result<(), RowError> {
         match self.block.take() {
-            Some(OpenBlock { id, bytes }) => rows.put(&Row::Block(id).key(tenant), &bytes),
+            Some(OpenBlock { id, bytes }) => rows.put(Row::Block(id), &bytes),
             None => Ok(()),
         }
     }
 
     /// Writes everything.
-    pub(super) fn write(
-        &mut self,
-        rows: &mut dyn RowsMut,
-        tenant: TenantId,
-    ) -> Result<(), RowError> {
-        self.write_block(rows, tenant)?;
-        self.write_batches(rows, tenant)?;
+    pub(super) fn write(&mut self, rows: &mut TenantRows<'_>) -> Result<(), RowError> {
+        self.write_block(rows)?;
+        self.write_batches(rows)?;
         for (client, row) in std::mem::take(&mut self.sessions) {
             let client = &client[..];
-            rows.put(&Row::Session { client }.key(tenant), &row.encode())?;
+            rows.put(Row::Session { client }, &row.encode())?;
         }
         Ok(())
     }
 }
 
 impl OpenBatch {
-    fn write(self, rows: &mut dyn RowsMut, tenant: TenantId, name: &[u8]) -> Result<(), RowError> {
+    fn write(self, rows: &mut TenantRows<'_>, name: &[u8]) -> Result<(), RowError> {
         let of = match self.incarnation {
             Some(incarnation) => SessionPrefix::Incarnation(incarnation),
             None => SessionPrefix::Client(name),
         };
-        let key = |last| Row::Queue { of, last }.key(tenant);
+        let row = |last| Row::Queue { of, last };
         if let Some(stored_last) = self.stored_last.filter(|stored| *stored != self.last) {
-            rows.delete(&key(stored_last))?;
+            rows.delete(row(stored_last))?;
         }
-        rows.put(&key(self.last), self.batch.as_bytes())
+        rows.put(row(self.last), self.batch.as_bytes())
     }
 }

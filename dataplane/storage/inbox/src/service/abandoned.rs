@@ -14,12 +14,13 @@ use tokio::time::timeout;
 
 use super::expire::WAIT_MAX;
 use super::{Inbox, key_of};
+use crate::attached::SessionRef;
 use crate::error::SessionError;
 use crate::full_scan::FoundOnline;
 use crate::keys::Row;
 use crate::owners::SessionKey;
 use crate::query;
-use crate::session::{Expired, SessionRef, WillEnd};
+use crate::session::{Expired, WillEnd};
 use crate::will::WillNumber;
 
 /// Abandoned clients that memory keeps. If there are more, a full scan finds them.

@@ -13,12 +13,12 @@ use tokio::time::{Instant, sleep_until};
 
 use super::owner::done;
 use super::{Inbox, Inner};
+use crate::attached::SessionRef;
 use crate::bounds::ACKNOWLEDGED_SESSIONS_MAX;
 use crate::command::{Acknowledged, Command, Fence};
 use crate::error::SessionError;
 use crate::progress::{AckCommit, AckTask, OwnerProgress};
 use crate::reply::Reply;
-use crate::session::SessionRef;
 
 /// Delayed acknowledgements are stored this often.
 const INTERVAL_MS: u32 = 100;
@@ -29,19 +29,13 @@ const SUBMITTED_MAX: usize = 1_024;
 #[derive(Debug)]
 pub(super) struct DelayedAcks {
     /// A task runs for each of these tenants or partitions, so that a slow shard delays no others.
-    by_tenant: Mutex<BTreeMap<TenantId, Vec<Delayed>>>,
+    by_tenant: Mutex<BTreeMap<TenantId, Vec<SessionRef>>>,
     /// Intervals count from here for all tenants, so that they share a commit.
     started: Instant,
 }
 
-#[derive(Debug)]
-struct Delayed {
-    session: SessionRef,
-    progress: Arc<OwnerProgress>,
-}
-
 /// A session, and the sequence number below which it has acknowledged its messages.
-type Due = (Delayed, u64);
+type Due = (SessionRef, u64);
 
 impl DelayedAcks {
     pub(super) fn new() -> Self {
@@ -52,19 +46,19 @@ impl DelayedAcks {
     }
 
     /// Returns whether a task has to be started for the tenant.
-    fn add(&self, delayed: Delayed) -> bool {
+    fn add(&self, session: SessionRef) -> bool {
         let mut by_tenant = self.by_tenant.lock();
-        let entry = by_tenant.entry(delayed.session.partition());
+        let entry = by_tenant.entry(session.partition());
         let is_new = matches!(entry, Entry::Vacant(_));
-        entry.or_default().push(delayed);
+        entry.or_default().push(session);
         is_new
     }
 
     fn take(&self, tenant: TenantId) -> Vec<Due> {
         let listed = self.by_tenant.lock().get_mut(&tenant).map(std::mem::take);
-        let due = |delayed: Delayed| {
-            let below = delayed.progress.take_delayed_ack()?;
-            Some((delayed, below))
+        let due = |session: SessionRef| {
+            let below = session.progress.as_ref()?.take_delayed_ack()?;
+            Some((session, below))
         };
         listed.into_iter().flatten().filter_map(due).collect()
     }
@@ -87,7 +81,7 @@ impl Inbox {
     /// Idempotent. While one call is being committed, other calls wait, and are then committed
     /// together.
     pub async fn acknowledge(&self, session: &SessionRef, below: u64) -> Result<(), SessionError> {
-        let progress = self.progress(session)?;
+        let progress = session.progress()?;
         loop {
             let commit_ended = progress.commit_ended();
             match progress.request_ack(below) {
@@ -106,7 +100,7 @@ impl Inbox {
     /// [`acknowledge`](Self::acknowledge).
     #[must_use]
     pub fn acknowledge_later(&self, session: &SessionRef, below: u64) -> bool {
-        let progress = self.progress(session).ok();
+        let progress = session.progress().ok();
         let progress = progress.filter(|progress| !progress.has_urgent_acks());
         progress
             .map(|progress| self.delay_ack(session, progress, below))
@@ -117,25 +111,24 @@ impl Inbox {
     /// unless it sends each message of its span at QoS 1, and the queue is
     /// [far from its limits](crate::QueueUse::is_far_below).
     pub fn note_urgent(&self, session: &SessionRef, below: u64) {
-        if let Ok(progress) = self.progress(session) {
+        if let Ok(progress) = session.progress() {
             progress.note_urgent(below);
         }
     }
 
-    fn delay_ack(&self, session: &SessionRef, progress: Arc<OwnerProgress>, below: u64) {
+    fn delay_ack(&self, session: &SessionRef, progress: &OwnerProgress, below: u64) {
         if !progress.delay_ack(below) {
             return;
         }
-        let (tenant, session) = (session.partition(), session.clone());
-        if self.inner.delayed_acks.add(Delayed { session, progress }) {
+        if self.inner.delayed_acks.add(session.clone()) {
             let inbox = WeakInbox(Arc::downgrade(&self.inner));
-            tokio::spawn(store_delayed(inbox, tenant));
+            tokio::spawn(store_delayed(inbox, session.partition()));
         }
     }
 
     /// Whether the shard may not know everything that this owner has acknowledged.
     pub fn has_unstored_acks(&self, session: &SessionRef) -> bool {
-        let progress = self.progress(session);
+        let progress = session.progress();
         progress.is_ok_and(|progress| progress.unstored_ack().is_some())
     }
 
@@ -181,8 +174,8 @@ impl Inbox {
 
     /// Submits the acknowledgements of sessions that [share a command](Self::sessions_per_command).
     fn submit_acks(&self, tenant: TenantId, due: &[Due]) -> Proposal {
-        let all = due.iter().map(|(delayed, below)| Acknowledged {
-            fence: Fence::of(&delayed.session),
+        let all = due.iter().map(|(session, below)| Acknowledged {
+            fence: Fence::of(session),
             below: *below,
         });
         let all: Vec<_> = all.collect();
@@ -231,15 +224,14 @@ async fn store(inbox: &WeakInbox, tenant: TenantId, due: &[Due]) -> Option<()> {
             break answer;
         }
     };
-    for (delayed, below) in due {
+    for (session, below) in due {
         match answer {
-            Ok(Some(Reply::Done)) => delayed.progress.note_ack_stored(*below),
+            Ok(Some(Reply::Done)) => session.progress.as_ref()?.note_ack_stored(*below),
             // The session has another owner, or the store has ended.
             Ok(_) | Err(ProposeError::Closed | ProposeError::Fenced) => {}
             Err(_) => {
-                let inbox = inbox.upgrade()?;
-                if let Ok(progress) = inbox.progress(&delayed.session) {
-                    inbox.delay_ack(&delayed.session, progress, *below);
+                if let Ok(progress) = session.progress() {
+                    inbox.upgrade()?.delay_ack(session, progress, *below);
                 }
             }
         }

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::Inbox;
 use super::abandoned::Abandoned;
 use super::takeover::CLOSE_TIMEOUT;
+use crate::attached::{Attached, SessionRef};
 use crate::body::encode_body;
 use crate::client_lock::Contended;
 use crate::command::{Attach, Command, LogCommand, NewWill};
@@ -24,9 +25,7 @@ use crate::query;
 use crate::registration::Registration;
 use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::{Mark, ReceivedRow};
-use crate::session::{
-    AttachRequest, Attached, FormerOwner, Ownership, SessionKind, SessionRef, WillEnd,
-};
+use crate::session::{AttachRequest, FormerOwner, Ownership, SessionKind, WillEnd};
 use crate::session_end::SessionEnd;
 use crate::tenant_bounds::is_full;
 use crate::will::WillNumber;
@@ -111,7 +110,7 @@ impl Inbox {
         };
         let publishes = self.read_resumed(&mut attached).await?;
         abandoned.key = None;
-        let former = self.take_over(request, &attached.session, publishes);
+        let former = self.take_over(request, &mut attached.session, publishes);
         if attached.sent_below > attached.cursor || !attached.released.is_empty() {
             // A former owner has sent these messages, so they may have marks.
             self.note_urgent(
@@ -374,10 +373,10 @@ impl Inbox {
     fn take_over(
         &self,
         request: &AttachRequest,
-        session: &SessionRef,
+        session: &mut SessionRef,
         publishes: ReceivedRow,
     ) -> Option<FormerOwner> {
-        let progress = match session.kind {
+        session.progress = match session.kind {
             SessionKind::Transient => None,
             SessionKind::Persistent { .. } if self.is_remote(request.tenant) => {
                 Some(Arc::new(OwnerProgress::with_earlier_publishes(publishes)))
@@ -391,7 +390,7 @@ impl Inbox {
                 incarnation: session.incarnation,
                 epoch: session.epoch,
             },
-            progress,
+            progress: session.progress.clone(),
             registration: session.registration,
         };
         let (owners, client) = (&self.inner.owners, Arc::clone(&request.client));
@@ -459,6 +458,7 @@ fn session_ref(
         kind,
         will: stored.will,
         registration: stored.registration,
+        progress: None,
     }
 }
 

@@ -8,13 +8,13 @@ use tessera_tenancy::stored::REMOVED_MAX;
 
 use super::Inbox;
 use super::owner::refusal;
+use crate::attached::SessionRef;
 use crate::command::{Command, DropQueued, PausedOwner};
 use crate::error::SessionError;
 use crate::keys::Row;
 use crate::queue_walk::{QueuePage, QueueWalk, live_session};
 use crate::reply::Reply;
 use crate::rows::SessionRow;
-use crate::session::SessionRef;
 
 /// The result of [`Inbox::drop_queued`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,8 +112,8 @@ impl Inbox {
 
     fn paused_owner(&self, session: &SessionRef, row: &SessionRow) -> Option<PausedOwner> {
         // Without a replica, a fetch may be under way.
-        let progress = self
-            .progress(session)
+        let progress = session
+            .progress()
             .ok()
             .filter(|_| !self.is_remote(session.tenant))?;
         (session.incarnation.0 == row.incarnation).then(|| PausedOwner {

@@ -10,10 +10,11 @@ use tessera_store_base::{SessionIncarnation, by_partition};
 use tessera_tenancy::{CLIENT_ID_LEN_MAX, PARTITIONS, PrincipalId, TenantId};
 
 use super::Inbox;
+use crate::attached::SessionRef;
 use crate::clients::{ClientWalk, StoredClient, stored_client};
 use crate::lookup::{Lookup, SUBSCRIPTIONS_PER_QUERY};
 use crate::query;
-use crate::session::{SessionRef, StoredSubscription};
+use crate::session::StoredSubscription;
 
 /// How old the principal of a session may be on a node without a replica. It changes only with a new session.
 const PRINCIPAL_AGE_MAX: Duration = Duration::from_secs(5);

@@ -5,12 +5,13 @@ use tessera_tenancy::ClusterLevel;
 use super::abandoned::Abandoned;
 use super::owner::done;
 use super::{Inbox, key_of};
+use crate::attached::SessionRef;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
 use crate::registration::Registration;
 use crate::reply::Reply;
 use crate::session::Ownership;
-use crate::session::{SessionKind, SessionRef, WillEnd};
+use crate::session::{SessionKind, WillEnd};
 use crate::session_end::SessionEnd;
 
 impl Inbox {

@@ -9,6 +9,7 @@ use tessera_tenancy::{EventCursor, ObjectId, TenantId};
 
 use super::owner::done;
 use super::{Inbox, key_of};
+use crate::attached::SessionRef;
 use crate::bounds::IMPORTED_EVENTS_MAX;
 use crate::command::{Command, LogCommand};
 use crate::error::SessionError;
@@ -19,7 +20,6 @@ use crate::event_log::{
 };
 use crate::owners::SessionKey;
 use crate::reply::Reply;
-use crate::session::SessionRef;
 
 /// The end of a connection on its way into the log. Give it to [`Inbox::finish_disconnect`].
 #[derive(Debug)]

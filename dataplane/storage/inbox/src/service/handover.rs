@@ -7,10 +7,11 @@ use tessera_shard::{Freshness, Query, ReadError, Rows};
 use tessera_tenancy::PrincipalId;
 
 use super::Inbox;
+use crate::attached::Attached;
 use crate::error::AttachError;
 use crate::keys::Row;
 use crate::query;
-use crate::session::{AttachRequest, Attached};
+use crate::session::AttachRequest;
 
 impl Inbox {
     /// Like [`attach`](Self::attach), but the client identifier may also belong to a principal that `may_take_over`

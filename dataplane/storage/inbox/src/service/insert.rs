@@ -1,18 +1,20 @@
 //! Puts messages into queues.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use bytes::Bytes;
 use futures_util::TryFutureExt as _;
+use smallvec::SmallVec;
 use tessera_mqtt::Qos;
 use tessera_shard::{ProposeError, Submission};
 use tessera_store_base::payloads::Upload;
-use tessera_store_base::{by_partition, try_each_finished};
+use tessera_store_base::{Writer, by_partition, try_each_finished};
 use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
 use crate::batch::{Delivery, Share};
-use crate::body::{Age, encode_body, encode_large_body};
+use crate::body::{Age, FIELDS_LEN, encode_body, encode_large_body, write_body};
 use crate::bounds::{PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
@@ -90,9 +92,9 @@ impl Inbox {
         tenant: TenantId,
         requests: &[InsertRequest],
     ) -> impl Future<Output = Result<Vec<InsertOutcome>, InsertError>> + Send + use<> {
-        let bodies = Vec::from_iter(requests.iter().map(|request| body_of(request, None)));
+        let bodies = Bodies::of(requests);
         // Each target, with the position of its request.
-        let mut targets = Vec::with_capacity(requests.len());
+        let mut targets = SmallVec::<[_; 4]>::with_capacity(requests.len());
         for (of, request) in requests.iter().enumerate() {
             targets.extend(request.targets.iter().map(|target| (of, target)));
         }
@@ -104,7 +106,7 @@ impl Inbox {
                     self.target(partition, &requests[of], targets[*at].1, &mut Vec::new())
                 };
                 Insert {
-                    body: &bodies[of],
+                    body: bodies.get(of),
                     bounds: requests[of].bounds,
                     origin: None,
                     targets: of_one_request.iter().map(target).collect(),
@@ -241,11 +243,39 @@ fn partition_of(tenant: TenantId, request: &InsertRequest, target: &Target) -> T
     tenant.partition_of(client.as_bytes())
 }
 
-fn body_of(request: &InsertRequest, upload: Option<&Upload>) -> Vec<u8> {
-    let age = Age {
+/// The bodies of the messages that share a command, in one buffer.
+struct Bodies {
+    bytes: Writer,
+    ranges: SmallVec<[Range<usize>; 4]>,
+}
+
+impl Bodies {
+    fn of(requests: &[InsertRequest]) -> Self {
+        let len = |request: &InsertRequest| request.message.body_bytes() + FIELDS_LEN;
+        let mut bytes = Writer::with_capacity(requests.iter().map(len).sum());
+        let write = |request: &InsertRequest| {
+            let (start, age) = (bytes.as_bytes().len(), Some(age_of(request)));
+            write_body(&mut bytes, &request.message, request.writer, age);
+            start..bytes.as_bytes().len()
+        };
+        let ranges = requests.iter().map(write).collect();
+        Self { bytes, ranges }
+    }
+
+    fn get(&self, request: usize) -> &[u8] {
+        &self.bytes.as_bytes()[self.ranges[request].clone()]
+    }
+}
+
+fn age_of(request: &InsertRequest) -> Age {
+    Age {
         waited_ms: u64::try_from(request.waited.as_millis()).unwrap_or(u64::MAX),
         sent_at_ms: request.now_ms,
-    };
+    }
+}
+
+fn body_of(request: &InsertRequest, upload: Option<&Upload>) -> Vec<u8> {
+    let age = age_of(request);
     let (message, writer) = (&request.message, request.writer);
     match upload {
         None => encode_body(message, writer, Some(age)),

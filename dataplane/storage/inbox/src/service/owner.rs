@@ -1,22 +1,19 @@
 //! What the owner of a persistent session can do.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use tessera_shard::{ReadError, RowError, Rows};
 use tessera_store_base::payloads::PayloadRef;
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
+use crate::attached::SessionRef;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
 use crate::lookup::Lookup;
-use crate::progress::OwnerProgress;
 use crate::query::{self, FetchBounds};
 use crate::queue::Fetched;
 use crate::reply::Reply;
 use crate::rows::{Mark, Presence};
-use crate::session::{Ownership, SessionKind, SessionRef};
 
 impl Inbox {
     /// Reads messages from the sequence number `from` on: at most `messages_max`, and at most
@@ -36,7 +33,7 @@ impl Inbox {
         bytes_max: usize,
         now_ms: u64,
     ) -> Result<Fetched, SessionError> {
-        let progress = self.progress(session)?;
+        let progress = session.progress()?;
         progress.note_taken(from);
         let bounds = FetchBounds {
             messages_max,
@@ -82,7 +79,7 @@ impl Inbox {
         let fetched = self.query(tenant, || lookup.encode(), read).await?;
         let mut fetched = fetched.ok_or(SessionError::Stale)?;
         self.load_last_message(tenant, &mut fetched).await?;
-        let progress = self.progress(session)?;
+        let progress = session.progress()?;
         progress.handoff().open_after(&fetched, bounds);
         progress.note_sent(fetched.next);
         Ok(fetched)
@@ -90,7 +87,7 @@ impl Inbox {
 
     /// The owner has taken all messages below this number. A fetch from there says the same.
     pub fn note_taken(&self, session: &SessionRef, below: u64) {
-        if let Ok(progress) = self.progress(session) {
+        if let Ok(progress) = session.progress() {
             progress.note_taken(below);
         }
     }
@@ -172,31 +169,7 @@ impl Inbox {
     /// The fence of a session that the caller still owns, as far as this process knows. The shard
     /// checks it again.
     pub(super) fn fence<'a>(&self, session: &'a SessionRef) -> Result<Fence<'a>, SessionError> {
-        self.progress(session).map(|_| Fence::of(session))
-    }
-
-    pub(super) fn progress(
-        &self,
-        session: &SessionRef,
-    ) -> Result<Arc<OwnerProgress>, SessionError> {
-        if session.kind == SessionKind::Transient {
-            return Err(SessionError::Transient);
-        }
-        let ours = Ownership {
-            incarnation: session.incarnation,
-            epoch: session.epoch,
-        };
-        let client = session.client.as_bytes();
-        let progress = self
-            .inner
-            .owners
-            .with(session.tenant, client, |registered| {
-                registered
-                    .progress
-                    .clone()
-                    .filter(|_| registered.ownership == ours)
-            });
-        progress.flatten().ok_or(SessionError::Stale)
+        session.progress().map(|_| Fence::of(session))
     }
 }
 

@@ -7,13 +7,13 @@ use tessera_tenancy::ClusterLevel;
 
 use super::Inbox;
 use super::owner::{done, refusal};
+use crate::attached::SessionRef;
 use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Command, Qos2Packet};
 use crate::error::SessionError;
 use crate::query;
 use crate::reply::Reply;
 use crate::rows::ReceivedRow;
-use crate::session::SessionRef;
 
 impl Inbox {
     /// The client sent a QoS 2 PUBLISH. Returns the number of this publish. Until PUBREL, the same
@@ -57,7 +57,7 @@ impl Inbox {
         let (tenant, client) = (session.partition(), session.client.as_bytes());
         let find = |row: &ReceivedRow| row.0.iter().find(|known| known.id == id.get()).copied();
         let known = if self.is_remote(tenant) {
-            let progress = self.progress(session).ok();
+            let progress = session.progress().ok();
             progress.and_then(|progress| find(&*progress.earlier_publishes()?))
         } else {
             self.read(tenant, |rows| {
@@ -106,7 +106,7 @@ impl Inbox {
         session: &SessionRef,
         id: PacketId,
     ) -> Result<(), SessionError> {
-        if let Some(mut earlier) = self.progress(session)?.earlier_publishes() {
+        if let Some(mut earlier) = session.progress()?.earlier_publishes() {
             earlier.0.retain(|known| known.id != id.get());
         }
         let command = Command::PublishReleased {

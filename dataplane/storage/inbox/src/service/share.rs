@@ -11,6 +11,7 @@ use tessera_tenancy::{Partition, TenantId};
 use super::abandoned::Abandoned;
 use super::owner::{done, refusal};
 use super::{Inbox, key_of};
+use crate::attached::SessionRef;
 use crate::command::{Command, StoreSession, TakeShared};
 use crate::error::SessionError;
 use crate::keys::shared_queue_name;
@@ -19,7 +20,7 @@ use crate::progress::OwnerProgress;
 use crate::query;
 use crate::reply::{AttachOutcome, Reply};
 use crate::rows::{Presence, SessionRow};
-use crate::session::{Owner, Ownership, SessionKind, SessionRef, WillEnd};
+use crate::session::{Owner, Ownership, SessionKind, WillEnd};
 use crate::shared_members::SharedMembership;
 
 /// How old the length of another node's queue may be on a node without a replica.
@@ -223,7 +224,8 @@ impl Inbox {
             incarnation: SessionIncarnation(incarnation),
             epoch: OwnerEpoch(epoch),
         };
-        if !owners.set_stored(&key, before, ownership, Arc::<OwnerProgress>::default()) {
+        let progress = Arc::<OwnerProgress>::default();
+        if !owners.set_stored(&key, before, ownership, Arc::clone(&progress)) {
             return Err(SessionError::Stale);
         }
         abandoned.key = None;
@@ -232,6 +234,7 @@ impl Inbox {
             incarnation: ownership.incarnation,
             epoch: ownership.epoch,
             kind: SessionKind::Persistent { expiry_seconds: 0 },
+            progress: Some(progress),
             ..session.clone()
         })
     }

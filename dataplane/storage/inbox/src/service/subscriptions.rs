@@ -11,6 +11,7 @@ use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use super::owner::{done, refusal};
+use crate::attached::SessionRef;
 use crate::bounds::{SUBSCRIPTION_ROWS_MAX, rows_of_filter};
 use crate::command::{self, Command, Fence};
 use crate::error::SessionError;
@@ -18,7 +19,7 @@ use crate::lookup::{Lookup, SUBSCRIPTIONS_PER_QUERY};
 use crate::query;
 use crate::reply::Reply;
 use crate::rows::SessionRow;
-use crate::session::{Intent, NewSubscription, SessionRef, StoredSubscription};
+use crate::session::{Intent, NewSubscription, StoredSubscription};
 
 /// Bytes of filters in one command, so that long filters do not delay other commands.
 const FILTER_BYTES_MAX: usize = 256 * 1024;

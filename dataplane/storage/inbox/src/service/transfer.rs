@@ -15,6 +15,7 @@ use tokio::time::sleep;
 use super::Inbox;
 use super::owner::{done, refusal};
 use super::share::{half_of, shared_queue_key};
+use crate::attached::SessionRef;
 use crate::batch::{Delivery, Share};
 use crate::body::{Age, encode_body, encode_large_body};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin, PartitionCommand};
@@ -25,7 +26,6 @@ use crate::partition::Transfer;
 use crate::query::{self, FetchBounds};
 use crate::queue::{Fetched, InsertOutcome, OverflowPolicy, QueueBounds, Queued};
 use crate::reply::Reply;
-use crate::session::SessionRef;
 use crate::shared_members::Checking;
 
 /// Pause before a queue is tried again from which another node is transferring.

@@ -6,11 +6,11 @@ use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use super::owner::done;
+use crate::attached::SessionRef;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::lookup::Lookup;
 use crate::scan::{due_wills, earlier_wills, first_will_due};
-use crate::session::SessionRef;
 use crate::will::DueWill;
 
 impl Inbox {

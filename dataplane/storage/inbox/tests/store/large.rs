@@ -56,7 +56,7 @@ async fn a_large_payload_is_stored_and_read_once_for_all_queues_and_removed_afte
     node.insert(one.session(), "before").await;
     let mut request = insert_request(&picture(), Vec::new());
     let inserts = [&one, &two].map(|to| {
-        request.targets = vec![target(to.session(), Qos::AtLeastOnce)];
+        request.targets = [target(to.session(), Qos::AtLeastOnce)].into();
         node.inbox().submit_insert(tenant(1), &request).unwrap()
     });
     node.insert(one.session(), "after").await;

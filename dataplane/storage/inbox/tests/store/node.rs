@@ -318,16 +318,16 @@ pub(crate) fn request(
 pub(crate) fn insert_request(payload: &str, targets: Vec<Target>) -> InsertRequest {
     let topic = TopicName::try_from("t").unwrap();
     InsertRequest {
-        message: Arc::new(Message {
+        message: Message {
             qos: Qos::ExactlyOnce,
             ..Message::new(topic, payload.to_owned())
-        }),
+        },
         waited: Duration::ZERO,
         now_ms: 0,
         writer: OWN,
         bounds: QueueBounds::default(),
         origin: None::<PublishOrigin>,
-        targets,
+        targets: targets.into(),
     }
 }
 

@@ -127,7 +127,7 @@ pub(super) struct Changes {
     cost: usize,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 enum Node {
     Leaf(Vec<Change>),
     /// Never empty.
@@ -201,6 +201,21 @@ impl Changes {
             leaf: &leaf[first..],
             next_leaf,
             until,
+        }
+    }
+}
+
+impl Clone for Node {
+    /// A node is copied only to be changed, so the copy has room for one more.
+    fn clone(&self) -> Self {
+        fn with_room<T: Clone>(items: &[T]) -> Vec<T> {
+            let mut copy = Vec::with_capacity(items.len() + 1);
+            copy.extend_from_slice(items);
+            copy
+        }
+        match self {
+            Self::Leaf(changes) => Self::Leaf(with_room(changes)),
+            Self::Branch(children) => Self::Branch(with_room(children)),
         }
     }
 }
