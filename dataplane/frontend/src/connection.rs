@@ -52,7 +52,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::BytesMut;
+use bytes::{BufMut as _, BytesMut};
 use futures_util::FutureExt as _;
 use tessera_login::Peer;
 use tessera_mqtt::{DecodeError, Decoder, ReasonCode};
@@ -424,7 +424,8 @@ impl Connection {
             self.unread = buffers::take_large();
         }
         self.unread.reserve(buffers::READ_BYTES_MIN);
-        let Some(read) = self.stream.read_buf(&mut self.unread).now_or_never() else {
+        let mut room = (&mut self.unread).limit(buffers::READ_BYTES_MAX);
+        let Some(read) = self.stream.read_buf(&mut room).now_or_never() else {
             // There was nothing to read after all.
             return Ok(());
         };

@@ -7,6 +7,9 @@ use bytes::BytesMut;
 
 /// The space that a read has at least.
 pub(crate) const READ_BYTES_MIN: usize = 4 * 1024;
+/// The most that one read takes. The network may have megabytes of a large packet, and copying them keeps a worker thread
+/// busy for milliseconds.
+pub(crate) const READ_BYTES_MAX: usize = 128 * 1024;
 /// The capacity of a large buffer. Reading more at once saves calls of the system for busy clients.
 const LARGE_BYTES: usize = 32 * 1024;
 /// The capacity of a small buffer.

@@ -7,16 +7,20 @@ use std::task::{Context, Poll, ready};
 use bytes::{Buf as _, BytesMut};
 use tessera_frontend::DeviceStream;
 use tessera_mqtt::{Ack, Packet, Publish, Qos, ReasonCode, encode};
+use tessera_tenancy::LimitCode;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
 use tokio::net::{TcpSocket, TcpStream};
 
 use crate::client::{Device, Hello, id, message};
-use crate::harness::{ACME, Harness, revoke};
+use crate::harness::{ACME, Harness, free_but, revoke, set_tenant};
+use crate::large_messages::{LARGEST, MIB, picture, with_payload};
 
 /// Bytes that the stream reads from the network at once, however few it is asked for.
 const RECORD_BYTES: usize = 16 * 1024;
 /// Bytes that it gives to one read.
 const READ_BYTES_MAX: usize = 700;
+/// Bytes that a read may ask for. A socket could give all of them at once, while other tasks wait.
+const ASKED_BYTES_MAX: usize = 128 * 1024;
 /// Bytes that it takes before they must be flushed.
 const WRITTEN_BYTES_MAX: usize = 16 * 1024;
 
@@ -100,6 +104,17 @@ async fn a_client_that_reads_late_gets_everything() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_large_packet_is_read_in_small_parts() {
+    let harness = Harness::start().await;
+    let limits = free_but(LimitCode::PacketBytesMax, LARGEST.into());
+    harness.change(set_tenant(ACME, limits));
+    let mut device = connected(&harness, &Hello::new(ACME, "buffered")).await;
+    let large = with_payload("large", &picture(2 * MIB), Qos::AtLeastOnce);
+    device.publish_message(large).await;
+    harness.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_last_words_arrive_before_the_close() {
     let harness = Harness::start().await;
     let mut device = connected(&harness, &Hello::new(ACME, "buffered")).await;
@@ -158,6 +173,7 @@ impl AsyncRead for Buffered {
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let Self { network, input, .. } = self.get_mut();
+        assert!(into.remaining() <= ASKED_BYTES_MAX, "{}", into.remaining());
         if input.is_empty() {
             let mut record = vec![0; RECORD_BYTES];
             let mut read = ReadBuf::new(&mut record);
