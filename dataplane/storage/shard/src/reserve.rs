@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 use redb::backends::FileBackend;
 use redb::{BackendError, StorageBackend};
 use rustix::fs::{FallocateFlags, fallocate};
+use tokio::time::Instant;
 
 use crate::space::SharedDiskGauge;
 use crate::writeback::{SyncSteps, Writeback};
@@ -168,13 +169,18 @@ impl StorageBackend for ReservedFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.steps.note_sync();
-        self.file.sync_data()
+        let began = Instant::now();
+        self.file.sync_data()?;
+        self.steps.note_sync(began.elapsed());
+        Ok(())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.reserve.with_room(|| self.file.write(offset, data))?;
-        self.steps.after_write(data.len(), || self.file.sync_data())
+        if self.steps.note_write(data.len()) {
+            self.sync_data()?;
+        }
+        Ok(())
     }
 
     fn close(&self) -> io::Result<()> {
