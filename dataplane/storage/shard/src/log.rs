@@ -9,8 +9,8 @@
 //! While one write is in progress, the next operations of all groups are collected, and are then written together (group
 //! commit). A vote never overtakes an append.
 //!
-//! New entries go to the `journal`, and stay in memory too. Most are purged there. The others move to the `archive`, a
-//! redb file, before the journal is full. So the journal is read only at a start, and its size bounds both that work and
+//! New entries go to the `journal`, a ring, and stay in memory too. Most are purged there. The others move to the `archive`, a
+//! redb file, before the ring reaches them again. So the journal is read only at a start, and its size bounds both that work and
 //! the memory, however long a group keeps its log. Below [`ClusterLevel::JOURNAL`](tessera_tenancy::ClusterLevel::JOURNAL),
 //! everything goes straight to the archive, which is the whole log of earlier versions.
 

@@ -55,7 +55,7 @@ pub struct EngineOptions {
     /// replay. Default: 5 s.
     pub checkpoint_interval: Duration,
     /// How many bytes of applied commands, or of the rows that they have changed, make a checkpoint of a
-    /// state file begin. Memory in the worst case: twice this value for each state file, and for the log.
+    /// state file begin. Memory in the worst case: twice this value for each state file, and four times for the log.
     /// Default: 8 mebibytes.
     pub checkpoint_bytes: usize,
     /// How many bytes of its log a leader keeps for a replica that is behind. A replica that is

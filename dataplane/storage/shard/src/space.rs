@@ -46,6 +46,10 @@ const KEPT_MIN: u64 = 16 * 1024 * 1024;
 /// sync all the time.
 const UNWRITTEN_MIN: u64 = 64 * 1024;
 
+/// The journal has room for this many times [`KeptFree::unwritten`]. Then the entries of two busy state files are
+/// purged before they would be archived.
+pub(crate) const JOURNAL_CHECKPOINTS: usize = 4;
+
 /// How much the engine may store.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Capacity {
@@ -102,9 +106,9 @@ pub(crate) struct KeptFree {
 impl KeptFree {
     /// Computes the values for a disk of `total` bytes with `files` state files, which may each
     /// have `unwritten` bytes in the log only. Twice as much is needed, because pages are written
-    /// before the old ones are free. On a small disk the values are smaller.
+    /// before the old ones are free. The journal may still have to grow too. On a small disk the values are smaller.
     pub(crate) fn on(total: u64, files: u64, unwritten: u64) -> Self {
-        let needed = 2 * files * unwritten + KEPT_MIN;
+        let needed = (2 * files + JOURNAL_CHECKPOINTS as u64) * unwritten + KEPT_MIN;
         let free = needed.min(total / KEPT_PART);
         let less = (unwritten * free / needed).max(UNWRITTEN_MIN);
         Self {
@@ -328,9 +332,9 @@ mod tests {
     #[test]
     fn a_small_disk_keeps_a_sixteenth_free_and_makes_checkpoints_earlier() {
         let large = KeptFree::on(1000 * GIB, 6, 4 * MIB);
-        assert_eq!((large.free, large.unwritten), (64 * MIB, 4 * MIB));
+        assert_eq!((large.free, large.unwritten), (80 * MIB, 4 * MIB));
         let small = KeptFree::on(96 * MIB, 6, 4 * MIB);
-        assert_eq!((small.free, small.unwritten), (6 * MIB, MIB * 3 / 8));
+        assert_eq!((small.free, small.unwritten), (6 * MIB, MIB * 3 / 10));
     }
 
     #[test]

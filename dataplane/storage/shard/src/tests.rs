@@ -8,7 +8,7 @@ mod crash;
 mod damage;
 mod delayed;
 mod determinism;
-mod disk;
+pub(crate) mod disk;
 mod engine;
 mod faults;
 mod forwarding;

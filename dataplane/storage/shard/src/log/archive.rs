@@ -8,33 +8,33 @@ use redb::{Database, WriteTransaction};
 use crate::bytes_io::Reader;
 use crate::checksum::{SealedTable, Tag, insert_sealed};
 use crate::error::RowError;
-use crate::log::journal::{self, nonce_after};
+use crate::log::journal::{self, JournalStart};
 use crate::log::op::Op;
 use crate::log::rows::{
-    COMMITTED_INDEX, ENTRIES, META, MetaKind, NONCE_KEY, encode_log_id, encode_vote, entry_key,
-    meta_key, read_log_id, read_meta, split_entry_key,
+    COMMITTED_INDEX, ENTRIES, JOURNAL_START_KEY, META, MetaKind, encode_log_id, encode_vote,
+    entry_key, meta_key, read_log_id, read_meta, split_entry_key,
 };
 use crate::range::ShardId;
 
-/// Creates the tables if necessary, and moves the rows of the journal into them. Returns the nonce with which the journal
-/// starts again. Blocks.
+/// Creates the tables if necessary, and moves the rows of the journal into them. Returns the start of the empty
+/// journal. Blocks.
 pub(super) fn take_over_journal(
     database: &Database,
     journal: &[u8],
     first_nonce: impl FnOnce() -> u64,
-) -> Result<u64, RowError> {
+) -> Result<JournalStart, RowError> {
     let txn = database.begin_write().map_err(RowError::storage)?;
     let mut entries = txn.open_table(ENTRIES).map_err(RowError::storage)?;
     let meta = txn.open_table(META).map_err(RowError::storage)?;
-    let former = read_meta(&meta, NONCE_KEY, |value| Reader::new(value).u64())?;
+    let former = read_meta(&meta, JOURNAL_START_KEY, JournalStart::decode)?;
     if let Some(former) = former {
         replay(&mut entries, &meta, journal, former)?;
     }
     drop((entries, meta));
-    let nonce = former.map_or_else(first_nonce, nonce_after);
-    write_nonce(&txn, nonce)?;
+    let start = former.map_or_else(|| JournalStart::new(first_nonce()), JournalStart::anew);
+    write_start(&txn, start)?;
     txn.commit().map_err(RowError::storage)?;
-    Ok(nonce)
+    Ok(start)
 }
 
 /// Inserts the rows of the journal, except entries that were purged since they were written.
@@ -42,10 +42,10 @@ fn replay(
     entries: &mut SealedTable<'_>,
     meta: &SealedTable<'_>,
     journal: &[u8],
-    nonce: u64,
+    start: JournalStart,
 ) -> Result<(), RowError> {
     let mut purged = BTreeMap::new();
-    journal::replay(journal, nonce, |key, value| {
+    journal::replay(journal, start, |key, value| {
         let (shard, index) = split_entry_key(key);
         let purged = match purged.entry(shard) {
             MapEntry::Occupied(known) => *known.get(),
@@ -67,10 +67,10 @@ fn purged_index(meta: &SealedTable<'_>, shard: ShardId) -> Result<Option<u64>, R
     })
 }
 
-/// From this commit on, only records of the journal with this nonce count.
-pub(super) fn write_nonce(txn: &WriteTransaction, nonce: u64) -> Result<(), RowError> {
+/// From this commit on, only records of the journal from this start on count.
+pub(super) fn write_start(txn: &WriteTransaction, start: JournalStart) -> Result<(), RowError> {
     let mut meta = txn.open_table(META).map_err(RowError::storage)?;
-    insert_sealed(&mut meta, Tag::Meta, NONCE_KEY, &[&nonce.to_le_bytes()])
+    insert_sealed(&mut meta, Tag::Meta, JOURNAL_START_KEY, &[&start.encode()])
         .map_err(RowError::storage)
 }
 

@@ -5,13 +5,14 @@
 //! row:    shard u64 | index u64 (big-endian) | length u32 | value          as in the archive (`rows`)
 //! ```
 //!
-//! When the archive has all rows, the journal starts again at its beginning, with another nonce. So its blocks are
-//! allocated only once, and a sync writes no metadata. The archive stores the nonce. The first one is random, so that the
-//! payload of a former record cannot be made to look like a record.
+//! The file is a ring, so its blocks are allocated only once, and a sync writes no metadata. Records are numbered. The archive
+//! stores the [`JournalStart`]: those before it are released, and their blocks are used again. The first nonce is random, so
+//! that the payload of a former record cannot be made to look like a record.
 //!
-//! Records are never overwritten before the archive has them. But several can share a physical sector, so the disk must
+//! Records are never overwritten before they are released. But several can share a physical sector, so the disk must
 //! write a sector completely or not at all.
 
+use std::collections::VecDeque;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -49,6 +50,10 @@ impl Record {
         }
     }
 
+    pub(super) const fn len(&self) -> usize {
+        self.0.len()
+    }
+
     fn seal(self, nonce: u64, number: u32) -> Vec<u8> {
         let mut bytes = self.0;
         let rows_len = length(bytes.len() - HEADER_LEN);
@@ -60,17 +65,50 @@ impl Record {
     }
 }
 
+/// Which records count: those with this nonce, from this number on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct JournalStart {
+    pub(super) nonce: u64,
+    pub(super) first: u32,
+}
+
+impl JournalStart {
+    pub(super) const fn new(nonce: u64) -> Self {
+        Self { nonce, first: 0 }
+    }
+
+    /// A start from which no record counts that was written so far.
+    pub(super) const fn anew(self) -> Self {
+        Self::new(self.nonce.wrapping_add(1))
+    }
+
+    /// `nonce u64 | first u32`. The number is left out if it is 0.
+    pub(super) fn encode(self) -> Vec<u8> {
+        let first = (self.first > 0).then_some(self.first.to_le_bytes());
+        let nonce = self.nonce.to_le_bytes().into_iter();
+        nonce.chain(first.into_iter().flatten()).collect()
+    }
+
+    pub(super) fn decode(value: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(value);
+        let nonce = reader.u64()?;
+        let first = if reader.is_empty() { 0 } else { reader.u32()? };
+        Some(Self { nonce, first })
+    }
+}
+
 /// The journal, as its writer has it. The file is opened when the first record is written.
 #[derive(Debug)]
 pub(super) struct Journal {
     storage: Storage,
     path: PathBuf,
-    /// No more is appended to the file than about this.
+    /// The file is longer than this by less than a block.
     capacity: usize,
     file: Option<OpenFile>,
-    nonce: u64,
-    records: u32,
-    /// Where the next record begins.
+    start: JournalStart,
+    /// Where each record begins that is not released, the oldest first.
+    offsets: VecDeque<usize>,
+    /// Where the newest one ends.
     end: usize,
 }
 
@@ -83,15 +121,20 @@ struct OpenFile {
 }
 
 impl Journal {
-    /// An empty journal. The archive must have stored the nonce.
-    pub(super) const fn new(storage: Storage, path: PathBuf, capacity: usize, nonce: u64) -> Self {
+    /// An empty journal. The archive must have stored the start.
+    pub(super) const fn new(
+        storage: Storage,
+        path: PathBuf,
+        capacity: usize,
+        start: JournalStart,
+    ) -> Self {
         Self {
             storage,
             path,
             capacity,
             file: None,
-            nonce,
-            records: 0,
+            start,
+            offsets: VecDeque::new(),
             end: 0,
         }
     }
@@ -100,51 +143,99 @@ impl Journal {
         self.capacity
     }
 
-    pub(super) const fn is_empty(&self) -> bool {
-        self.records == 0
+    pub(super) const fn start(&self) -> JournalStart {
+        self.start
     }
 
-    /// The bytes that are left.
-    pub(super) const fn room(&self) -> usize {
-        self.capacity.saturating_sub(self.end)
+    pub(super) fn is_empty(&self) -> bool {
+        self.offsets.is_empty()
     }
 
-    pub(super) const fn is_almost_full(&self) -> bool {
-        self.end > self.capacity / 4 * 3
+    /// The number that the next record gets.
+    pub(super) fn next_number(&self) -> u32 {
+        self.number_at(self.offsets.len())
     }
 
-    /// The nonce after the next [`restart`](Self::restart).
-    pub(super) const fn next_nonce(&self) -> u64 {
-        nonce_after(self.nonce)
+    /// The bytes from the oldest record to the end of the newest one.
+    pub(super) fn used(&self) -> usize {
+        let oldest = self.offsets.front();
+        oldest.map_or(0, |oldest| self.distance_to_end(*oldest))
     }
 
-    /// Discards all records. The archive must have stored their rows, and the next nonce.
-    pub(super) const fn restart(&mut self) {
-        (self.nonce, self.records, self.end) = (self.next_nonce(), 0, 0);
+    /// The first record that stays if at least so many bytes are released.
+    pub(super) fn number_after(&self, bytes: usize) -> u32 {
+        let kept = self.used().saturating_sub(bytes);
+        let is_released = |offset: &usize| self.distance_to_end(*offset) > kept;
+        self.number_at(self.offsets.partition_point(is_released))
     }
 
-    /// Durable when this returns. Blocks.
+    pub(super) fn has_room(&self, record: &Record) -> bool {
+        self.offset_for(record).is_some()
+    }
+
+    /// Lets the blocks of all records before this start be used again. The archive must have stored it, and those of their
+    /// entries that are not purged.
+    pub(super) fn release(&mut self, start: JournalStart) {
+        let released = match start.nonce == self.start.nonce {
+            true => (start.first - self.start.first) as usize,
+            false => self.offsets.len(),
+        };
+        self.offsets.drain(..released);
+        self.start = start;
+    }
+
+    /// Fails if there is [no room](Self::has_room). Durable when this returns. Blocks.
     pub(super) fn append(&mut self, record: Record) -> io::Result<()> {
+        let full = || io::Error::other("the journal is full");
+        let offset = self.offset_for(&record).ok_or_else(full)?;
+        let mut bytes = record.seal(self.start.nonce, self.next_number());
         let open = match &mut self.file {
             Some(open) => open,
             closed @ None => closed.insert(OpenFile::open(&self.storage, &self.path)?),
         };
-        let mut bytes = record.seal(self.nonce, self.records);
         let mut len = bytes.len().next_multiple_of(open.block_bytes);
-        let end = self.end + len;
+        let end = offset + len;
         if end > open.len {
             // The next records overwrite these zeros, which is cheaper than to extend the file.
             let zeros = end
                 .min(GROWTH_BYTES_MAX)
                 .min(self.capacity.saturating_sub(end));
             len += zeros.next_multiple_of(open.block_bytes);
-            open.len = self.end + len;
+            open.len = offset + len;
         }
         bytes.resize(len, 0);
-        open.file.write(self.end as u64, &bytes)?;
+        open.file.write(offset as u64, &bytes)?;
         open.file.sync()?;
-        (self.records, self.end) = (self.records + 1, end);
+        self.offsets.push_back(offset);
+        self.end = end;
         Ok(())
+    }
+
+    /// Where a record would be written. Offsets are multiples of the block size, so its padding overwrites no other one.
+    fn offset_for(&self, record: &Record) -> Option<usize> {
+        let fits = |offset: usize, until: usize| (offset + record.len() <= until).then_some(offset);
+        match self.offsets.front() {
+            // A number is never used twice with one nonce.
+            _ if self.next_number() == u32::MAX => None,
+            None => fits(0, self.capacity),
+            Some(&oldest) if oldest < self.end => {
+                fits(self.end, self.capacity).or_else(|| fits(0, oldest))
+            }
+            Some(&oldest) => fits(self.end, oldest),
+        }
+    }
+
+    /// The bytes of the ring from the record at this offset on.
+    const fn distance_to_end(&self, offset: usize) -> usize {
+        match offset < self.end {
+            true => self.end - offset,
+            false => self.capacity - offset + self.end,
+        }
+    }
+
+    fn number_at(&self, position: usize) -> u32 {
+        let position = u32::try_from(position).unwrap_or(u32::MAX);
+        self.start.first.saturating_add(position)
     }
 
     /// Lets versions that know no journal open the folder again. The journal must be empty.
@@ -170,10 +261,6 @@ impl OpenFile {
     }
 }
 
-pub(super) const fn nonce_after(nonce: u64) -> u64 {
-    nonce.wrapping_add(1)
-}
-
 /// The whole file; nothing if it does not exist. Blocks.
 pub(super) fn read_file(storage: &Storage, path: &Path) -> io::Result<Vec<u8>> {
     let len = usize::try_from(storage.len(path)?).map_err(io::Error::other)?;
@@ -190,16 +277,11 @@ pub(super) fn read_file(storage: &Storage, path: &Path) -> io::Result<Vec<u8>> {
 /// the one before it was synced. So if a later one is complete, the file is damaged.
 pub(super) fn replay(
     file: &[u8],
-    nonce: u64,
+    start: JournalStart,
     mut visit: impl FnMut(&[u8; 16], &[u8]) -> Result<(), RowError>,
 ) -> Result<(), RowError> {
-    let (mut at, mut expected) = (0, 0);
-    while let Some(rest) = file.get(at..) {
-        let Some((number, rows)) = read_record(rest, nonce) else {
-            at += BLOCK_BYTES_MIN;
-            continue;
-        };
-        if number != expected {
+    for (expected, (number, rows)) in (u64::from(start.first)..).zip(records(file, start)) {
+        if u64::from(number) != expected {
             return Err(DAMAGED);
         }
         let mut reader = Reader::new(rows);
@@ -207,18 +289,30 @@ pub(super) fn replay(
             let key = reader.array().ok_or(DAMAGED)?;
             visit(&key, reader.part().ok_or(DAMAGED)?)?;
         }
-        at += (HEADER_LEN + rows.len()).next_multiple_of(BLOCK_BYTES_MIN);
-        expected += 1;
     }
     Ok(())
 }
 
-/// The number and the rows of the record at the start of `bytes`, if it is complete and has this nonce.
-fn read_record(bytes: &[u8], nonce: u64) -> Option<(u32, &[u8])> {
+/// The number and the rows of each complete record that counts, in the order of the numbers.
+fn records(file: &[u8], start: JournalStart) -> Vec<(u32, &[u8])> {
+    let (mut at, mut records) = (0, Vec::new());
+    while let Some(rest) = file.get(at..) {
+        let record = read_record(rest, start);
+        let len = record.map_or(1, |(_, rows)| HEADER_LEN + rows.len());
+        at += len.next_multiple_of(BLOCK_BYTES_MIN);
+        records.extend(record);
+    }
+    records.sort_by_key(|(number, _)| *number);
+    records
+}
+
+/// The number and the rows of the record at the start of `bytes`, if it is complete and counts.
+fn read_record(bytes: &[u8], start: JournalStart) -> Option<(u32, &[u8])> {
     let mut reader = Reader::new(bytes);
     let checksum = reader.u32()?;
-    reader.u64().filter(|found| *found == nonce)?;
-    let (number, rows) = (reader.u32()?, reader.part()?);
+    reader.u64().filter(|nonce| *nonce == start.nonce)?;
+    let number = reader.u32().filter(|number| *number >= start.first)?;
+    let rows = reader.part()?;
     let covered = &bytes[CHECKSUM_LEN..HEADER_LEN + rows.len()];
     (crc32fast::hash(covered) == checksum).then_some((number, rows))
 }
@@ -229,82 +323,4 @@ fn length(len: usize) -> [u8; 4] {
 }
 
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-    use tessera_tenancy::encode_hex;
-
-    use super::*;
-
-    const NONCE: u64 = 7;
-
-    fn record(value: &[u8]) -> Record {
-        let mut record = Record::with_capacity(0);
-        record.add(&[1; 16], &[value]);
-        record
-    }
-
-    fn append(journal: &mut Journal, values: &[&[u8]]) -> Vec<u8> {
-        for value in values {
-            journal.append(record(value)).unwrap();
-        }
-        read_file(&journal.storage, &journal.path).unwrap()
-    }
-
-    fn journal_in(folder: &Path) -> Journal {
-        Journal::new(Storage::files(), folder.join("journal"), 1 << 20, NONCE)
-    }
-
-    fn values(file: &[u8], nonce: u64) -> Result<Vec<Vec<u8>>, RowError> {
-        let mut values = Vec::new();
-        replay(file, nonce, |_, value| {
-            values.push(value.to_vec());
-            Ok(())
-        })?;
-        Ok(values)
-    }
-
-    #[test]
-    fn a_record_has_this_form() {
-        let sealed = record(b"ab").seal(NONCE, 2);
-        let key = "01".repeat(16);
-        let golden = format!("0700000000000000 02000000 16000000 {key} 02000000 6162");
-        let (checksum, rest) = sealed.split_at(CHECKSUM_LEN);
-        assert_eq!(encode_hex(rest), golden.replace(' ', ""));
-        assert_eq!(checksum, crc32fast::hash(rest).to_le_bytes());
-    }
-
-    #[test]
-    fn only_the_records_since_the_last_restart_are_replayed() {
-        let temp = tempfile::tempdir().unwrap();
-        let mut journal = journal_in(temp.path());
-        let before = append(&mut journal, &[b"one", &[2; 5_000], b"three"]);
-        let expected: [&[u8]; 3] = [b"one", &[2; 5_000], b"three"];
-        assert_eq!(values(&before, NONCE).unwrap(), expected);
-        journal.restart();
-        let after = append(&mut journal, &[b"four"]);
-        assert_eq!(values(&after, nonce_after(NONCE)).unwrap(), [b"four"]);
-        assert_eq!(after.len(), before.len(), "its blocks are used again");
-    }
-
-    #[test]
-    fn a_wrong_record_is_damage_unless_it_is_the_last_one() {
-        let temp = tempfile::tempdir().unwrap();
-        let file = append(&mut journal_in(temp.path()), &[b"first", b"other"]);
-        let with_flipped = |value: &[u8]| {
-            let mut file = file.clone();
-            let at = file.windows(5).position(|found| found == value).unwrap();
-            file[at] ^= 1;
-            values(&file, NONCE)
-        };
-        assert_eq!(with_flipped(b"first"), Err(DAMAGED));
-        assert_eq!(with_flipped(b"other").unwrap(), [b"first"]);
-    }
-
-    proptest! {
-        #[test]
-        fn no_rows_make_a_replay_panic(rows: Vec<u8>) {
-            let sealed = Record([&[0; HEADER_LEN][..], &rows].concat()).seal(NONCE, 0);
-            drop(values(&sealed, NONCE));
-        }
-    }
-}
+mod tests;

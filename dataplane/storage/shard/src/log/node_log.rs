@@ -15,13 +15,13 @@ use crate::fence::Fence;
 use crate::folder::{ARCHIVE_FILE, JOURNAL_FILE};
 use crate::level::KnownLevel;
 use crate::log::archive::take_over_journal;
-use crate::log::journal::{self, Journal};
+use crate::log::journal::{self, Journal, JournalStart};
 use crate::log::op::{MetaChange, Op};
 use crate::log::writer::{Writer, WritingSince};
 use crate::options::EngineOptions;
 use crate::range::ShardId;
 use crate::runtime::Random;
-use crate::space::Capacity;
+use crate::space::{Capacity, JOURNAL_CHECKPOINTS};
 use crate::workers::{WorkQueue, Worker, Workers};
 use crate::writeback::Writeback;
 
@@ -44,8 +44,7 @@ impl LogOptions {
             Capacity::Measured => u64::MAX,
             Capacity::Bytes(total) => total / CAPACITY_PART,
         };
-        // With room for two checkpoints, the entries of a busy group are purged before they would be archived.
-        let wanted = options.checkpoint_bytes.saturating_mul(2);
+        let wanted = options.checkpoint_bytes.saturating_mul(JOURNAL_CHECKPOINTS);
         Self {
             cache_bytes: options.log_cache_bytes,
             journal_bytes: wanted.min(usize::try_from(allowed).unwrap_or(usize::MAX)),
@@ -93,7 +92,7 @@ impl NodeLog {
         fence: Fence,
     ) -> Result<Self, OpenError> {
         let (path, journal_path) = (&folder.join(ARCHIVE_FILE), folder.join(JOURNAL_FILE));
-        let mut nonce = 0;
+        let mut start = JournalStart::new(0);
         let database = SharedDatabase::open(
             storage,
             path,
@@ -108,11 +107,11 @@ impl NodeLog {
                         .as_ref()
                         .map_or_else(rand::random, |random| random())
                 };
-                nonce = take_over_journal(&*database.get_open()?, &journal, first_nonce)?;
+                start = take_over_journal(&*database.get_open()?, &journal, first_nonce)?;
                 Ok(())
             },
         )?;
-        let journal = Journal::new(storage.clone(), journal_path, options.journal_bytes, nonce);
+        let journal = Journal::new(storage.clone(), journal_path, options.journal_bytes, start);
         let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
         let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());
         let worker = queue

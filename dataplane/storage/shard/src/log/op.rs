@@ -55,6 +55,19 @@ pub(crate) enum Op {
 }
 
 impl Op {
+    /// The entries that it appends.
+    pub(super) fn entries(&self) -> &[Entry] {
+        match self {
+            Self::Append { entries, .. } => entries,
+            Self::Truncate { .. }
+            | Self::Purge { .. }
+            | Self::Vote { .. }
+            | Self::Committed { .. }
+            | Self::Meta { .. }
+            | Self::DeleteGroup { .. } => &[],
+        }
+    }
+
     /// Whether it changes the meta table.
     pub(super) const fn is_meta(&self) -> bool {
         match self {

@@ -5,7 +5,7 @@
 //!   index. So it is directly after the newest entry, and writing both usually changes only one
 //!   page.
 //! - meta: `kind u8 | …` → votes and purged positions of the groups, the recorded ranges, the
-//!   owner, and the nonce of the journal.
+//!   owner, and the start of the journal.
 
 use bytes::Bytes;
 use openraft::EntryPayload;
@@ -50,8 +50,8 @@ pub(crate) fn removal_key(shard: ShardId) -> [u8; 9] {
 /// The key of the folder's owner.
 pub(crate) const NODE_KEY: &[u8] = b"n";
 
-/// The key of the journal's nonce.
-pub(crate) const NONCE_KEY: &[u8] = b"j";
+/// The key of the journal's start.
+pub(crate) const JOURNAL_START_KEY: &[u8] = b"j";
 
 /// The key of a recorded range.
 pub(crate) fn range_key(kind: StoreKind, shard: ShardId) -> [u8; 10] {

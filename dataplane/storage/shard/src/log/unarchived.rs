@@ -5,20 +5,16 @@ use std::sync::Arc;
 
 use crate::checksum::{SealedTable, Tag, insert_sealed};
 use crate::error::RowError;
-use crate::log::memory::{LogMemory, payload_bytes};
+use crate::log::memory::LogMemory;
 use crate::log::rows::{committed_key, encode_log_id, insert_entry};
 use crate::raft_types::{Entry, LogId};
 use crate::range::ShardId;
-
-/// What an entry costs in addition to its commands: in the journal, and as a row of the archive.
-const ENTRY_COST: usize = 64;
 
 /// Bounded by the size of the journal.
 #[derive(Debug, Default)]
 pub(super) struct Unarchived {
     groups: BTreeMap<ShardId, GroupEntries>,
     committed: BTreeMap<ShardId, LogId>,
-    bytes: usize,
 }
 
 /// The last entries of a group, without gaps.
@@ -27,7 +23,8 @@ struct GroupEntries {
     memory: Arc<LogMemory>,
     /// That of the last append.
     epoch: u64,
-    entries: VecDeque<Entry>,
+    /// Each with the number of its record in the journal.
+    entries: VecDeque<(u32, Entry)>,
 }
 
 /// Entries that a transaction has written to the archive.
@@ -46,19 +43,25 @@ impl Archived {
 }
 
 impl Unarchived {
-    /// Approximate bytes of the entries.
-    pub(super) const fn bytes(&self) -> usize {
-        self.bytes
-    }
-
     pub(super) fn is_empty(&self) -> bool {
-        self.bytes == 0 && self.committed.is_empty()
+        self.first_record().is_none() && self.committed.is_empty()
     }
 
+    /// The oldest record of the journal that has one of the entries.
+    pub(super) fn first_record(&self) -> Option<u32> {
+        let oldest = self
+            .groups
+            .values()
+            .filter_map(|group| group.entries.front());
+        oldest.map(|(record, _)| *record).min()
+    }
+
+    /// `record`: the number of the record that will have the entries.
     pub(super) fn append(
         &mut self,
         shard: ShardId,
         (memory, epoch): (&Arc<LogMemory>, u64),
+        record: u32,
         entries: &[Entry],
     ) {
         let group = self.groups.entry(shard).or_insert_with(|| GroupEntries {
@@ -67,8 +70,8 @@ impl Unarchived {
             entries: VecDeque::new(),
         });
         group.epoch = epoch;
-        group.entries.extend(entries.iter().cloned());
-        self.bytes += entries.iter().map(cost).sum::<usize>();
+        let in_record = |entry: &Entry| (record, entry.clone());
+        group.entries.extend(entries.iter().map(in_record));
     }
 
     pub(super) fn commit(&mut self, shard: ShardId, upto: LogId) {
@@ -77,7 +80,7 @@ impl Unarchived {
 
     /// The index of a group's first entry that is not archived.
     pub(super) fn first_index(&self, shard: ShardId) -> Option<u64> {
-        Some(self.groups.get(&shard)?.entries.front()?.log_id.index)
+        Some(self.groups.get(&shard)?.entries.front()?.1.log_id.index)
     }
 
     /// Forgets the entries of a group whose index is not kept.
@@ -85,31 +88,28 @@ impl Unarchived {
         let Some(group) = self.groups.get_mut(&shard) else {
             return;
         };
-        group.entries.retain(|entry| {
-            let is_kept = is_kept(entry.log_id.index);
-            self.bytes -= if is_kept { 0 } else { cost(entry) };
-            is_kept
-        });
+        group
+            .entries
+            .retain(|(_, entry)| is_kept(entry.log_id.index));
     }
 
     pub(super) fn delete_group(&mut self, shard: ShardId) {
-        self.retain(shard, |_| false);
         self.groups.remove(&shard);
         self.committed.remove(&shard);
     }
 
-    /// Moves about `bytes` of entries to the archive, the oldest of each group first.
+    /// Moves the entries of the oldest records to the archive: those for whose number `is_moved` holds.
     pub(super) fn archive_entries(
         &mut self,
         table: &mut SealedTable<'_>,
-        bytes: usize,
+        is_moved: impl Fn(u32) -> bool,
     ) -> Result<Vec<Archived>, RowError> {
-        let (goal, mut archived) = (self.bytes.saturating_sub(bytes), Vec::new());
+        let mut archived = Vec::new();
         for (shard, group) in &mut self.groups {
             let mut last = None;
-            while let Some(entry) = group.entries.pop_front_if(|_| self.bytes > goal) {
+            while let Some((_, entry)) = group.entries.pop_front_if(|(record, _)| is_moved(*record))
+            {
                 insert_entry(table, *shard, &entry)?;
-                self.bytes -= cost(&entry);
                 last = Some(entry.log_id.index);
             }
             archived.extend(last.map(|last| Archived {
@@ -133,9 +133,4 @@ impl Unarchived {
         }
         Ok(())
     }
-}
-
-/// Approximate bytes that an entry needs in the journal or the archive.
-pub(super) fn cost(entry: &Entry) -> usize {
-    ENTRY_COST + payload_bytes(entry)
 }

@@ -14,22 +14,26 @@ use crate::database::SharedDatabase;
 use crate::error::RowError;
 use crate::fence::Fence;
 use crate::level::KnownLevel;
-use crate::log::archive::{remove_entries, write_meta, write_nonce};
-use crate::log::journal::{Journal, Record};
+use crate::log::archive::{remove_entries, write_meta, write_start};
+use crate::log::journal::{Journal, JournalStart, Record};
+use crate::log::memory::payload_bytes;
 use crate::log::op::Op;
 use crate::log::rows::{ENTRIES, committed_key, encode_entry, encode_log_id, entry_key};
-use crate::log::unarchived::{Archived, Unarchived, cost};
+use crate::log::unarchived::{Archived, Unarchived};
 use crate::range::ShardId;
 use crate::workers::Work;
 
 /// How many purged entries are deleted in one transaction. Deleting costs as much as inserting, so
 /// a large purge is divided, to keep appends fast.
 const SWEEP_ROWS: u64 = 1024;
-/// For the same reason, the entries of an almost full journal are archived in steps of this fraction of it.
-const ARCHIVE_STEPS: usize = 64;
-/// Steps are made between appends. An append makes one itself only if the unarchived entries are more than this many times the
-/// room that is left. So none has to wait for all of them when the journal is full.
-const UNARCHIVED_PER_ROOM: usize = 3;
+/// For the same reason, the oldest records of an almost full journal are archived in steps of this fraction of it.
+const ARCHIVE_STEPS: usize = 128;
+/// Steps are made between appends if more than so many eighths of the journal are used.
+const IDLE_EIGHTHS_MAX: usize = 6;
+/// An append makes a step itself if it would use more than so many. So none has to wait until all is archived.
+const BUSY_EIGHTHS_MAX: usize = 7;
+/// What an entry usually needs in a record besides its commands.
+const ENTRY_BYTES: usize = 64;
 
 /// When the write in progress began.
 pub(super) type WritingSince = Arc<Mutex<Option<Instant>>>;
@@ -39,9 +43,9 @@ pub(super) type WritingSince = Arc<Mutex<Option<Instant>>>;
 enum Archiving {
     /// None. The transaction only purges.
     Nothing,
-    /// About this many bytes, because the journal is almost full.
-    Step(usize),
-    /// All, with those of the current operations. The journal starts again.
+    /// Those of the records before this one, because the journal is almost full.
+    Before(u32),
+    /// All, with those of the current operations. The journal is empty afterwards.
     Everything,
 }
 
@@ -62,7 +66,7 @@ impl Work for Writer {
     type Done = (Vec<Op>, Result<(), String>);
 
     fn due_at(&self) -> Option<Instant> {
-        let has_work = !self.sweeps.is_empty() || self.journal.is_almost_full();
+        let has_work = !self.sweeps.is_empty() || self.bytes_over(IDLE_EIGHTHS_MAX, 0) > 0;
         (has_work && !self.fence.is_tripped()).then(Instant::now)
     }
 
@@ -136,20 +140,29 @@ impl Writer {
 
     /// The archive is written first, because an append may follow a purge beyond the end of its log.
     fn write(&mut self, ops: &[Op]) -> Result<(), RowError> {
-        let bytes = ops.iter().map(|op| self.note(op)).sum();
-        let archiving = self.plan(ops, bytes);
-        if let Some(archiving) = archiving {
+        for op in ops {
+            self.note(op);
+        }
+        let needs_archive =
+            !self.level.allows(ClusterLevel::JOURNAL) || ops.iter().any(Op::needs_whole_archive);
+        if needs_archive {
+            return self.write_archive(ops, Archiving::Everything);
+        }
+        let record = record_of(ops)?;
+        if let Some(archiving) = self.plan(ops, record.as_ref()) {
             self.write_archive(ops, archiving)?;
         }
-        if archiving != Some(Archiving::Everything) && bytes > 0 {
-            let record = record_of(ops, bytes)?;
-            self.journal.append(record).map_err(RowError::storage)?;
+        match record {
+            None => Ok(()),
+            Some(record) if self.journal.has_room(&record) => {
+                self.journal.append(record).map_err(RowError::storage)
+            }
+            Some(_too_large) => self.write_archive(&[], Archiving::Everything),
         }
-        Ok(())
     }
 
-    /// Notes what the archive will have to get for an operation. Returns the bytes that it appends.
-    fn note(&mut self, op: &Op) -> usize {
+    /// Notes what the archive will have to get for an operation.
+    fn note(&mut self, op: &Op) {
         match op {
             Op::Append {
                 shard,
@@ -158,8 +171,9 @@ impl Writer {
                 entries,
                 ..
             } => {
-                self.unarchived.append(*shard, (memory, *epoch), entries);
-                return entries.iter().map(cost).sum();
+                let record = self.journal.next_number();
+                self.unarchived
+                    .append(*shard, (memory, *epoch), record, entries);
             }
             Op::Committed { shard, upto } => self.unarchived.commit(*shard, *upto),
             Op::Truncate { shard, from, .. } => {
@@ -174,7 +188,6 @@ impl Writer {
             }
             Op::Vote { .. } | Op::Meta { .. } => {}
         }
-        0
     }
 
     fn note_purge(&mut self, shard: ShardId, from: u64, last: u64) {
@@ -187,28 +200,28 @@ impl Writer {
     }
 
     /// `None`: the archive is not written.
-    fn plan(&self, ops: &[Op], bytes: usize) -> Option<Archiving> {
-        if !self.level.allows(ClusterLevel::JOURNAL)
-            || bytes >= self.journal.room()
-            || ops.iter().any(Op::needs_whole_archive)
-        {
-            return Some(Archiving::Everything);
+    fn plan(&self, ops: &[Op], record: Option<&Record>) -> Option<Archiving> {
+        let excess = match record {
+            Some(record) => self.bytes_over(BUSY_EIGHTHS_MAX, record.len()),
+            // The append that comes next must not wait for more than one step.
+            None => self.bytes_over(IDLE_EIGHTHS_MAX, 0).min(1),
+        };
+        if excess > 0 {
+            let step = self.journal.capacity().div_ceil(ARCHIVE_STEPS);
+            return Some(Archiving::Before(
+                self.journal.number_after(step.max(excess)),
+            ));
         }
         let must_purge = !self.sweeps.is_empty() || ops.iter().any(Op::is_meta);
-        let step = self.journal.capacity().div_ceil(ARCHIVE_STEPS);
-        let allowed = UNARCHIVED_PER_ROOM * (self.journal.room() - bytes);
-        let excess = self.unarchived.bytes().saturating_sub(allowed);
-        let is_step_due = excess > 0 || (bytes == 0 && self.journal.is_almost_full());
-        // This costs little more than the transaction itself, and keeps the journal short.
-        let is_little = self.unarchived.bytes() <= 2 * step + (UNARCHIVED_PER_ROOM + 1) * bytes;
-        match (is_step_due, must_purge) {
-            (false, false) => None,
-            _ if is_little => Some(Archiving::Everything),
-            (true, _) => Some(Archiving::Step(step.max(excess))),
-            (false, true) => Some(Archiving::Nothing),
-        }
+        must_purge.then_some(Archiving::Nothing)
     }
 
+    /// How much more than these eighths the journal would use with `added` bytes.
+    fn bytes_over(&self, eighths: usize, added: usize) -> usize {
+        (self.journal.used() + added).saturating_sub(self.journal.capacity() / 8 * eighths)
+    }
+
+    /// Each transaction also releases the records whose entries are purged or archived.
     fn write_archive(&mut self, ops: &[Op], archiving: Archiving) -> Result<(), RowError> {
         let database = self.database.get_open()?;
         let mut txn = database.begin_write().map_err(RowError::storage)?;
@@ -220,16 +233,24 @@ impl Writer {
         if ops.iter().any(Op::is_meta) {
             write_meta(&txn, ops)?;
         }
-        let must_restart = archiving == Archiving::Everything && !self.journal.is_empty();
-        if must_restart {
-            write_nonce(&txn, self.journal.next_nonce())?;
+        let start = self.start_after(archiving);
+        if start != self.journal.start() {
+            write_start(&txn, start)?;
         }
         txn.commit().map_err(RowError::storage)?;
-        if must_restart {
-            self.journal.restart();
-        }
+        self.journal.release(start);
         archived.into_iter().for_each(Archived::tell_group);
         Ok(())
+    }
+
+    /// The start of the journal when the entries are archived.
+    fn start_after(&self, archiving: Archiving) -> JournalStart {
+        let (start, next) = (self.journal.start(), self.journal.next_number());
+        if archiving == Archiving::Everything && next > 0 {
+            return start.anew();
+        }
+        let first = self.unarchived.first_record().unwrap_or(next);
+        JournalStart { first, ..start }
     }
 
     fn write_entries(
@@ -248,10 +269,12 @@ impl Writer {
         self.sweep(table)?;
         match archiving {
             Archiving::Nothing => Ok(Vec::new()),
-            Archiving::Step(bytes) => self.unarchived.archive_entries(table, bytes),
+            Archiving::Before(first) => self
+                .unarchived
+                .archive_entries(table, |record| record < first),
             Archiving::Everything => {
                 self.unarchived.archive_committed(table)?;
-                self.unarchived.archive_entries(table, usize::MAX)
+                self.unarchived.archive_entries(table, |_| true)
             }
         }
     }
@@ -269,8 +292,15 @@ impl Writer {
     }
 }
 
-/// The entries and committed positions of these operations. The entries have about `bytes`.
-fn record_of(ops: &[Op], bytes: usize) -> Result<Record, RowError> {
+/// The entries and committed positions of these operations. `None`: they have no entries.
+fn record_of(ops: &[Op]) -> Result<Option<Record>, RowError> {
+    let entries = ops.iter().flat_map(Op::entries);
+    let bytes = entries
+        .map(|entry| ENTRY_BYTES + payload_bytes(entry))
+        .sum();
+    if bytes == 0 {
+        return Ok(None);
+    }
     let mut record = Record::with_capacity(bytes);
     for op in ops {
         if let Op::Append { shard, entries, .. } = op {
@@ -282,5 +312,5 @@ fn record_of(ops: &[Op], bytes: usize) -> Result<Record, RowError> {
             record.add(&committed_key(*shard), &[&encode_log_id(upto)]);
         }
     }
-    Ok(record)
+    Ok(Some(record))
 }

@@ -16,7 +16,7 @@ const SECTOR: usize = 512;
 
 /// Files in memory, by name. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(super) struct TestDisk(Arc<Shared>);
+pub(crate) struct TestDisk(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
@@ -56,7 +56,7 @@ enum Change {
 }
 
 impl TestDisk {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self(Arc::new(Shared {
             state: Mutex::default(),
             changed: Condvar::new(),

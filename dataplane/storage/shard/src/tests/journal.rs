@@ -171,6 +171,31 @@ async fn entries_that_are_purged_soon_never_reach_the_archive() {
 }
 
 #[tokio::test]
+async fn a_journal_that_is_always_in_use_goes_round_without_archiving_an_entry() {
+    let mut disk = TestDisk::new();
+    let mut logs = Logs::open(&disk);
+    let (bytes, before) = (900, disk.syncs(ARCHIVE_FILE));
+    for _ in 0..12 {
+        logs.take(0, Step::Append { bytes }).await;
+    }
+    // More than four times the journal is written, and at least a third of it is always needed.
+    for _ in 0..16 {
+        for _ in 0..8 {
+            logs.take(0, Step::Append { bytes }).await;
+        }
+        logs.take(0, Step::Purge(9)).await;
+    }
+    assert_eq!(disk.syncs(ARCHIVE_FILE), before + 16, "one for each purge");
+    let temp = tempfile::tempdir().unwrap();
+    disk.cut(temp.path(), || true);
+    let archive = std::fs::read(temp.path().join(ARCHIVE_FILE)).unwrap();
+    let mut runs = archive.chunk_by(|a, b| a == b);
+    assert!(!runs.any(|run| run.len() >= bytes && (1..=160).contains(&run[0])));
+    let mut logs = logs.after_power_failure(&mut disk).await;
+    logs.assert_complete().await;
+}
+
+#[tokio::test]
 async fn large_appends_do_not_wait_until_a_full_journal_is_archived_at_once() {
     let disk = TestDisk::new();
     let mut logs = Logs::open(&disk);
@@ -190,7 +215,7 @@ async fn large_appends_do_not_wait_until_a_full_journal_is_archived_at_once() {
 }
 
 #[tokio::test]
-async fn an_almost_full_journal_is_archived_while_nothing_is_appended() {
+async fn the_oldest_records_of_an_almost_full_journal_are_archived_while_nothing_is_appended() {
     let mut disk = TestDisk::new();
     let mut logs = Logs::open(&disk);
     let before = disk.syncs(ARCHIVE_FILE);
@@ -201,17 +226,7 @@ async fn an_almost_full_journal_is_archived_while_nothing_is_appended() {
     for _ in 0..200 {
         tokio::task::yield_now().await;
     }
-    let archived = disk.syncs(ARCHIVE_FILE);
-    assert!(
-        archived - before > 16,
-        "it was archived in {} steps",
-        archived - before
-    );
-    // The journal has started again.
-    for _ in 0..16 {
-        logs.take(0, Step::Append { bytes: 900 }).await;
-    }
-    assert_eq!(disk.syncs(ARCHIVE_FILE), archived);
+    assert_eq!(disk.syncs(ARCHIVE_FILE), before + 1);
     logs.after_power_failure(&mut disk)
         .await
         .assert_complete()
