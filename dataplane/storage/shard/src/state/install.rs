@@ -16,7 +16,7 @@ use crate::range::KeyRange;
 use crate::state::extent::{Area, Extent};
 use crate::state::file::StateFile;
 use crate::state::group::Group;
-use crate::state::meta::{GroupMeta, KEY_INSTALLING};
+use crate::state::meta::{GroupMeta, KEY_EXTENT, KEY_INSTALLING};
 use crate::state::rows::{Tables, View};
 use crate::state::snapshot_file::{RecordArea, SnapshotFile, SnapshotReader, read_header};
 
@@ -24,6 +24,9 @@ use crate::state::snapshot_file::{RecordArea, SnapshotFile, SnapshotReader, read
 const STEP_ROWS: usize = 1000;
 /// Approximate bytes that one transaction writes. A single row may be larger.
 const STEP_BYTES: usize = 1024 * 1024;
+/// The engine's rows that a restart needs. Without its extent, a group would have the range with which it was created, and
+/// delete the rows of the groups that were split from it.
+const KEPT_ROWS: &[&[u8]] = &[KEY_INSTALLING, KEY_EXTENT];
 
 const DAMAGED: RowError = RowError::undecodable("snapshot");
 
@@ -137,7 +140,7 @@ impl Installing {
             }
             Stage::Clearing => {
                 let has_more = change_many(file, |tables| {
-                    tables.clear_some(&self.extent, &self.to_clear, KEY_INSTALLING, STEP_ROWS)
+                    tables.clear_some(&self.extent, &self.to_clear, KEPT_ROWS, STEP_ROWS)
                 })?;
                 if !has_more {
                     self.stage = Stage::Filling;
@@ -260,30 +263,4 @@ fn change_durably(
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use tessera_tenancy::encode_hex;
-
-    use super::*;
-    use crate::raft_types::{Membership, StoredMembership, log_id};
-
-    #[test]
-    fn the_mark_has_the_released_bytes() {
-        let members = Membership::new_with_defaults(vec![BTreeSet::from([5])], [6]);
-        let meta = SnapshotMeta {
-            last_log_id: Some(log_id(3, 6)),
-            last_membership: StoredMembership::new(Some(log_id(1, 2)), members),
-        };
-        let mark = InstallMark {
-            meta,
-            len: 7,
-            check: 8,
-        };
-        let bytes = mark.encode().unwrap();
-        let released = "0700000000000000 08000000 010306 010102 010105 020506 00";
-        assert_eq!(encode_hex(&bytes), released.replace(' ', ""));
-        let read = InstallMark::decode(&bytes).unwrap();
-        assert_eq!((read.meta, read.len, read.check), (mark.meta, 7, 8));
-    }
-}
+mod tests;

@@ -187,18 +187,18 @@ impl Tables {
         &mut self,
         extent: &Extent,
         ranges: &[KeyRange],
-        kept: &[u8],
+        kept: &[&[u8]],
         count: usize,
     ) -> Result<bool, RowError> {
         let Version { rows, local } = &mut self.version;
         let mut left = count;
         for range in ranges {
-            left -= remove_some(rows, range.clamp(&[], &[]), left, None)?;
+            left -= remove_some(rows, range.clamp(&[], &[]), left, &[])?;
         }
-        let kept = extent.local_key(Area::Engine, kept);
+        let kept = Vec::from_iter(kept.iter().map(|key| extent.local_key(Area::Engine, key)));
         for area in [Area::Machine, Area::Engine] {
             let (from, until) = (extent.local_key(area, &[]), extent.local_end(area));
-            left -= remove_some(local, (&from, Some(&until)), left, Some(&kept))?;
+            left -= remove_some(local, (&from, Some(&until)), left, &kept)?;
         }
         Ok(left == 0)
     }
@@ -318,10 +318,10 @@ fn remove_some(
     table: &mut Table,
     span: Span<'_>,
     count: usize,
-    kept: Option<&[u8]>,
+    kept: &[Vec<u8>],
 ) -> Result<usize, RowError> {
-    let mut keys = table.first_keys(span, count + 1)?;
-    keys.retain(|key| kept != Some(key));
+    let mut keys = table.first_keys(span, count + kept.len())?;
+    keys.retain(|key| !kept.contains(key));
     keys.truncate(count);
     for key in &keys {
         table.set(key, None)?;

@@ -32,7 +32,7 @@ use crate::writeback::Writeback;
 /// A state file. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Stripe {
-    shared: Arc<StripeState>,
+    pub(super) shared: Arc<StripeState>,
     /// Its length is limited, because each group sends one job at a time.
     queue: WorkQueue<Job>,
     checkpoint_queue: WorkQueue<()>,
@@ -152,7 +152,12 @@ impl Stripe {
         let snapshot_file = SnapshotFile::reopen(storage, &path, mark.len, mark.check)
             .map_err(|source| OpenError::io(&path, source))?
             .ok_or(OpenError::InterruptedInstall { shard })?;
-        let others = self.shared.other_ranges(shard);
+        // The other groups may not be loaded yet. And if an earlier version began the installation, this group has lost its
+        // extent, so its range includes those that were split from it.
+        let epoch = group.extent().epoch;
+        let newer = self.stored_extents()?.into_iter();
+        let newer = newer.filter(|extent| extent.epoch > epoch);
+        let others: Vec<_> = newer.map(|extent| extent.range).collect();
         let mut installing = Installing::new(Arc::clone(group), mark.meta, snapshot_file, &others)?;
         while !installing.step(&self.shared.file)? {}
         installing.adopt(&self.shared.file)?;

@@ -17,7 +17,7 @@ use crate::{
 /// Adds one to named counters. A command contains the key. Its answer is the new value in eight
 /// bytes.
 #[derive(Debug, Default)]
-pub(super) struct Counters {
+pub(crate) struct Counters {
     /// Number of commands that this process has applied.
     pub(super) applied: AtomicU64,
     /// Number of calls of `committed`.
